@@ -65,7 +65,10 @@ filter: AccountFilter, } } | "load_more_accounts"
 category: string | null,
 /** Only those by or about this user. */
 user: string | null, } } | "load_older_audit"
-  | { "security": SecurityAction };
+  | { "security": SecurityAction }
+  | { "invite_external": [string, number] }
+  | { "set_external": [string, ExternalTerms | null] }
+  | { "email": EmailAction };
 
 export type AccountFilter = "all" | "administrators" | "suspended";
 
@@ -123,6 +126,8 @@ identities: Array<IdentitySummary>,
 settings: Array<ChatSetting>,
 /** What the latest [`AccountAction::ChangeSetting`] would erase, if it must be confirmed first. */
 setting_warning: string | null,
+email_addresses: Array<[string, string]>,
+emailed_identities: number,
 };
 
 export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
@@ -534,6 +539,7 @@ is_owner: boolean,
 can_administer: boolean,
 /** Whether the user can invite people who have no account. */
 can_invite: boolean,
+external: ExternalTerms | null,
 };
 
 export type Click = { entry: EntryId, index: number, edit: string | null,
@@ -668,6 +674,17 @@ thread: string | null,
 text: string,
 };
 
+export type EmailAction = { "set_address": { address: string | null, password: string, language: string, } }
+  | { "set_preferences": { sends_missed: boolean, includes_text: boolean, language: string, } }
+  | { "send_invitation": { addresses: Array<string>, language: string, } }
+  | { "invite_identities": { identities: Array<string>, language: string, } };
+
+export type EmailState = { address: string | null, pending: string | null, is_from_provider: boolean, sends_missed: boolean, includes_text: boolean, language: string,
+};
+
+export type ExternalTerms = { ends_ms: number | null,
+};
+
 export type EntryId = number;
 
 export type EntryKind = "message" | "emote" | "notice" | "event" | "info" | "error";
@@ -747,6 +764,7 @@ email: string,
 is_deactivated: boolean,
 /** The IDs of its valid personal invitations. */
 invitations: Array<string>,
+is_external: boolean,
 };
 
 export type InvitationSummary = {
@@ -814,6 +832,7 @@ is_login_expired: boolean,
 has_second_factor: boolean,
 /** Whether they are suspended. */
 is_suspended: boolean,
+external: ExternalTerms | null,
 };
 
 export type Member = {
@@ -1062,6 +1081,7 @@ is_online: boolean,
 is_deleted: boolean,
 /** Whether do not disturb or their quiet hours apply now. */
 has_paused_notifications: boolean,
+is_external: boolean,
 };
 
 export type ProfileStatus = {
@@ -1414,6 +1434,7 @@ calls: CallsState,
 apps: AppsState,
 /** The user's plans, if the view has [them](crate::View::with_plans) and the server supports them. */
 plans: PlansState | null,
+email: EmailState | null,
 /** The user groups. */
 user_groups: UserGroupsState,
 };

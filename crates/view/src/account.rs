@@ -12,11 +12,14 @@ mod away;
 mod claim;
 mod credentials;
 pub(crate) mod directory;
+mod email;
 pub(crate) mod invitations;
 mod login_commands;
 mod passwords;
 mod identities;
 mod security;
+
+use std::collections::BTreeMap;
 
 use chatty_protocol::client::{Failure, Ticket};
 use chatty_protocol::event::Rank;
@@ -37,6 +40,9 @@ use chatty_protocol::features::admin::chat_name::{ChatInfo, SetChatName};
 use chatty_protocol::features::admin::cluster_settings::{
     ClusterSettingList, ErasureWarning, ListClusterSettings, SetClusterSetting,
 };
+use chatty_protocol::features::admin::external::{
+    External, ExternalAccounts, InviteExternal, SetExternal,
+};
 use chatty_protocol::features::admin::free_name::FreeName;
 use chatty_protocol::features::admin::health::HealthReport;
 use chatty_protocol::features::admin::identities::{AssignIdentity, IdentityList};
@@ -54,7 +60,7 @@ use chatty_protocol::types::secret_link::LinkPurpose;
 
 use crate::account::account_list::AccountLoader;
 use crate::account::audit_log::AuditLoader;
-use crate::account::invitations::new_invitation;
+use crate::account::invitations::{expiry_ms, new_invitation};
 use crate::commands::restrictions;
 use crate::composer::Composer;
 use crate::conversations::Conversations;
@@ -80,6 +86,8 @@ pub(crate) enum Refresh {
     Invitations,
     Credentials(Option<RoomId>),
     Identities,
+    /// The identities, once all of a mailing's requests are done.
+    Mailing,
     Restrictions(RoomId),
     Settings,
 }
@@ -100,6 +108,8 @@ struct Administration {
     is_administrator: bool,
     accounts: AccountLoader,
     audit: AuditLoader,
+    /// The external members in the list of accounts or identities that arrives next.
+    external: BTreeMap<AccountId, External>,
 }
 
 /// The conversation ID for requests that belong to no conversation.
@@ -124,6 +134,7 @@ pub(crate) struct Account {
     /// What the server has said so far about the directory that is loading.
     directory_marks: DirectoryMarks,
     administration: Administration,
+    mailing: email::Mailing,
     /// The last warning that was shown. Every server sends it again.
     warned: Option<WrongCodes>,
 }
@@ -205,6 +216,7 @@ impl Account {
         state.chat.can_administer = state.is_owner || self.administration.is_administrator;
         if !state.chat.can_administer {
             state.problems.clear();
+            state.email_addresses.clear();
             (state.accounts, state.audit) = (AccountList::default(), AuditLog::default());
         }
     }
@@ -244,6 +256,7 @@ impl Account {
                     self.state.status = RequestStatus::Failed(translate(&failure));
                 }
             }
+            AccountAction::Email(action) => self.run_email_action(action, session),
             AccountAction::Register(name, password) => {
                 let register = RegisterAccount { name, password, device: self.device() };
                 self.send_request(&register, Refresh::Account, session);
@@ -280,6 +293,15 @@ impl Account {
                     Refresh::Invitations,
                     session,
                 );
+            }
+            AccountAction::InviteExternal(room, people) => {
+                self.state.links.clear();
+                let request = InviteExternal::new(room, expiry_ms(session), people);
+                self.send_request(&request, Refresh::Invitations, session);
+            }
+            AccountAction::SetExternal(account, terms) => {
+                let request = SetExternal::new(account, terms.map(Into::into));
+                self.send_request(&request, Refresh::People, session);
             }
             AccountAction::RevokeInvitation(which) => match RevokeInvitations::parse(&which) {
                 Ok(which) => self.send_request(&which, Refresh::Invitations, session),
@@ -458,6 +480,9 @@ impl Account {
         conversations: &Conversations,
         session: &mut Session,
     ) {
+        if then == Refresh::Mailing && self.continue_mailing(session) {
+            return;
+        }
         self.state.status = RequestStatus::Done;
         self.renewals += u64::from(then == Refresh::Account);
         if let Refresh::RoomsWithout(deleted) = then {
@@ -477,6 +502,7 @@ impl Account {
         let state = &mut self.state;
         if invitations::store(state, update)
             || security::store(&mut state.security, update)
+            || email::store(state, update)
             || passwords::store(state, update)
             || credentials::store(state, update, session)
         {
@@ -491,8 +517,12 @@ impl Account {
         } else if let Some(status) = AdministratorStatus::read(update) {
             self.administration.is_administrator = status.is_administrator;
             self.on_role_changed();
+        } else if let Some(external) = ExternalAccounts::read(update) {
+            self.administration.external = external.accounts.into_iter().collect();
         } else if let Some(page) = AccountPage::read(update) {
-            self.administration.accounts.on_page(page);
+            email::load_addresses(state, &page, session);
+            let external = std::mem::take(&mut self.administration.external);
+            self.administration.accounts.on_page(page, external);
         } else if let Some(page) = AuditPage::read(update) {
             self.administration.audit.on_page(page);
         } else if let Some(offer) = IdentityOffer::read(update) {
@@ -544,7 +574,7 @@ fn refresh(what: Refresh, conversations: &Conversations, session: &mut Session) 
         Refresh::Restrictions(room) => {
             restrictions::load(room, RequestPurpose::Background, conversations, session)
         }
-        Refresh::Identities => identities::load(AccountId::new(0), session),
+        Refresh::Identities | Refresh::Mailing => identities::load(AccountId::new(0), session),
         Refresh::Invitations => {
             session.request_feature(
                 NO_CONVERSATION,

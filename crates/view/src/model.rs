@@ -17,7 +17,9 @@ mod call;
 mod conversation;
 mod credential;
 mod directory;
+mod email;
 mod entry;
+mod external;
 mod file;
 mod identity;
 mod invitation;
@@ -57,9 +59,11 @@ pub use conversation::{
 };
 pub use credential::{CredentialList, CredentialSummary, NewCredential};
 pub use directory::{Directory, DirectoryRoom};
+pub use email::{EmailAction, EmailState};
 pub use entry::{
     Alignment, DeliveryState, EntryId, EntryKind, PendingChange, TextSpan, TimelineEntry,
 };
+pub use external::ExternalTerms;
 pub use file::{
     FileMessage, FileStatus, FileSummary, PreparedFile, Upload, UploadCheck, UploadId, UploadReport,
 };

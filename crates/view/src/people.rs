@@ -83,6 +83,14 @@ impl People {
         self.change = LatestChange::default();
     }
 
+    /// Forgets everyone, and fetches those who are shown again.
+    pub(crate) fn reload(&mut self, session: &Session) {
+        self.profiles.reset();
+        self.searches.reset();
+        self.profiles.fetch_again(session.now());
+        self.on_changed(session);
+    }
+
     fn can_fetch(&self, session: &Session) -> bool {
         self.is_enabled && !self.is_server_too_old && session.client().server().is_some()
     }
@@ -291,6 +299,7 @@ fn render_profile(profile: &UserProfile, session: &Session) -> Profile {
         is_name_ambiguous: profile.is_name_ambiguous,
         is_imported: account.is_imported(),
         is_deleted: profile.is_deleted,
+        is_external: profile.is_external,
         has_paused_notifications: profile
             .pause_ms
             .is_some_and(|(from, until)| (from..until).contains(&session.clock_ms())),

@@ -22,7 +22,7 @@ use crate::tr;
 use crate::translation::{translate_event, translate_failure};
 
 use crate::model::{
-    Author, ConnectionState, ConversationId, DeliveryState, ServerStatus, SiteAway,
+    Author, ConnectionState, ConversationId, DeliveryState, ExternalTerms, ServerStatus, SiteAway,
 };
 use crate::offline::changes::ChangeQueue;
 use crate::requests::RequestPurpose;
@@ -52,6 +52,8 @@ pub(crate) struct Session {
     wants_activity: bool,
     /// The imported rooms to which requests about direct messages may have to go.
     pub(crate) imported: ImportedDirects,
+    /// Set if the user is an external member.
+    pub(crate) external: Option<ExternalTerms>,
 }
 
 /// The connection to the current or last server.
@@ -78,6 +80,7 @@ impl Session {
             changes: None,
             wants_activity: false,
             imported: ImportedDirects::default(),
+            external: None,
         }
     }
 
@@ -158,6 +161,7 @@ impl Session {
         if is_other {
             self.requests.clear();
             self.imported = ImportedDirects::default();
+            self.external = None;
         }
         is_other
     }

@@ -4,6 +4,7 @@ mod apps;
 mod attention;
 mod calls;
 mod execute;
+mod external;
 mod submit;
 mod sending;
 mod imported;

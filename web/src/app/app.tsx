@@ -5,6 +5,7 @@ import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef } 
 import type { Action, ActiveConversation } from "../types";
 import { CallsContext, OwnCallBar, useCalls } from "./calls/calls";
 import { deepEqual } from "./util/deep-equal";
+import { useEmailLanguage } from "./email/email-settings";
 import { t } from "../i18n";
 import { NavigationContext } from "./navigation";
 import { openProfile } from "./people/store";
@@ -151,6 +152,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   useEffect(() => {
     if (isNewOwner && isOwner && chatName === null) setOpen({ kind: "chat_name" });
   }, [isNewOwner, isOwner]);
+  useEmailLanguage(session, snapshot.email);
   const notifications = useNotifications(session, snapshot, go);
   const calls = useCalls(session, snapshot.calls, navigation);
   const { own: ownCall, screens } = calls;

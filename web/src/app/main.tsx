@@ -6,6 +6,7 @@ import { register_service_worker } from "../service-worker/register";
 import { load_machine, prepare_connection } from "../session/browser-env";
 import { type SignIn, Session } from "../session/session";
 import { App } from "./app";
+import { EmailLinkScreen, emailLinkOf } from "./email/email-screens";
 import { guardComposition } from "./input/ime-guard";
 import { LoginScreen } from "./auth/login-screen";
 import { type Credentials, NameTaken } from "./auth/sign-in-form";
@@ -46,6 +47,9 @@ const providerReturn = takeReturn();
 const wasScanned = location.search === "?login=approval";
 if (wasScanned) history.replaceState(null, "", location.pathname + location.hash);
 
+/** The link from an email whose screen is shown. It needs no session. */
+const emailLink = emailLinkOf(location.hash);
+
 let currentSession: Session | undefined;
 /** Whether the login or invitation screen is shown. */
 let isAtLogin = false;
@@ -56,6 +60,7 @@ let provider: ProviderInfo | null = null;
 /** Whether guests need an invitation. Until the server has responded, they may try to join. */
 let isInviteOnly = false;
 let chatName: string | undefined;
+let hasEmail = false;
 /** Resolves when the login screen has waited long enough for that response. */
 let guestPolicyWait: Promise<void> | undefined;
 /** The reset link whose screen is shown. */
@@ -216,11 +221,14 @@ function showReset({ secret, name }: ResetLink): void {
     takeLink();
     if (!currentStep) enter(session, name ?? "");
   };
-  const cancel = () => {
-    takeLink();
-    location.reload();
-  };
-  showScreen(() => <ResetScreen {...{ name, reset, cancel }} current={localSettings.name} />);
+  showScreen(() => (
+    <ResetScreen {...{ name, reset }} cancel={restartWithoutLink} current={localSettings.name} />
+  ));
+}
+
+function restartWithoutLink(): void {
+  takeLink();
+  location.reload();
 }
 
 function show(session: Session): void {
@@ -260,7 +268,7 @@ async function showLogin(reason = ""): Promise<void> {
   currentStep = null;
   loadProvider();
   await (guestPolicyWait ??= loadGuestPolicy((policy) => {
-    ({ isInviteOnly, chatName } = policy);
+    ({ isInviteOnly, chatName, hasEmail } = policy);
     redraw();
   }));
   drawLogin(reason);
@@ -275,6 +283,7 @@ function drawLogin(reason: string): void {
     reason,
     signIn,
     awaitApproval: () => showStep({ kind: "approval" }),
+    requestReset: hasEmail ? () => showStep({ kind: "forgot" }) : undefined,
     name: localSettings.name,
     fullName: localSettings.name && localSettings.pendingFullName,
   };
@@ -330,6 +339,7 @@ void startLanguage((isChosen) => {
     void currentSession?.reloadIfSafe();
 }).then(() => {
   if (resetLink) showReset(resetLink);
+  else if (emailLink) showScreen(() => <EmailLinkScreen link={emailLink} close={restartWithoutLink} />);
   else if (providerReturn) finishAtProvider(providerReturn).catch(onProviderFailure);
   else if (localSettings.name) open().catch(fail);
   else if (wasScanned) showStep({ kind: "approval" });
@@ -344,7 +354,7 @@ onLogout(() => {
 });
 // Handle links that are opened in this tab.
 addEventListener("hashchange", () => {
-  if (resetLink || resetLinkOf(location.hash)) {
+  if (resetLink || resetLinkOf(location.hash) || emailLink || emailLinkOf(location.hash)) {
     location.reload();
     return;
   }

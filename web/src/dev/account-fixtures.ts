@@ -20,7 +20,7 @@ export const initialAccount = (): AccountState => ({
   ...{ status: "idle", is_guest: true, is_owner: false, devices: [], resets: [], reset_links: [] },
   ...{ links: [], created_invitation: null, invitations: [], users: [], rooms: [], identities: [] },
   ...{ read_only: null, restrictions: null, credentials: null, new_credential: null },
-  ...{ settings: [], setting_warning: null },
+  ...{ settings: [], setting_warning: null, email_addresses: [], emailed_identities: 0 },
   security: {
     ...{ status: null, refusal: null, new_factor: null },
     ...{ approval_code: null, waiting_device: null, app_password: null },
@@ -77,6 +77,7 @@ export const identities = (): IdentitySummary[] =>
     full_name: name === "captain" ? "Sam Okafor" : "",
     email: name === "weather" ? "" : `${name}@example.org`,
     is_deactivated: false,
+    is_external: name === "captain",
     invitations: name === "captain" ? ["00000000002a"] : [],
   }));
 
@@ -127,6 +128,7 @@ export const accounts = (): ManagedUser[] =>
     is_login_expired: false,
     has_second_factor: false,
     is_suspended: false,
+    external: null,
     ...DETAILS[nick],
   }));
 

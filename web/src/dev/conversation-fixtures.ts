@@ -37,6 +37,7 @@ export const profile = (nick: string): Profile => ({
   ...{ account: `account-${nick}`, nick, name: "", title: "", time_zone: "", status: null, photo: null },
   ...{ is_name_ambiguous: false, is_imported: false, is_online: true, is_deleted: false },
   has_paused_notifications: false,
+  is_external: false,
 });
 
 // A test's entries must not share IDs with those that its page has made.

@@ -44,7 +44,7 @@ function initialState(): State {
   const others = ["cook", "skipper", "radio", "engineer", "mate"];
   return {
     me: "bosun",
-    chat: { name: null, is_owner: false, can_administer: false, can_invite: false },
+    chat: { name: null, is_owner: false, can_administer: false, can_invite: false, external: null },
     offers_password: false,
     identity_offer: null,
     renewal: null,
@@ -77,6 +77,7 @@ function initialState(): State {
     calls: { is_enabled: false, attachment: 1, calls: [], connection: null },
     apps: { apps: [], status: "done", environment: null, draft_recipient: null },
     plans: { reminders: [], scheduled: [], drafts: [], status: "idle", may_still_be_sent: false },
+    email: null,
     user_groups: { names: [], groups: [], status: "idle" },
     account: initialAccount(),
     people: {

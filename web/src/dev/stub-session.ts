@@ -147,6 +147,7 @@ export class StubSession implements ChatSession {
       ...{ me, chat, connection, servers, problems, push, search, activity, rooms, calls, apps },
       ...{ offers_password, identity_offer, renewal, sites_away, clock_ms, uploads, upload_checks },
       plans: rest.plans,
+      email: rest.email,
       user_groups: rest.user_groups,
       conversations: Object.values(this.state.conversations).map((one) => {
         const { id, name, is_private, is_favourite, is_archived, group, can_add_people } = one;

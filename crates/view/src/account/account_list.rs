@@ -1,8 +1,13 @@
 //! Loads the administrators' list of accounts, page by page.
 
+use std::collections::BTreeMap;
+
 use chatty_protocol::client::Ticket;
-use chatty_protocol::features::admin::account_list::{AccountFilter, AccountPage, ListAccounts};
+use chatty_protocol::features::admin::account_list::{
+    AccountFilter, AccountInfo, AccountPage, ListAccounts,
+};
 use chatty_protocol::features::admin::census::GetCensus;
+use chatty_protocol::features::admin::external::External;
 use chatty_protocol::id::AccountId;
 
 use crate::account::{LoadResult, NO_CONVERSATION};
@@ -20,6 +25,8 @@ pub(super) struct AccountLoader {
     /// The latest request's ticket, and its page once that has arrived.
     ticket: Option<Ticket>,
     page: Option<AccountPage>,
+    /// The external members on that page.
+    external: BTreeMap<AccountId, External>,
     /// Whether that request is a census, because the server is too old to search.
     is_census: bool,
     /// They replace the list once there are `wanted` of them, so that a reload doesn't shorten it.
@@ -62,9 +69,9 @@ impl AccountLoader {
         (self.ticket, self.page, self.is_census) = (Some(session.last_ticket()), None, false);
     }
 
-    pub(super) fn on_page(&mut self, page: AccountPage) {
+    pub(super) fn on_page(&mut self, page: AccountPage, external: BTreeMap<AccountId, External>) {
         if page.request == self.request {
-            self.page = Some(page);
+            (self.page, self.external) = (Some(page), external);
         }
     }
 
@@ -100,7 +107,11 @@ impl AccountLoader {
         let page = self.page.take().unwrap_or_default();
         // A user who is renamed between two pages can be on both.
         self.loaded.retain(|user| page.accounts.iter().all(|new| new.account != user.account));
-        self.loaded.extend(page.accounts.into_iter().map(ManagedUser::from));
+        let user = |info: AccountInfo| ManagedUser {
+            external: self.external.get(&info.account).copied().map(Into::into),
+            ..info.into()
+        };
+        self.loaded.extend(page.accounts.into_iter().map(user));
         self.request.after = page.next;
         let has_more = self.request.after.is_some() && self.loaded.len() < LISTED_MAX;
         if has_more && self.loaded.len() < self.wanted {

@@ -77,6 +77,10 @@ impl Account {
         });
     }
 
+    pub(crate) fn forget_directory(&mut self) {
+        self.state.directory.rooms.clear();
+    }
+
     pub(crate) fn on_directory_marks(&mut self, marks: DirectoryMarks) {
         self.directory_marks.archived.extend(marks.archived);
         self.directory_marks.restricted.extend(marks.restricted);

@@ -17,6 +17,7 @@ const IDENTITIES_MAX: usize = 100_000;
 impl Account {
     /// Merges a chunk into the list, so that a reload doesn't empty it meanwhile. Identities are never removed.
     pub(super) fn store_identities(&mut self, chunk: IdentityList, session: &mut Session) {
+        let external = std::mem::take(&mut self.administration.external);
         let all = &mut self.state.identities;
         let mut page_end = None;
         for ImportedIdentity {
@@ -38,6 +39,7 @@ impl Account {
                 email: details.contact.email,
                 is_deactivated: details.contact.is_deactivated,
                 invitations: details.invitations.iter().map(|(id, _)| id.to_string()).collect(),
+                is_external: external.contains_key(&id),
             };
             let (at, has_room) =
                 (all.partition_point(|other| other.id < id), all.len() < IDENTITIES_MAX);

@@ -40,7 +40,7 @@ fn parse(arguments: &str) -> Result<Option<RevokeInvitations>, String> {
 /// Stores an update about invitations. Returns whether it was one.
 pub(crate) fn store(state: &mut AccountState, update: &Fact) -> bool {
     if let Some(created) = CreatedInvitation::read(update) {
-        state.links = created.links;
+        (state.links, state.invitation_secret) = (created.links, created.secret);
         state.created_invitation = created.info.as_ref().map(Into::into);
     } else if let Some(piece) = InvitationList::read(update) {
         if piece.is_first {
@@ -136,9 +136,14 @@ impl Account {
     }
 }
 
+/// When an invitation that is created now expires.
+pub(super) fn expiry_ms(session: &Session) -> u64 {
+    session.clock_ms().saturating_add(VALID_MS)
+}
+
 /// The request for a new invitation to a room, or only to the chat.
 pub(super) fn new_invitation(room: Option<RoomId>, people: u32, session: &Session) -> Invite {
-    Invite { room, until_ms: session.clock_ms().saturating_add(VALID_MS), people }
+    Invite { room, until_ms: expiry_ms(session), people }
 }
 
 /// Runs `/invitations`.

@@ -20,6 +20,7 @@ impl Conversations {
         let rejoin = session.client().rejoin(closed.room);
         let Some(conversation) = self.listed.get_mut(&id) else { return };
         let is_private = conversation.join_policy == Door::Invited;
+        let is_external = session.external.is_some();
         let (cause, advice) = match &closed.why {
             ClosedWhy::Kicked { by, reason }
                 if Cause::from_english(reason) == Some(Cause::RoomDeleted) =>
@@ -33,12 +34,14 @@ impl Conversations {
                 let command = if is_private { "/new" } else { "/join" };
                 (
                     cause,
-                    Some(tr!(
-                        "view-recreate-hint",
-                        "{command} {name} creates a new one.",
-                        command,
-                        name
-                    )),
+                    (!is_external).then(|| {
+                        tr!(
+                            "view-recreate-hint",
+                            "{command} {name} creates a new one.",
+                            command,
+                            name
+                        )
+                    }),
                 )
             }
             ClosedWhy::Kicked { by, reason } => {
@@ -49,7 +52,7 @@ impl Conversations {
                     Rejoin::Banned => {
                         (tr!("view-you-were-banned", "{by} banned you from {name}", by, name), None)
                     }
-                    Rejoin::Allowed if !is_private => (
+                    Rejoin::Allowed if !is_private && !is_external => (
                         tr!("view-you-were-removed", "{by} removed you from {name}", by, name),
                         Some(join_again(name)),
                     ),
@@ -68,7 +71,7 @@ impl Conversations {
             }
             ClosedWhy::Left => (
                 tr!("view-left-elsewhere", "You left on another device"),
-                Some(advice_after_leaving(conversation)),
+                Some(advice_after_leaving(conversation, session)),
             ),
         };
         let text = advice.map_or_else(
@@ -81,8 +84,9 @@ impl Conversations {
 }
 
 /// How a user gets back into a room that they left. Only moderators can rejoin a private room on their own.
-pub(crate) fn advice_after_leaving(conversation: &Conversation) -> String {
-    if conversation.join_policy == Door::Invited && conversation.rank < Some(Rank::Op) {
+pub(crate) fn advice_after_leaving(conversation: &Conversation, session: &Session) -> String {
+    let is_locked = conversation.join_policy == Door::Invited && conversation.rank < Some(Rank::Op);
+    if is_locked || session.external.is_some() {
         return needs_invitation();
     }
     join_again(&conversation.name)

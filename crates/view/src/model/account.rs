@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     AccountFilter, AccountList, AuditLog, ChatSetting, ChatSummary, CredentialList, Directory,
-    IdentitySummary, InvitationSummary, NewCredential, Presence, RestrictionKind, Role,
-    RoomRestrictions, SecurityAction, SecurityState,
+    EmailAction, EmailState, ExternalTerms, IdentitySummary, InvitationSummary, NewCredential,
+    Presence, RestrictionKind, Role, RoomRestrictions, SecurityAction, SecurityState,
 };
 use crate::account::user_commands::PasswordChange;
 use crate::tr;
@@ -174,6 +174,12 @@ pub enum AccountAction {
     LoadOlderAudit,
     /// Concerns [`AccountState::security`].
     Security(SecurityAction),
+    /// Like [`Self::Invite`], but newcomers become external members.
+    InviteExternal(#[cfg_attr(feature = "ts", ts(type = "string"))] RoomId, u32),
+    /// Makes a user an external member on these terms, or without any a full member.
+    SetExternal(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId, Option<ExternalTerms>),
+    /// Needs [`Snapshot::email`](super::Snapshot::email).
+    Email(EmailAction),
 }
 
 /// The results of [`AccountAction`]s.
@@ -202,6 +208,9 @@ pub struct AccountState {
     /// The latest invitation: one link for programs, and one for each web address.
     #[cfg_attr(feature = "ts", ts(type = "Array<string>"))]
     pub links: Vec<Secret>,
+    /// The secret of `links`.
+    #[serde(skip)]
+    pub(crate) invitation_secret: Secret,
     /// The invitation of `links`. Older servers do not describe it.
     pub created_invitation: Option<InvitationSummary>,
     /// The active invitations that the user can revoke, newest first.
@@ -239,6 +248,14 @@ pub struct AccountState {
     pub settings: Vec<ChatSetting>,
     /// What the latest [`AccountAction::ChangeSetting`] would erase, if it must be confirmed first.
     pub setting_warning: Option<String>,
+    /// See [`Snapshot::email`](super::Snapshot::email).
+    #[serde(skip)]
+    pub(crate) email: Option<EmailState>,
+    /// The confirmed addresses of the users in `accounts`.
+    #[cfg_attr(feature = "ts", ts(type = "Array<[string, string]>"))]
+    pub email_addresses: Vec<(AccountId, String)>,
+    /// How many emails the latest [`EmailAction::InviteIdentities`] has queued.
+    pub emailed_identities: usize,
     /// The `/password` dialogue in progress.
     #[serde(skip)]
     pub(crate) password_change: PasswordChange,

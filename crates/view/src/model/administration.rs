@@ -6,7 +6,7 @@ use chatty_protocol::id::AccountId;
 use serde::{Deserialize, Serialize};
 
 use super::account::presence_of;
-use super::{Author, Presence, RequestStatus, Role, UserSummary};
+use super::{Author, ExternalTerms, Presence, RequestStatus, Role, UserSummary};
 use crate::translation::translate;
 
 /// Which accounts to list.
@@ -82,6 +82,8 @@ pub struct ManagedUser {
     pub has_second_factor: bool,
     /// Whether they are suspended.
     pub is_suspended: bool,
+    /// Set if they are an external member.
+    pub external: Option<ExternalTerms>,
 }
 
 /// The result of [`AccountAction::LoadAudit`](super::AccountAction::LoadAudit).
@@ -165,6 +167,7 @@ impl From<AccountInfo> for ManagedUser {
             is_login_expired: info.is_login_expired,
             has_second_factor: info.has_second_factor,
             is_suspended: info.suspension.is_some(),
+            external: None,
         }
     }
 }

@@ -33,6 +33,8 @@ pub struct IdentitySummary {
     pub is_deactivated: bool,
     /// The IDs of its valid personal invitations.
     pub invitations: Vec<String>,
+    /// Whether it was a guest there. Its invitation then makes an external member, unless anyone can join.
+    pub is_external: bool,
 }
 
 /// Whom a personal invitation is for.

@@ -4,6 +4,8 @@ use chatty_protocol::features::admin::chat_name::ChatInfo;
 use chatty_protocol::features::invite::InvitationInfo;
 use serde::Serialize;
 
+use super::ExternalTerms;
+
 /// The chat as a whole, and the user's role in it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
@@ -17,6 +19,8 @@ pub struct ChatSummary {
     pub can_administer: bool,
     /// Whether the user can invite people who have no account.
     pub can_invite: bool,
+    /// Set if the user is an external member. Don't offer to browse or create rooms, start groups, invite or add emoji.
+    pub external: Option<ExternalTerms>,
 }
 
 /// An active invitation.
@@ -44,7 +48,7 @@ pub struct InvitationSummary {
 
 impl From<ChatInfo> for ChatSummary {
     fn from(ChatInfo { name, is_owner, can_invite, .. }: ChatInfo) -> Self {
-        Self { name, is_owner, can_administer: is_owner, can_invite }
+        Self { name, is_owner, can_administer: is_owner, can_invite, external: None }
     }
 }
 

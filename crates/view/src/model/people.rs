@@ -59,6 +59,8 @@ pub struct Profile {
     pub is_deleted: bool,
     /// Whether do not disturb or their quiet hours apply now.
     pub has_paused_notifications: bool,
+    /// Whether they are an external member. Show it beside their name.
+    pub is_external: bool,
 }
 
 impl Profile {
@@ -68,8 +70,10 @@ impl Profile {
         let pause = self
             .has_paused_notifications
             .then(|| crate::tr!("view-has-paused", "notifications paused"));
+        let external = self.is_external.then(|| crate::tr!("external-member", "External member"));
         let parts = [
             &self.name,
+            &external.unwrap_or_default(),
             &pause.unwrap_or_default(),
             &self.title,
             &status.unwrap_or_default(),

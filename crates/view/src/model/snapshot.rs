@@ -57,6 +57,8 @@ pub struct Snapshot {
     pub apps: super::AppsState,
     /// The user's plans, if the view has [them](crate::View::with_plans) and the server supports them.
     pub plans: Option<super::PlansState>,
+    /// The user's email. If absent, the chat sends none, so don't mention it.
+    pub email: Option<super::EmailState>,
     /// The user groups.
     pub user_groups: super::UserGroupsState,
 }

@@ -12,6 +12,7 @@ use chatty_protocol::features::Tell;
 use chatty_protocol::features::account::favourites::Favourites;
 use chatty_protocol::features::account::settings::Settings;
 use chatty_protocol::features::admin::chat_name::ChatInfo;
+use chatty_protocol::features::admin::external::ExternalStatus;
 use chatty_protocol::features::admin::identities::OwnIdentities;
 use chatty_protocol::features::admin::offline::OfflinePolicy;
 use chatty_protocol::features::members::member_list::MembersUpdate;
@@ -47,8 +48,13 @@ const PAGES_MAX: usize = 200;
 /// The delay before changes are stored. Removals are stored at once.
 const SAVE_DELAY: Duration = Duration::from_secs(1);
 /// The updates that are stored with the list.
-const STORED_UPDATES: [u16; 4] =
-    [Favourites::NUMBER, Settings::NUMBER, ChatInfo::NUMBER, OwnIdentities::NUMBER];
+const STORED_UPDATES: [u16; 5] = [
+    Favourites::NUMBER,
+    Settings::NUMBER,
+    ChatInfo::NUMBER,
+    OwnIdentities::NUMBER,
+    ExternalStatus::NUMBER,
+];
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cache {
@@ -99,7 +105,7 @@ impl Cache {
                     }
                 }
                 Record::Names(names) => profiles.restore(names),
-                Record::List(_) => {}
+                Record::List(_) | Record::EarlierNames => {}
             }
         }
         (cache, list.updates)
@@ -188,7 +194,7 @@ impl Cache {
     ) {
         let is_removal = if STORED_UPDATES.contains(&update.number) {
             self.updates.insert(update.number, update.clone());
-            false
+            update.number == ExternalStatus::NUMBER
         } else if let Some(room) = described_by(update) {
             self.room_updates.insert((room, update.number), update.clone());
             false

@@ -29,6 +29,8 @@ pub(super) enum Record {
     /// A conversation's latest messages, oldest first, and whether there are older ones.
     Page(SavedConversationId, Vec<Line>, bool),
     Room(SavedConversationId, RoomDetails),
+    /// Names as they were stored before there were external members. They are ignored.
+    EarlierNames,
     Names(Vec<StoredName>),
 }
 
@@ -77,7 +79,7 @@ impl Record {
     pub(super) fn key(&self) -> String {
         match self {
             Self::List(_) => LIST_KEY.to_owned(),
-            Self::Names(_) => NAMES_KEY.to_owned(),
+            Self::Names(_) | Self::EarlierNames => NAMES_KEY.to_owned(),
             Self::Page(conv, ..) => page_key(conv.clone().into()),
             Self::Room(conv, _) => details_key(conv.clone().into()),
         }

@@ -35,6 +35,7 @@ pub(crate) struct StoredName {
     nick: String,
     name: String,
     is_ambiguous: bool,
+    is_external: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -227,21 +228,23 @@ impl Profiles {
         }
     }
 
-    /// The full names, for the offline cache.
+    /// The full names and the external members, for the offline cache.
     pub(crate) fn stored_names(&self) -> Vec<StoredName> {
         let stored = |it: &UserProfile| StoredName {
             account: it.account,
             nick: it.nick.clone(),
             name: it.name.clone(),
             is_ambiguous: it.is_name_ambiguous,
+            is_external: it.is_external,
         };
-        self.loaded().filter(|profile| !profile.name.is_empty()).map(stored).collect()
+        self.loaded().filter(|it| !it.name.is_empty() || it.is_external).map(stored).collect()
     }
 
     pub(crate) fn restore(&mut self, names: Vec<StoredName>) {
-        for StoredName { account, nick, name, is_ambiguous } in names {
+        for StoredName { account, nick, name, is_ambiguous, is_external } in names {
             let mut profile = UserProfile::new(account, nick);
             (profile.name, profile.is_name_ambiguous) = (name, is_ambiguous);
+            profile.is_external = is_external;
             self.insert(profile);
         }
     }

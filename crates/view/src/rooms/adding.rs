@@ -74,12 +74,13 @@ impl Rooms {
         &self,
         conv: ConversationId,
         conversations: &Conversations,
+        session: &Session,
     ) -> bool {
         let has_rank = conversations.get(&conv).is_some_and(|room| {
             let least = if room.join_policy == Door::Open { Rank::Member } else { Rank::Op };
             room.listed_at.is_some() && room.rank >= Some(least)
         });
-        has_rank && !self.is_archived(conv)
+        has_rank && !self.is_archived(conv) && session.external.is_none()
     }
 
     pub(crate) fn add_people(&mut self, room: RoomId, nicks: Vec<String>, session: &mut Session) {
@@ -105,7 +106,7 @@ impl Rooms {
         self.offer = Offer::default();
         if let ConversationId::Room(room) = conv
             && text.contains('@')
-            && self.can_add_people(conv, conversations)
+            && self.can_add_people(conv, conversations, session)
             && !is_server_too_old(session)
         {
             self.offer.room = Some(room);

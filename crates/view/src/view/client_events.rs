@@ -4,6 +4,7 @@ use chatty_protocol::client::ClientEvent;
 use chatty_protocol::event::Body;
 use chatty_protocol::features::Tell as _;
 use chatty_protocol::features::account::second_factor::WrongCodes;
+use chatty_protocol::features::admin::external::ExternalStatus;
 use chatty_protocol::features::admin::identities::OwnIdentities;
 use chatty_protocol::features::admin::server_list::ServersUpdate;
 use chatty_protocol::features::durability::{ChangeStatus, STORED_WARNING};
@@ -153,6 +154,8 @@ impl View {
                 _ => tr!("view-change-stored", STORED_WARNING),
             };
             self.show_in_active(EntryKind::Info, text);
+        } else if let Some(status) = ExternalStatus::read(update) {
+            self.on_external_status(status);
         } else if let Some(warning) = WrongCodes::read(update) {
             self.account.on_wrong_codes(warning, &mut self.conversations, &self.session);
         } else if let Some(is) = RoomDetails::read(update) {

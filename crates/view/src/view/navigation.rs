@@ -106,6 +106,7 @@ impl View {
         };
         match self.conversations.iter().min_by_key(first).map(|(conv, _)| *conv) {
             Some(conv) => self.activate(conv),
+            None if self.session.external.is_some() => self.open_without_rooms(),
             None => {
                 let landing = self.navigation.landing().to_owned();
                 self.join(&landing);
@@ -197,6 +198,7 @@ impl View {
         match conv {
             ConversationId::Room(_)
                 if self.conversations.iter().len() == 1
+                    && self.session.external.is_none()
                     && conv == self.navigation.landing_room(&self.conversations) =>
             {
                 let text = tr!(
@@ -257,7 +259,7 @@ impl View {
                 "view-you-left-room",
                 "You left {name}. {advice}",
                 name = conversation.name,
-                advice = advice_after_leaving(conversation)
+                advice = advice_after_leaving(conversation, &self.session)
             );
             self.show_note(conv, EntryKind::Error, text);
         }

@@ -16,8 +16,8 @@ use crate::conversations::divider::first_unread_in;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::{self, EntryLocation, NewerEntries, Window};
 use crate::model::{
-    ActiveConversation, Author, ConversationId, ConversationSummary, EntryId, EntryKind,
-    HistoryState, Snapshot, TimelineEntry, Viewport,
+    ActiveConversation, Author, ChatSummary, ConversationId, ConversationSummary, EntryId,
+    EntryKind, HistoryState, Snapshot, TimelineEntry, Viewport,
 };
 use crate::text::{MentionMatcher, mentions_me, spans};
 use crate::translation::translate;
@@ -28,7 +28,10 @@ impl View {
     pub fn snapshot(&self, viewport: &Viewport) -> Snapshot {
         Snapshot {
             me: self.session.client().called().to_owned(),
-            chat: self.account.state().chat.clone(),
+            chat: ChatSummary {
+                external: self.session.external,
+                ..self.account.state().chat.clone()
+            },
             offers_password: self.account.should_offer_password(),
             identity_offer: self.account.claim.render(),
             renewal: self.account.renewal(self.session.clock_ms()),
@@ -47,6 +50,7 @@ impl View {
             calls: self.render_calls(),
             apps: self.render_apps(),
             plans: self.render_plans(),
+            email: self.account.state().email.clone(),
             user_groups: self.user_groups.clone(),
             uploads: self.files.render_uploads(),
             upload_checks: self.files.uploads.checks().to_vec(),
@@ -123,7 +127,11 @@ impl View {
                     }
                     ConversationId::Room(_) => None,
                 },
-                can_add_people: self.rooms.can_add_people(*conv, &self.conversations),
+                can_add_people: self.rooms.can_add_people(
+                    *conv,
+                    &self.conversations,
+                    &self.session,
+                ),
                 is_imported,
                 is_dormant: dormant.contains(conv) && !is_used,
             }
@@ -214,7 +222,7 @@ impl View {
             is_favourite: self.rooms.is_favourite(conv, &self.session),
             is_archived,
             group: self.rooms.group(conv, &self.session),
-            can_add_people: self.rooms.can_add_people(conv, &self.conversations),
+            can_add_people: self.rooms.can_add_people(conv, &self.conversations, &self.session),
             can_archive: is_moderator,
             can_pin: is_moderator && !is_archived,
             added_by: self.rooms.added_by(conv),

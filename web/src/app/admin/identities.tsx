@@ -7,11 +7,13 @@ import type { AccountState, IdentitySummary, UserSummary } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { Confirm, ConfirmButton } from "../components/confirm";
 import { Icon } from "../components/icon";
+import { EmailIdentities } from "../email/email-invitations";
 import { List, type PageProps, Row, Search, UserForm, matches, useLoad } from "./parts";
 
 export function Identities({ session, snapshot, state }: PageProps & { state: AccountState }): JSX.Element {
   const [query, setQuery] = useState("");
   useLoad(snapshot, () => session.act({ account: "load_users" }));
+  const hasEmail = snapshot.email !== null;
   const found = state.identities
     .filter(({ name, source_id, holder, full_name, email }) =>
       matches(query, name, full_name, email, source_id, holder ?? ""),
@@ -20,9 +22,17 @@ export function Identities({ session, snapshot, state }: PageProps & { state: Ac
   return (
     <>
       <small>{tx("imported-invite-hint", { command: <code lang="en">chatty identity invite</code> })}</small>
+      {state.identities.some(({ is_external, holder }) => is_external && holder === null) && (
+        <small class={session.allowsGuests() ? "warning" : ""}>
+          {session.allowsGuests() ? t("external-imported-open") : t("external-imported")}
+        </small>
+      )}
+      {hasEmail && <EmailIdentities session={session} identities={state.identities} />}
       <Search label={t("admin-search-imported")} {...{ query, setQuery }} />
       <List items={found} status="done">
-        {(identity) => <IdentityRow key={identity.id} {...{ session, identity }} users={state.users} />}
+        {(identity) => (
+          <IdentityRow key={identity.id} {...{ session, identity, hasEmail }} users={state.users} />
+        )}
       </List>
     </>
   );
@@ -32,9 +42,10 @@ interface Props {
   session: ChatSession;
   identity: IdentitySummary;
   users: UserSummary[];
+  hasEmail: boolean;
 }
 
-function IdentityRow({ session, identity, users }: Props): JSX.Element {
+function IdentityRow({ session, identity, users, hasEmail }: Props): JSX.Element {
   const { id, source, source_id: sourceId, holder, email, invitations } = identity;
   const name = identity.full_name ? `${identity.full_name} (${identity.name})` : identity.name;
   const status = holder === null ? t("imported-unassigned") : t("imported-assigned", { holder });
@@ -60,6 +71,7 @@ function IdentityRow({ session, identity, users }: Props): JSX.Element {
       note={email ? `${email} · ${status}` : status}
       tags={[
         identity.is_bot && t("imported-bot"),
+        identity.is_external && holder === null && t("external-imported-tag"),
         identity.is_deactivated && t("imported-deactivated"),
         invitations.length > 0 && t("imported-invited"),
       ]}
@@ -72,6 +84,7 @@ function IdentityRow({ session, identity, users }: Props): JSX.Element {
         users={users}
         onChosen={setChosen}
       />
+      {hasEmail && <EmailIdentities session={session} identities={[identity]} />}
       <div>
         {invitations.length > 0 && (
           <ConfirmButton

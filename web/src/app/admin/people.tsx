@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { t } from "../../i18n";
 import type { AccountFilter, AccountList, ChatRole, ManagedUser, Presence } from "../../types";
 import { Avatar } from "../components/avatar";
-import { formatDuration } from "../util/time-format";
+import { formatDuration, formatShortDay } from "../util/time-format";
 import { Identities } from "./identities";
 import { Failure, List, type PageProps, PageTabs, Row, Search, useLoad, useSettled } from "./parts";
 import { UserActions } from "./user-actions";
@@ -41,20 +41,26 @@ export function PeoplePage(props: PageProps): JSX.Element {
       {hasIdentities && page === "imported" ? (
         <Identities {...props} state={state} />
       ) : (
-        <Users {...props} list={state.accounts} />
+        <Users {...props} list={state.accounts} addresses={new Map(state.email_addresses)} />
       )}
       <Failure status={state.status} />
     </>
   );
 }
 
-function Users({ list, ...props }: PageProps & { list: AccountList }): JSX.Element {
+interface UsersProps extends PageProps {
+  list: AccountList;
+  /** Email addresses by account. */
+  addresses: Map<string, string>;
+}
+
+function Users({ list, addresses, ...props }: UsersProps): JSX.Element {
   const { session, snapshot } = props;
   const [query, setQuery] = useState(props.person?.nick ?? "");
   const [filter, setFilter] = useState<AccountFilter>("all");
   const searched = useSettled(query);
   const load = (): void => session.act({ account: { load_accounts: { query: searched, filter } } });
-  useLoad(snapshot, load, [searched, filter]);
+  useLoad(snapshot, load, [searched, filter, snapshot.email !== null]);
   const loadMore = (): void => session.act({ account: "load_more_accounts" });
   return (
     <>
@@ -73,7 +79,9 @@ function Users({ list, ...props }: PageProps & { list: AccountList }): JSX.Eleme
         </select>
       </div>
       <List items={list.users} status={list.status} loadMore={list.has_more ? loadMore : undefined}>
-        {(user) => <UserRow key={user.account} {...props} user={user} />}
+        {(user) => (
+          <UserRow key={user.account} {...props} user={user} address={addresses.get(user.account)} />
+        )}
       </List>
       <Failure status={list.status} retry={load} />
     </>
@@ -88,19 +96,33 @@ function describePresence(presence: Presence, now: number): string {
   return t("admin-note-offline-for", { duration: formatDuration(Math.max(now - since, 0)) });
 }
 
-function UserRow({ session, snapshot, person, user }: PageProps & { user: ManagedUser }): JSX.Element {
-  const { account, nick } = user;
+interface RowProps extends PageProps {
+  user: ManagedUser;
+  address: string | undefined;
+}
+
+function UserRow({ session, snapshot, person, user, address }: RowProps): JSX.Element {
+  const { account, nick, external } = user;
   return (
     <Row
       picture={<Avatar {...{ account, nick }} />}
       name={user.full_name || nick}
       note={
         <>
-          <bdi>@{nick}</bdi> · {describePresence(user.presence, snapshot.clock_ms)}
+          <bdi>@{nick}</bdi> ·{" "}
+          {address && (
+            <>
+              <bdi>{address}</bdi> ·{" "}
+            </>
+          )}
+          {describePresence(user.presence, snapshot.clock_ms)}
         </>
       }
       tags={[
         user.role !== "member" && t(ROLES[user.role]),
+        external !== null && t("external-tag"),
+        external?.ends_ms != null &&
+          t("external-ends", { day: formatShortDay(external.ends_ms, snapshot.clock_ms) }),
         user.is_linked ? t("admin-note-linked") : user.is_guest && t("admin-note-no-password"),
         user.has_second_factor && t("admin-note-second-factor"),
         user.is_login_expired && t("admin-note-login-expired"),

@@ -8,6 +8,7 @@ import type { ChatSession } from "../chat-session";
 import { ConfirmButton } from "../components/confirm";
 import { Field } from "../components/request-form";
 import { DeleteAccount } from "../dialogs/delete-account";
+import { Conversion, EndDate } from "../external/external-admin";
 import { useNavigation } from "../navigation";
 import { ResetButton } from "./reset-button";
 
@@ -27,9 +28,11 @@ export function UserActions({ isOwner, ...props }: Props & { isOwner: boolean })
       {user.is_provider_admin && <p>{t("admin-provider-admin")}</p>}
       {!canManage && <p>{isOwner ? t("admin-you-are-owner") : t("admin-owner-manages")}</p>}
       <div>
-        {canManage && isOwner && <Roles {...props} />}
+        {canManage && isOwner && !user.external && <Roles {...props} />}
+        {canManage && <Conversion {...props} />}
         <button onClick={() => openDialog({ kind: "audit", person: user })}>{t("admin-show-audit")}</button>
       </div>
+      {canManage && user.external && <EndDate key={user.external.ends_ms} {...props} terms={user.external} />}
       {canManage && (
         <div>
           <Suspension {...props} />
@@ -115,7 +118,7 @@ function OwnerActions({ session, user }: Props): JSX.Element {
         </ConfirmButton>
       )}
       <DeleteAccount {...{ session, user }} />
-      {isActive && (
+      {isActive && !user.external && (
         <ConfirmButton
           title={t("admin-transfer-question", { nick })}
           action={t("admin-transfer-ownership")}

@@ -1,10 +1,11 @@
-// Finds out the chat's name, and whether guests can join. If they can't, the login screen only offers to log in.
+// Finds out what the login screen depends on: the chat's name, whether guests can join, and whether it sends email.
 
 import { localSettings } from "../local-settings";
 
 interface GuestPolicy {
   isInviteOnly: boolean;
   chatName: string | undefined;
+  hasEmail: boolean;
 }
 
 /** How long the login screen waits for the response. */
@@ -26,9 +27,10 @@ async function askServer(): Promise<GuestPolicy> {
   const cluster = (await response.json()) as {
     guests?: string;
     chat?: string;
+    email?: boolean;
     pages?: string[];
     direct?: string[];
   };
   localSettings.servers = [...(cluster.pages ?? []), ...(cluster.direct ?? [])];
-  return { isInviteOnly: cluster.guests === "no", chatName: cluster.chat };
+  return { isInviteOnly: cluster.guests === "no", chatName: cluster.chat, hasEmail: cluster.email === true };
 }

@@ -8,6 +8,7 @@ import { ClusterLogo } from "../components/cluster-logo";
 import { ConfirmButton } from "../components/confirm";
 import { LanguageSelect } from "../components/language-select";
 import { TaskForm } from "../components/task-form";
+import { RequestReset } from "../email/email-screens";
 import { useTask } from "../people/use-task";
 import { FactorSetup } from "../security/factor-setup";
 import { type KnownLogin, PasswordForm } from "./password-form";
@@ -18,7 +19,7 @@ import { type Send, randomSeed } from "./requests";
 export type LoginStep =
   | { kind: "code" | "enrol"; known: KnownLogin }
   | { kind: "first_login" | "link"; confirmation: Confirmation }
-  | { kind: "approval" | "expired" }
+  | { kind: "approval" | "expired" | "forgot" }
   | { kind: "failed"; reason: string; details: string };
 
 interface Props {
@@ -61,7 +62,7 @@ export function LoginSteps(props: Props) {
           </ConfirmButton>
         ) : (
           <button class={step.kind === "failed" ? "primary" : "link"} onClick={cancel}>
-            {step.kind === "failed" ? t("signin-back") : t("app-cancel")}
+            {step.kind === "failed" || step.kind === "forgot" ? t("signin-back") : t("app-cancel")}
           </button>
         )}
         <LanguageSelect />
@@ -105,6 +106,8 @@ function Content(props: Props) {
       return <LinkAccount {...props} {...step.confirmation} />;
     case "approval":
       return <AwaitApproval {...props} />;
+    case "forgot":
+      return <RequestReset />;
     case "expired":
       return <Expired {...props} />;
     case "failed":

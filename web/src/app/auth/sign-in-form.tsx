@@ -31,6 +31,8 @@ export interface SignInProps {
   provider?: ProviderInfo | null;
   /** Starts logging in by approval on another device. */
   awaitApproval?: () => void;
+  /** Asks for a reset link by email. Absent if the chat sends none. */
+  requestReset?: (() => void) | undefined;
 }
 
 interface Props extends SignInProps {
@@ -55,6 +57,7 @@ export function SignInForm(props: Props) {
     reason = "",
     provider,
     awaitApproval,
+    requestReset,
   } = props;
   const [typedName, setTypedName] = useState(knownFullName || known);
   /** Null while the nickname follows the name. */
@@ -169,7 +172,14 @@ export function SignInForm(props: Props) {
           {t("approving-log-in")}
         </button>
       )}
-      {mode === "login" && <ForgotPassword />}
+      {mode === "login" &&
+        (requestReset ? (
+          <button type="button" class="link" onClick={requestReset}>
+            {t("email-forgot")}
+          </button>
+        ) : (
+          <ForgotPassword />
+        ))}
       {props.children}
       <LanguageSelect />
     </form>

@@ -1,7 +1,8 @@
 // A person's name. Whatever tells them apart from others of that name follows it: their handle, or the tag of a webhook
-// or an imported user.
+// or an imported user. External members are labelled too.
 
 import type { JSX } from "preact";
+import { ExternalTag } from "../external/external-tag";
 import { bareName, handleBeside, shownTag, tagText } from "../people/names";
 import { type PersonRef, usePeople } from "../people/use-people";
 
@@ -19,6 +20,7 @@ export function AuthorName({ author }: { author: PersonRef }): JSX.Element {
         </small>
       )}
       {tag && <small class="tag">{tagText(tag)}</small>}
+      <ExternalTag profile={profile} />
     </>
   );
 }

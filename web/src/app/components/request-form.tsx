@@ -60,7 +60,7 @@ export function Field({
   isNumeric = false,
 }: {
   name: string;
-  type?: "text" | "password";
+  type?: "text" | "password" | "email";
   value: string;
   set: (value: string) => void;
   /** The `autocomplete` attribute. */
@@ -81,7 +81,13 @@ export function Field({
   return (
     <label>
       <small>{name}</small>
-      {type === "password" ? <input type="password" {...attributes} /> : <input {...attributes} />}
+      {type === "password" ? (
+        <input type="password" {...attributes} />
+      ) : type === "email" ? (
+        <input type="email" {...attributes} />
+      ) : (
+        <input {...attributes} />
+      )}
     </label>
   );
 }

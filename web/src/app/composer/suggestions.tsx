@@ -7,6 +7,7 @@ import { Avatar } from "../components/avatar";
 import { loadedEmoji, searchCustom, withSkinTone } from "../emoji/emoji";
 import { EmojiGlyph } from "../emoji/emoji-glyph";
 import { store } from "../people/store";
+import { ExternalTag } from "../external/external-tag";
 import { usePeople, usePeopleSearch } from "../people/use-people";
 import { useKnownRooms } from "../timeline/known-rooms";
 
@@ -78,6 +79,7 @@ export function SuggestionLabel({ text, name }: Suggestion): JSX.Element {
         </>
       )}
       <bdi class={profile?.name ? "subtle" : undefined}>{text}</bdi>
+      <ExternalTag profile={profile} />
     </>
   );
 }

@@ -2,11 +2,12 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { t, tx } from "../../i18n";
-import type { DeviceSummary, LoginRefusal } from "../../types";
+import type { DeviceSummary, EmailState, LoginRefusal } from "../../types";
 import { ConfirmButton } from "../components/confirm";
 import { PasswordForm } from "../auth/password-form";
 import { ProviderButton } from "../auth/provider-button";
 import { type Send, refusalOf, senderFor } from "../auth/requests";
+import { EmailSettings } from "../email/email-settings";
 import { FactorSetup } from "../security/factor-setup";
 import { SecurityLinks } from "../security/security-links";
 import { TaskForm } from "../components/task-form";
@@ -43,6 +44,7 @@ interface Props {
   session: ChatSession;
   me: string;
   now: number;
+  email: EmailState | null;
   intent: PasswordIntent | undefined;
   /** Logs out and deletes the account's data from this browser. */
   leave: () => void;
@@ -50,7 +52,7 @@ interface Props {
   onClose: () => void;
 }
 
-export function AccountDialog({ session, me, now, intent, leave, openTokens, onClose }: Props) {
+export function AccountDialog({ session, me, now, email, intent, leave, openTokens, onClose }: Props) {
   useEffect(() => session.act({ account: "load_account" }), [session]);
   const { devices, resets, security, is_guest: isGuest } = session.accountState();
   const hasPassword = security.status?.has_password ?? devices.length > 0;
@@ -84,6 +86,7 @@ export function AccountDialog({ session, me, now, intent, leave, openTokens, onC
       {isGuest && !login && !change && (
         <RegisterForm session={session} name={intent?.name ?? me} given={intent?.password ?? ""} />
       )}
+      {email && <EmailSettings {...{ session, me, email, hasPassword }} />}
       <SecurityLinks session={session} />
       <details open={login !== undefined}>
         <summary>{t("account-switch")}</summary>

@@ -75,11 +75,12 @@ export function ActiveDialog(props: Props) {
   const { open, snapshot, session, leave, memberList } = props;
   const { act, go, send, openDialog: setOpen } = useNavigation();
   const { active: conversation, me, clock_ms: now, activity } = snapshot;
+  const { external } = snapshot.chat;
   const hasActivity = activity !== null;
   const onClose = () => setOpen(null);
   const joined = snapshot.conversations;
   if (open.kind === "switcher") {
-    const create = (name: string) => setOpen({ kind: "browse", name });
+    const create = external ? undefined : (name: string) => setOpen({ kind: "browse", name });
     return <QuickSwitcher {...{ session, create, onClose }} list={joined} act={go} />;
   }
   if (open.kind === "browse")
@@ -98,7 +99,14 @@ export function ActiveDialog(props: Props) {
   if (open.kind === "home_screen")
     return <HomeScreenDialog {...{ session, onClose }} setPassword={() => setOpen({ kind: "account" })} />;
   if (open.kind === "group")
-    return <NewMessageDialog {...{ go, onClose }} conversations={joined} people={open.people ?? []} />;
+    return (
+      <NewMessageDialog
+        {...{ go, onClose }}
+        conversations={joined}
+        people={open.people ?? []}
+        allowsGroups={!external}
+      />
+    );
   if (open.kind === "edit_profile") return <EditProfileDialog {...{ me, onClose }} />;
   if (open.kind === "status") return <StatusDialog {...{ session, now, onClose }} />;
   if (isAdminPage(open.kind))
@@ -155,6 +163,7 @@ export function ActiveDialog(props: Props) {
     return (
       <AccountDialog
         {...{ session, me, now, leave, onClose }}
+        email={snapshot.email}
         intent={open.intent}
         openTokens={() => setOpen({ kind: "tokens" })}
       />

@@ -4,6 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { t, tx } from "../../i18n";
 import type { AccountAction, InvitationSummary, Snapshot } from "../../types";
 import { ConfirmButton } from "../components/confirm";
+import { EmailInvitation } from "../email/email-invitations";
 import { webLinkOf } from "../util/links";
 import { Field, RequestForm } from "../components/request-form";
 import { Dialog } from "../components/dialog";
@@ -36,6 +37,7 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
   const { chat, active } = snapshot;
   const [isCreated, setCreated] = useState(false);
   const [isRoomChosen, setRoomChosen] = useState(toRoom);
+  const [isExternal, setExternal] = useState(false);
   const [people, setPeople] = useState("5");
   const isConnected = snapshot.connection === "connected";
   useEffect(() => {
@@ -48,7 +50,11 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
       : null;
   const room = isRoomChosen || !chat.can_invite ? moderated : null;
   const link = isCreated ? webLinkOf(links) : undefined;
-  const submit = (): AccountAction => ({ invite: [room?.id ?? null, Number(people)] });
+  const externalRoom = isExternal && chat.can_invite ? room : null;
+  const submit = (): AccountAction =>
+    externalRoom
+      ? { invite_external: [externalRoom.id, Number(people)] }
+      : { invite: [room?.id ?? null, Number(people)] };
 
   return (
     <>
@@ -62,9 +68,11 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
           <p>
             {t("inviting-link-works", { count: Number(people) })}{" "}
             {room && <>{tx("inviting-link-adds", { room: <bdi>{room.name}</bdi> })} </>}
+            {externalRoom && `${t("external-link-effect")} `}
             {t("inviting-copy-now")}
           </p>
           <CopyLink link={link} />
+          {snapshot.email && <EmailInvitation session={session} />}
           <button class="link" onClick={() => setCreated(false)}>
             {t("inviting-create-another-link")}
           </button>
@@ -97,6 +105,23 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
               />
               <span>{tx("inviting-add-to-room", { room: <bdi>{moderated.name}</bdi> })}</span>
             </label>
+          )}
+          {room && chat.can_invite && (
+            <div>
+              <label class="check">
+                <input
+                  type="checkbox"
+                  checked={isExternal}
+                  disabled={session.allowsGuests() && !isExternal}
+                  aria-describedby="external-meaning"
+                  onChange={(event) => setExternal(event.currentTarget.checked)}
+                />
+                <span>{t("external-invite")}</span>
+              </label>
+              <small id="external-meaning">
+                {t("external-meaning")} {session.allowsGuests() && t("external-needs-closed-chat")}
+              </small>
+            </div>
           )}
         </RequestForm>
       ) : (

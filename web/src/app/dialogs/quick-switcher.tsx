@@ -6,6 +6,7 @@ import type { Action, ConversationSummary } from "../../types";
 import { type SearchResult, search } from "./quick-switcher-search";
 import { t, tx } from "../../i18n";
 import { Avatar } from "../components/avatar";
+import { ExternalTag } from "../external/external-tag";
 import { ConversationAvatar, ConversationName } from "../people/conversation-name";
 import { peopleIn } from "../people/names";
 import { HandleAndTitle } from "../people/person-row";
@@ -18,8 +19,8 @@ interface Props {
   session: ChatSession;
   list: ConversationSummary[];
   act: (act: Action) => void;
-  /** Opens the form for a new room of that name. */
-  create: (name: string) => void;
+  /** Opens the form for a new room of that name. Absent for an external member, who only finds what is listed. */
+  create: ((name: string) => void) | undefined;
   onClose: () => void;
 }
 
@@ -36,7 +37,7 @@ export function QuickSwitcher({ session, list, act, create, onClose }: Props) {
   const others = directory.people.filter(({ account }) => account !== me);
   const found = search(typed, list, session.accountState().directory.rooms, others, (entry) =>
     people.conversationName(entry),
-  );
+  ).filter((one) => create !== undefined || "entry" in one || "profile" in one);
   /** Whether Enter came before the directory's response, while nothing else matched. */
   const [isWaiting, setWaiting] = useState(false);
   const isUndecided =
@@ -47,7 +48,7 @@ export function QuickSwitcher({ session, list, act, create, onClose }: Props) {
     if (!found) onClose();
     else if ("entry" in found) act({ open: found.entry.id });
     else if ("profile" in found) act({ open: { person: found.profile.account } });
-    else if ("create" in found) create(found.create);
+    else if ("create" in found) create?.(found.create);
     else act({ open_by_name: "join" in found ? found.join.name : `@${found.person}` });
   };
   useLayoutEffect(() => {
@@ -117,7 +118,8 @@ function Row({ found }: { found: SearchResult }) {
       <>
         <Avatar {...found.profile} size="small" hasPresence />
         <span>
-          <bdi>{found.profile.name || found.profile.nick}</bdi> <HandleAndTitle {...found.profile} />
+          <bdi>{found.profile.name || found.profile.nick}</bdi>
+          <ExternalTag profile={found.profile} /> <HandleAndTitle {...found.profile} />
         </span>
       </>
     );

@@ -182,7 +182,7 @@ export function EmojiPicker({ session, beside, isStandardOnly = false, onPick, o
       )}
       <footer>
         <small>{selected && (selected.shortcodes[0] ? `:${selected.shortcodes[0]}:` : selected.label)}</small>
-        {hasCustom && (
+        {hasCustom && !people.me()?.is_external && (
           <button class="link" aria-haspopup="dialog" onClick={() => setManaging(true)}>
             {t("emoji-custom")}
           </button>

@@ -34,7 +34,7 @@ export function ActivePanel({ panel, session, snapshot, isCovering }: Props) {
           {...frame}
           typed={peopleQuery}
           setTyped={setPeopleQuery}
-          hasGroups={snapshot.user_groups.names.length > 0}
+          hasGroups={snapshot.user_groups.names.length > 0 && !snapshot.chat.external}
         />
       );
     case "profile":

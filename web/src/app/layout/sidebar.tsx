@@ -11,6 +11,7 @@ import { ClusterLogo } from "../components/cluster-logo";
 import { Confirm } from "../components/confirm";
 import { Icon, IconButton } from "../components/icon";
 import { describePause } from "../dialogs/notifications";
+import { ExternalNote } from "../external/external-note";
 import { useRovingFocus } from "../input/roving-focus";
 import { labelOf } from "../input/shortcuts";
 import { useNavigation } from "../navigation";
@@ -90,7 +91,11 @@ export function Sidebar({ snapshot, children }: { snapshot: Snapshot; children?:
   );
 }
 
-function Conversations({ snapshot: { conversations, activity, chat } }: { snapshot: Snapshot }) {
+function Conversations({
+  snapshot: { conversations, activity, chat, clock_ms: now },
+}: {
+  snapshot: Snapshot;
+}) {
   const { openDialog } = useNavigation();
   const list = inSidebarOrder(conversations);
   const active = list.find((entry) => entry.is_active);
@@ -129,7 +134,7 @@ function Conversations({ snapshot: { conversations, activity, chat } }: { snapsh
         t("shell-rooms"),
         <>
           {hasUnread && <MarkAllRead />}
-          {plus(t("shell-browse"), "browse")}
+          {!chat.external && plus(t("shell-browse"), "browse")}
         </>,
       )}
       {part("direct", t("shell-direct-messages"), plus(t("shell-new-message"), "group"))}
@@ -139,6 +144,7 @@ function Conversations({ snapshot: { conversations, activity, chat } }: { snapsh
           {t("imported-older-conversations")}
         </button>
       )}
+      {chat.external && <ExternalNote terms={chat.external} now={now} />}
       {(chat.can_invite || store.session?.allowsGuests()) && (
         <button class="action" onClick={() => openDialog({ kind: "invite" })} aria-haspopup="dialog">
           <Icon name="add_person" />

@@ -14,6 +14,8 @@ const GROUP_MAX = 30;
 
 interface Props {
   conversations: ConversationRef[];
+  /** False for an external member, who can't start a group. Choosing someone then opens their conversation. */
+  allowsGroups: boolean;
   /** Whom to start with. */
   people: Profile[];
   /** Closes the dialog and performs an action that switches conversations. */
@@ -21,7 +23,7 @@ interface Props {
   onClose: () => void;
 }
 
-export function NewMessageDialog({ conversations, people, go, onClose }: Props): JSX.Element {
+export function NewMessageDialog({ conversations, allowsGroups, people, go, onClose }: Props): JSX.Element {
   const [chosen, setChosen] = useState(people);
   const me = usePeople().me();
   const start = (event: Event): void => {
@@ -43,7 +45,7 @@ export function NewMessageDialog({ conversations, people, go, onClose }: Props):
         <PeoplePicker
           label={t("people-new-message-to")}
           chosen={chosen}
-          onChange={setChosen}
+          onChange={allowsGroups ? setChosen : ([one]) => one && go({ open: { person: one.account } })}
           max={GROUP_MAX}
         />
         <button class="primary" aria-disabled={chosen.length === 0}>

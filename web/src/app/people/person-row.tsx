@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { t } from "../../i18n";
 import type { PeopleSearch, Profile } from "../../types";
 import { Avatar } from "../components/avatar";
+import { ExternalTag } from "../external/external-tag";
 import { StatusEmoji } from "./status";
 
 /** `@cid · Chief engineer`. */
@@ -23,8 +24,9 @@ export function PersonRow({ person }: { person: Profile }): JSX.Element {
     <>
       <Avatar {...person} hasPresence />
       <span class="person-text">
-        <span>
-          <bdi>{person.name || person.nick}</bdi> {person.status && <StatusEmoji {...person.status} />}
+        <span class="person-line">
+          <bdi>{person.name || person.nick}</bdi>
+          <ExternalTag profile={person} /> {person.status && <StatusEmoji {...person.status} />}
         </span>{" "}
         <HandleAndTitle {...person} />
       </span>

@@ -7,6 +7,7 @@ import type { ChatSession } from "../chat-session";
 import { Avatar } from "../components/avatar";
 import { closeAndSend } from "../components/card";
 import { SidePanel } from "../components/side-panel";
+import { ExternalTag } from "../external/external-tag";
 import { absenceOf } from "../layout/member-list";
 import { useNavigation } from "../navigation";
 import { formatTimeOrDay } from "../util/time-format";
@@ -46,6 +47,7 @@ export function ProfilePanel(props: Props): JSX.Element {
             <div>
               <h2>
                 <bdi>{bareName({ nick }, profile)}</bdi>
+                <ExternalTag profile={profile} />
               </h2>
               <HandleAndTitle nick={nick} title={profile?.title} />
             </div>
@@ -97,6 +99,7 @@ function Availability({ profile, member, snapshot }: Known & { snapshot: Snapsho
           <bdi>{reason}</bdi>
         </small>
       )}
+      {profile?.is_external && <small>{t("external-profile")}</small>}
       {member?.role === "moderator" && <small>{t("people-role-moderator")}</small>}
       {member?.role === "founder" && <small>{t("people-role-founder")}</small>}
     </div>
@@ -139,7 +142,7 @@ function OwnActions(): JSX.Element {
 }
 
 function Actions(props: Props & Known & { account: string; nick: string }): JSX.Element {
-  const { session, snapshot, account, nick, member, onClose } = props;
+  const { session, snapshot, account, nick, profile, member, onClose } = props;
   const { go, send, openDialog } = useNavigation();
   const { active } = snapshot;
   const people = usePeople();
@@ -149,20 +152,22 @@ function Actions(props: Props & Known & { account: string; nick: string }): JSX.
   const { is_owner: isOwner, can_administer: canAdminister } = snapshot.chat;
   // Administrators moderate every public room, but appoint others only where they were appointed themselves.
   const ownRole = active?.members.people.find((person) => person.nick === snapshot.me)?.role ?? "member";
-  const canAppoint = isOwner || !canAdminister || ownRole !== "member";
+  const canAppoint = !profile?.is_external && (isOwner || !canAdminister || ownRole !== "member");
   return (
     <>
       <div class="profile-buttons">
         <button class="primary" onClick={() => go({ open: { person: account } })}>
           {t("people-message")}
         </button>
-        <button
-          class="secondary"
-          aria-haspopup="dialog"
-          onClick={() => openDialog({ kind: "add_to_room", account, nick })}
-        >
-          {t("people-add-to-room")}
-        </button>
+        {!snapshot.chat.external && (
+          <button
+            class="secondary"
+            aria-haspopup="dialog"
+            onClick={() => openDialog({ kind: "add_to_room", account, nick })}
+          >
+            {t("people-add-to-room")}
+          </button>
+        )}
       </div>
       <div class="menu">
         {canAdminister && (

@@ -22,6 +22,7 @@ interface Props {
 export function RoomCard({ conversation, snapshot, beside, onClose }: Props & { beside: DOMRect }) {
   const { act, go, send, openDialog, openPanel } = useNavigation();
   const { id, is_favourite: isFavourite, is_archived: isArchived } = conversation;
+  const { external } = snapshot.chat;
   const people = usePeople();
   const name = people.conversationName(conversation);
   const isRoom = "room" in id && !conversation.is_group_conversation;
@@ -69,20 +70,24 @@ export function RoomCard({ conversation, snapshot, beside, onClose }: Props & { 
           </button>
         )}
         {conversation.can_add_people && <DialogButton kind="add_people" label={t("shell-add-people")} />}
-        {!isRoom && (
+        {!isRoom && !external && (
           <button aria-haspopup="dialog" onClick={() => openDialog({ kind: "group", people: others })}>
             {t("shell-add-people")}
           </button>
         )}
-        {isRoom && !conversation.is_private && <CopyLink room={conversation.name} />}
+        {isRoom && !conversation.is_private && !external && <CopyLink room={conversation.name} />}
         {isRoom && <DialogButton kind="room_settings" label={t("shell-room-settings")} />}
-        {isRoom && conversation.is_private ? (
+        {isRoom && (conversation.is_private || external) ? (
           <ConfirmButton
             title={t("shell-leave-question", { name })}
             action={t("shell-leave")}
             onConfirm={leave}
           >
-            {conversation.members.total === 1 ? t("shell-leave-last") : t("shell-leave-private")}
+            {external
+              ? t("external-leave-effect")
+              : conversation.members.total === 1
+                ? t("shell-leave-last")
+                : t("shell-leave-private")}
           </ConfirmButton>
         ) : (
           <button class="warning" onClick={leave}>

@@ -33,7 +33,7 @@ export function RoomIntro({ conversation, chat }: { conversation: ActiveConversa
         {chat.can_administer ? (
           <Step icon="hash" kind="default_rooms" label={t("shell-intro-defaults")} />
         ) : (
-          <Step icon="hash" kind="browse" label={t("shell-intro-browse")} />
+          !chat.external && <Step icon="hash" kind="browse" label={t("shell-intro-browse")} />
         )}
         {people.me()?.photo === null && (
           <Step icon="camera" kind="edit_profile" label={t("shell-intro-profile")} />

@@ -81,7 +81,7 @@ test("the owner appoints an administrator, unlinks a user, and sees a refusal", 
 test("an administrator is offered only their own powers, until they lose the role", async () => {
   const page = await open("administrator", "imported");
   for (const nick of ["bosun", "radio"]) expect(await expand(page, nick)).toEqual(["Show in audit log"]);
-  expect(await expand(page, "skipper")).toEqual(["Show in audit log", "Suspend…"]);
+  expect(await expand(page, "skipper")).toEqual(["Make external member…", "Show in audit log", "Suspend…"]);
   await button(page, "Suspend…").click();
   await page.getByLabel("Reason").fill("mutiny");
   await confirm(page);

@@ -18,6 +18,7 @@ use super::*;
 use crate::model::PendingChange;
 use crate::offline::changes::QUEUED_MAX;
 use crate::offline::{CacheWrite, OfflineData};
+use crate::view::tests::outsiders::external_status;
 use crate::view::tests::people::{profile, show};
 
 /// A front end that works offline, with its storage.
@@ -451,4 +452,30 @@ fn full_names_are_stored_until_their_accounts_are_deleted() {
     device.connect(&[]);
     device.app.stay_for(5200);
     assert!(device.stores("Cid Moreau") && !device.stores("Dana"));
+}
+
+#[test]
+fn conversion_to_an_external_member_removes_hidden_rooms_and_people() {
+    let mut device = Device::filled(&[]);
+    device.app.profiles =
+        vec![profile(COOK, "cook", "Cid Moreau"), profile(MATE, "mate", "Dana Weiß")];
+    device.app.act(show(&[COOK, MATE], &[]));
+    device.app.stay_for(1200);
+
+    let mut device = device.restart();
+    device.act_offline(show(&[COOK], &[]));
+    assert!(device.stores("Dana") && device.stores("soup"));
+    device.app.profiles = vec![profile(COOK, "cook", "Cid Moreau")];
+    device.app.profiles[0].is_external = true;
+    device.app.account_list.conversations.truncate(1);
+    device.connect(&[]);
+    device.app.item(external_status(true));
+    device.app.stay_for(1200);
+    assert!(!device.stores("Dana") && !device.stores("soup") && !device.stores("galley"));
+
+    let mut device = device.restart();
+    device.act_offline(show(&[COOK], &[]));
+    assert!(device.app.screen().chat.external.is_some());
+    assert_eq!(device.app.full_names(), ["Cid Moreau"]);
+    assert!(device.app.view.people().profiles[0].is_external);
 }

@@ -1,0 +1,98 @@
+//! Email and external members.
+
+use chatty_protocol::features::account::email::{
+    EmailInvitation, EmailPersonalInvitations, EmailStatus, InvitationsEmailed,
+};
+use chatty_protocol::features::admin::external::{External, ExternalAccounts, ExternalStatus};
+use chatty_protocol::features::admin::identities::{IdentityList, ImportedIdentity};
+use chatty_protocol::features::invite::{CreatedInvitation, INVITEES_MAX, InviteIdentities};
+use chatty_protocol::types::secret::Secret;
+
+use super::*;
+use crate::model::{AccountAction, EmailAction, RequestStatus};
+
+fn connected() -> TestFrontEnd {
+    TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![])
+}
+
+fn email(action: EmailAction) -> Action {
+    Action::Account(AccountAction::Email(action))
+}
+
+pub(super) fn external_status(is_external: bool) -> Item {
+    Item::Fact(ExternalStatus::new(is_external.then(External::default)).to_fact())
+}
+
+#[test]
+fn email_is_offered_only_while_the_server_has_it() {
+    let mut front_end = connected();
+    assert_eq!(front_end.screen().email, None);
+    for is_enabled in [true, false] {
+        let mut status = EmailStatus::default();
+        status.is_enabled = is_enabled;
+        front_end.item(Item::Fact(status.to_fact()));
+        assert_eq!(front_end.screen().email.is_some(), is_enabled);
+    }
+}
+
+#[test]
+fn the_latest_invitation_is_mailed() {
+    let (mut front_end, secret) = (connected(), Secret::of(&[7; 16]));
+    let mut created = CreatedInvitation::default();
+    created.secret = secret.clone();
+    front_end.item(Item::Fact(created.to_fact()));
+    let (addresses, language) = (vec!["bob@example.org".to_owned()], "de".to_owned());
+    let expected = EmailInvitation::new(secret, addresses.clone(), language.clone());
+    front_end.act(email(EmailAction::SendInvitation { addresses, language }));
+    assert_eq!(front_end.requested::<EmailInvitation>(), [expected]);
+}
+
+#[test]
+fn identities_are_invited_and_mailed_in_batches() {
+    let mut front_end = connected();
+    let identities = Vec::from_iter((0..=INVITEES_MAX as u128).map(AccountId::new));
+    let batches = Vec::from_iter(identities.chunks(INVITEES_MAX).map(<[_]>::to_vec));
+    front_end.act(email(EmailAction::InviteIdentities { identities, language: "de".into() }));
+    let invited = front_end.requested::<InviteIdentities>().into_iter().map(|it| it.identities);
+    assert_eq!(Vec::from_iter(invited), batches);
+    let mailed = front_end.requested::<EmailPersonalInvitations>().into_iter();
+    assert_eq!(Vec::from_iter(mailed.map(|it| it.identities)), batches);
+    for batch in batches {
+        front_end.item(Item::Fact(InvitationsEmailed::new(batch).to_fact()));
+    }
+    let state = front_end.view.account();
+    assert_eq!((&state.status, state.emailed_identities), (&RequestStatus::Done, INVITEES_MAX + 1));
+}
+
+#[test]
+fn external_accounts_apply_only_to_the_list_that_follows() {
+    let mut front_end = connected();
+    let (mut list, mut identity) = (IdentityList::default(), ImportedIdentity::default());
+    identity.id = COOK;
+    list.identities.push(identity);
+    front_end.item(Item::Fact(ExternalAccounts::new(vec![(COOK, External::default())]).to_fact()));
+    for is_external in [true, false] {
+        front_end.item(Item::Fact(list.to_fact()));
+        assert_eq!(front_end.view.account().identities[0].is_external, is_external);
+    }
+}
+
+#[test]
+fn external_member_is_not_offered_to_add_people() {
+    let mut front_end = connected();
+    for is_external in [true, false] {
+        front_end.item(external_status(is_external));
+        let screen = front_end.screen();
+        assert_eq!(screen.chat.external.is_some(), is_external);
+        assert_eq!(screen.active.unwrap().can_add_people, !is_external);
+    }
+}
+
+#[test]
+fn external_member_without_rooms_does_not_try_the_landing_room() {
+    let mut front_end = connected();
+    front_end.item(external_status(true));
+    front_end.act(Action::Leave(room("deck")));
+    assert_eq!(front_end.screen().active.unwrap().id, ConversationId::Person(ME));
+    assert!(front_end.opens.iter().all(|(_, mode)| *mode != Mode::Join));
+}

@@ -1,0 +1,63 @@
+// How an administrator converts an account, and sets an external member's end date.
+
+import { useState } from "preact/hooks";
+import { t } from "../../i18n";
+import type { ExternalTerms, ManagedUser } from "../../types";
+import type { ChatSession } from "../chat-session";
+import { ConfirmButton } from "../components/confirm";
+import { dayNumber } from "../util/time-format";
+
+interface Props {
+  session: ChatSession;
+  user: ManagedUser;
+}
+
+export function Conversion({ session, user: { account, nick, external } }: Props) {
+  const convert = () =>
+    session.act({ account: { set_external: [account, external ? null : { ends_ms: null }] } });
+  return (
+    <ConfirmButton
+      variant=""
+      title={external ? t("external-make-full-question", { nick }) : t("external-make-question", { nick })}
+      action={external ? t("external-make-full") : t("external-make")}
+      onConfirm={convert}
+    >
+      {external ? t("external-make-full-effect") : t("external-make-effect")}
+    </ConfirmButton>
+  );
+}
+
+/** The local date as a date field has it: `2026-12-18`. */
+const fieldValue = (ms: number) => String(dayNumber(ms)).replace(/(\d\d)(\d\d)$/, "-$1-$2");
+
+export function EndDate({ session, user, terms }: Props & { terms: ExternalTerms }) {
+  const [day, setDay] = useState(terms.ends_ms === null ? "" : fieldValue(terms.ends_ms));
+  const save = (ends_ms: number | null) =>
+    session.act({ account: { set_external: [user.account, { ends_ms }] } });
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault();
+        save(new Date(`${day}T23:59:59`).getTime());
+      }}
+    >
+      <label>
+        <small>{t("external-end-date")}</small>
+        <input
+          type="date"
+          required
+          min={fieldValue(Date.now())}
+          max="9999-12-31"
+          value={day}
+          onInput={(event) => setDay(event.currentTarget.value)}
+        />
+      </label>
+      <button class="primary">{t("app-save")}</button>
+      {terms.ends_ms !== null && (
+        <button type="button" class="link" onClick={() => save(null)}>
+          {t("external-remove-end-date")}
+        </button>
+      )}
+    </form>
+  );
+}
