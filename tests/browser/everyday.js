@@ -1,97 +1,33 @@
 /**
  * A member uses reminders, scheduled messages, a user group, a poll, a link preview and forwarding, by buttons alone.
- * Their server is killed halfway.
+ * Their server is killed halfway. See `journey.js` for how to run it.
  *
- *   unshare --map-root-user --net --pid --fork --kill-child --mount-proc node everyday.js --width 1366|320 --language en|de
- *
- * Servers preview only public addresses, so the test gives itself one, in a network without a route out. It starts its
- * own servers, which end with the namespace. CHATTY_BUILT names the folder of the programs.
+ * Servers preview only public addresses, so the test gives itself one, in a network without a route out.
  */
 
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
 import { createServer } from "node:http";
-import { networkInterfaces, tmpdir } from "node:os";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { parseArgs } from "node:util";
 
-import { messages } from "../../web/locales.js";
-import { launch_chromium } from "./launch.js";
-import { Checker } from "./team/checks.js";
+import { ann, bob, checker, choose, click, cluster, open_place, run, start_servers, t } from "./journey.js";
 import { create_room, set_up_the_chat } from "./team/rooms.js";
-import { User } from "./team/user.js";
-
-const { values: options } = parseArgs({
-  options: { width: { type: "string" }, language: { type: "string" } },
-});
-const [width, language] = [Number(options.width), options.language];
-assert(width > 0 && language, "--width and --language are required");
-assert(
-  process.pid === 1 && Object.keys(networkInterfaces()).length === 0,
-  "this needs namespaces of its own",
-);
 
 const WIKI = "11.0.0.1";
 /** How far ahead a time is that the test waits for. */
 const SOON_MS = 5000;
 
-execFileSync("ip", ["link", "set", "lo", "up"]);
 execFileSync("ip", ["address", "add", `${WIKI}/32`, "dev", "lo"]);
 const visitors = [];
-const wiki = createServer((request, response) => {
+createServer((request, response) => {
   visitors.push(request.headers["user-agent"]);
   response.setHeader("Content-Type", "text/html");
   response.end(`<head><title>When bookings fail</title><meta property="og:site_name" content="Team wiki">
     <meta name="description" content="Check the &lt;b&gt;last&lt;/b&gt; release first"></head>`);
 }).listen(80, WIKI);
 
-const folder = mkdtempSync(join(tmpdir(), "chatty-everyday-"));
-function cluster(...args) {
-  const script = fileURLToPath(new URL("../../scripts/cluster", import.meta.url));
-  const { status, stderr } = spawnSync(script, [...args, "--dir", join(folder, "chat")], {
-    encoding: "utf8",
-  });
-  assert.equal(status, 0, stderr);
-  return stderr;
-}
-
-const catalog = messages(language);
-/** A text without arguments, in the member's language. */
-const t = (id) => new RegExp(`^${id} = (.*)`, "m").exec(catalog)[1];
-
-const browser = await launch_chromium();
-const checker = new Checker(`everyday-${width}-${language}`);
-async function new_user(name, width, locale) {
-  const is_phone = width <= 640;
-  const viewport = { width, height: is_phone ? 640 : 820 };
-  const context = await browser.newContext({
-    viewport,
-    hasTouch: is_phone,
-    locale,
-    timezoneId: "Europe/Berlin",
-  });
-  return new User(name, context, checker, is_phone);
-}
-const ann = await new_user("Ann Lee", 1366, "en-GB");
-const bob = await new_user("Bob Okafor", width, language === "en" ? "en-GB" : language);
-
-/** Bob clicks the buttons with these texts. */
-const click = (...ids) => bob.click(...ids.map(t));
-
 async function use_menu(text, id) {
   await (await bob.read(text)).press("Enter");
   await click(id);
-}
-
-async function choose(selector, id) {
-  await (await bob.find(selector, t(id))).click();
-}
-
-async function open_place(id) {
-  await bob.home();
-  await choose(".places button, .tabs button", id);
 }
 
 /** Enters a time in the open menu of times. The field is made to accept seconds, so that the wait is short. */
@@ -104,7 +40,7 @@ async function enter_time(ms) {
 }
 
 async function set_up() {
-  const team = { ann, owner_link: /http\S+#own\/\w+/.exec(cluster("up", "--guests", "no"))[0] };
+  const team = { ann, owner_link: start_servers() };
   await set_up_the_chat(team, { checks: false });
   await bob.visit(team.invitation);
   await (await bob.find("form input")).fill(bob.name);
@@ -267,7 +203,7 @@ async function return_to_a_thread_draft() {
   await bob.lose(".panel-note.warning");
 }
 
-const STEPS = [
+await run([
   set_up,
   change_and_mention_a_group,
   see_a_preview,
@@ -277,21 +213,4 @@ const STEPS = [
   schedule_and_lose_the_server,
   close_the_poll_and_remove_the_preview,
   return_to_a_thread_draft,
-];
-
-try {
-  for (const step of STEPS) {
-    console.log(`${process.uptime().toFixed(0).padStart(4)} s  ${step.name}`);
-    await step();
-  }
-} catch (error) {
-  checker.problems.push(error.stack);
-  await Promise.allSettled([ann, bob].map((user) => user.print_screen()));
-} finally {
-  await browser.close();
-  wiki.close();
-  cluster("down");
-  rmSync(folder, { recursive: true });
-}
-for (const problem of checker.problems) console.error(problem);
-process.exitCode = checker.problems.length > 0 ? 1 : 0;
+]);
