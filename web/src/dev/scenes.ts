@@ -44,7 +44,7 @@ function initialState(): State {
   const others = ["cook", "skipper", "radio", "engineer", "mate"];
   return {
     me: "bosun",
-    chat: { name: null, is_owner: false, can_administer: false, can_invite: false },
+    chat: { name: null, is_owner: false, can_administer: false, can_invite: false, external: null },
     offers_password: false,
     identity_offer: null,
     renewal: null,
@@ -78,6 +78,7 @@ function initialState(): State {
     apps: { apps: [], status: "done", environment: null, draft_recipient: null },
     plans: { reminders: [], scheduled: [], drafts: [], status: "idle", may_still_be_sent: false },
     reports: { queue: [], choices: ["both", "administrators"], filing: "idle" },
+    email: null,
     user_groups: { names: [], groups: [], status: "idle" },
     account: initialAccount(),
     people: {

@@ -59,6 +59,8 @@ pub struct Snapshot {
     pub plans: Option<super::PlansState>,
     /// The reports, if the view has [them](crate::View::with_reports) and the server supports them.
     pub reports: Option<super::ReportsState>,
+    /// The user's email. If absent, the chat sends none, so don't mention it.
+    pub email: Option<super::EmailState>,
     /// The user groups.
     pub user_groups: super::UserGroupsState,
 }
