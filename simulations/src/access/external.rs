@@ -28,6 +28,9 @@ const REQUESTS_COMPARED: usize = 60;
 const NOT_COMPARED: [&str; 5] =
     ["UseInvitation", "GetIdentityOffer", "ClaimIdentity", "GetCursor", "Verify"];
 
+/// A request's name, and what was received after it in each chat.
+type Difference = (&'static str, [Vec<Item>; 2]);
+
 /// The rooms that a user has nothing to do with, and the users who have nothing to do with the others.
 fn hidden(explorer: &Explorer, viewer: AccountId) -> (BTreeSet<RoomId>, BTreeSet<AccountId>) {
     let (known, model) = (explorer.knowledge(0), &explorer.model);
@@ -159,11 +162,7 @@ impl Explorer {
     }
 
     /// Returns the first request after which the two chats differ, or `None` if the user can't take part.
-    fn compare(
-        mut self,
-        server: usize,
-        index: usize,
-    ) -> Option<Result<(), (&'static str, [Vec<Item>; 2])>> {
+    fn compare(mut self, server: usize, index: usize) -> Option<Result<(), Difference>> {
         let credential = self.credential(index).clone();
         let (me, holder) = (credential.holder.account, credential.holder);
         self.cluster.partition(None);

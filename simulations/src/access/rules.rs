@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chatty_core::chat::access::{Permission, authorize};
-use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::email::EmailContent;
+use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::invite::LinkPreview;
 use chatty_core::chat::features::moderation::reports::Reports;
 use chatty_core::chat::features::room::entry::JoinRoom;
@@ -384,7 +384,7 @@ impl Explorer {
             }
             let external = self.model.users.iter().filter(|(_, user)| known.is_external(user.0));
             snapshot.external.extend(external.map(|(_, user)| (server, user.0)));
-            
+
             let subscribers = self
                 .model
                 .subscriptions

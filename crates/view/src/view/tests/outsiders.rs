@@ -5,7 +5,7 @@ use chatty_protocol::features::account::email::{
 };
 use chatty_protocol::features::admin::external::{External, ExternalAccounts, ExternalStatus};
 use chatty_protocol::features::admin::identities::{IdentityList, ImportedIdentity};
-use chatty_protocol::features::invite::{CreatedInvitation, INVITEES_MAX, InviteIdentities};
+use chatty_protocol::features::invite::{INVITEES_MAX, InvitationIs, InviteIdentities};
 use chatty_protocol::types::secret::Secret;
 
 use super::*;
@@ -38,8 +38,7 @@ fn email_is_offered_only_while_the_server_has_it() {
 #[test]
 fn the_latest_invitation_is_mailed() {
     let (mut front_end, secret) = (connected(), Secret::of(&[7; 16]));
-    let mut created = CreatedInvitation::default();
-    created.secret = secret.clone();
+    let created = InvitationIs { secret: secret.clone(), links: Vec::new() };
     front_end.item(Item::Fact(created.to_fact()));
     let (addresses, language) = (vec!["bob@example.org".to_owned()], "de".to_owned());
     let expected = EmailInvitation::new(secret, addresses.clone(), language.clone());
