@@ -126,7 +126,9 @@ identities: Array<IdentitySummary>,
 settings: Array<ChatSetting>,
 /** What the latest [`AccountAction::ChangeSetting`] would erase, if it must be confirmed first. */
 setting_warning: string | null,
+/** The confirmed addresses of the users in `accounts`. */
 email_addresses: Array<[string, string]>,
+/** How many emails the latest [`EmailAction::InviteIdentities`] has queued. */
 emailed_identities: number,
 };
 
@@ -540,6 +542,7 @@ is_owner: boolean,
 can_administer: boolean,
 /** Whether the user can invite people who have no account. */
 can_invite: boolean,
+/** Set if the user is an external member. Don't offer to browse or create rooms, start groups, invite or add emoji. */
 external: ExternalTerms | null,
 };
 
@@ -680,15 +683,29 @@ export type EmailAction = { "set_address": { address: string | null, password: s
   | { "send_invitation": { addresses: Array<string>, language: string, } }
   | { "invite_identities": { identities: Array<string>, language: string, } };
 
-export type EmailState = { address: string | null, pending: string | null, is_from_provider: boolean, sends_missed: boolean, includes_text: boolean, language: string,
-};
-
-export type ExternalTerms = { ends_ms: number | null,
+export type EmailState = {
+/** The confirmed address. */
+address: string | null,
+/** An address whose confirmation link has not been used yet. */
+pending: string | null,
+/** Whether the single sign-on provider supplies the address, so that it can't be changed here. */
+is_from_provider: boolean,
+/** Whether the user gets emails about missed messages. */
+sends_missed: boolean,
+/** Whether those contain the messages' text. */
+includes_text: boolean,
+/** The language of the emails, such as `de`. It may be empty. */
+language: string,
 };
 
 export type EntryId = number;
 
 export type EntryKind = "message" | "emote" | "notice" | "event" | "info" | "error";
+
+export type ExternalTerms = {
+/** When the account is suspended, in Unix milliseconds. */
+ends_ms: number | null,
+};
 
 export type FileMessage = {
 /** Where to send it. The user may have switched conversations while the file was being hashed. */
@@ -765,6 +782,7 @@ email: string,
 is_deactivated: boolean,
 /** The IDs of its valid personal invitations. */
 invitations: Array<string>,
+/** Whether it was a guest there. Its invitation then makes an external member, unless anyone can join. */
 is_external: boolean,
 };
 
@@ -833,6 +851,7 @@ is_login_expired: boolean,
 has_second_factor: boolean,
 /** Whether they are suspended. */
 is_suspended: boolean,
+/** Set if they are an external member. */
 external: ExternalTerms | null,
 };
 
@@ -1082,6 +1101,7 @@ is_online: boolean,
 is_deleted: boolean,
 /** Whether do not disturb or their quiet hours apply now. */
 has_paused_notifications: boolean,
+/** Whether they are an external member. Show it beside their name. */
 is_external: boolean,
 };
 
@@ -1190,28 +1210,45 @@ export type ReportAction = { "prepare": string }
 export type ReportRecipients = "moderators" | "administrators" | "both";
 
 export type ReportSummary = {
+/** Who filed it. */
 reporter: Author,
+/** When, in Unix milliseconds. */
 time_ms: number,
+/** Why. */
 reason: string,
+/** The message's text at that time, as it was typed. */
 text: string,
 };
 
 export type ReportedMessage = {
+/** Its link. */
 link: string,
+/** Who sent it. */
 author: Author,
+/** Its room's name, unless it is in a conversation or a room that the user can't read. */
 room: string | null,
+/** Its reports. */
 reports: Array<ReportSummary>,
+/** Whether it is known to be deleted. */
 is_deleted: boolean,
+/** Whether the user can go to it. */
 can_open: boolean,
+/** Whether to offer deleting it. */
 can_delete: boolean,
+/** Whether to offer removing its author from the room. */
 can_kick: boolean,
+/** Whether to offer suspending its author. */
 can_suspend: boolean,
+/** Why the latest action on it failed. */
 failure: string | null,
 };
 
 export type ReportsState = {
+/** The reported messages, oldest report first. */
 queue: Array<ReportedMessage>,
+/** Where the [prepared](ReportAction::Prepare) report can go, with the default first. `None` while that is unknown. */
 choices: Array<ReportRecipients> | null,
+/** The status of that report. */
 filing: RequestStatus,
 };
 
@@ -1470,7 +1507,9 @@ calls: CallsState,
 apps: AppsState,
 /** The user's plans, if the view has [them](crate::View::with_plans) and the server supports them. */
 plans: PlansState | null,
+/** The reports, if the view has [them](crate::View::with_reports) and the server supports them. */
 reports: ReportsState | null,
+/** The user's email. If absent, the chat sends none, so don't mention it. */
 email: EmailState | null,
 /** The user groups. */
 user_groups: UserGroupsState,
