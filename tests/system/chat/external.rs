@@ -36,7 +36,7 @@ fn external_member_sees_one_public_room_in_every_interface() {
             format!("{:?} {:?} {}", result.status, result.objects, result.errors)
                 .replace(room, "ROOM")
         };
-        assert_eq!(outcome("staff"), outcome("other"));
+        assert_eq!(outcome("staff"), outcome("nowhere"));
     }
     assert!(xan.refused(&["dm", "bob", "hello"]).contains("no user is named"));
     assert!(bob.refused(&["dm", "xan", "hello"]).contains("people in their rooms"));

@@ -183,7 +183,7 @@ fn source_survives_being_outnumbered_by_another_organization() {
     assert_eq!([before.catalog.source, after.catalog.source], ["slack:TOWN"; 2]);
     assert_eq!(before.messages, after.messages);
     assert_eq!(after.catalog.other_sources, ["slack:TCLIENT"]);
-    assert_eq!(counted(&after.catalog.notes, "external user"), (3, "client0"));
+    assert_eq!(counted(&after.catalog.notes, "external member"), (3, "client0"));
 }
 
 #[test]

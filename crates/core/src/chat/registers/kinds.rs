@@ -19,7 +19,6 @@ use super::values::{
 };
 use super::{Audience, RegisterKind, Revokes, Trailing, TypedKey};
 use crate::chat::accounts::{GuestUsage, LAST_USED, NAME, PASSWORD, StoredDevice};
-use crate::chat::features::admin::external::External;
 use crate::chat::rooms::bans::AddressBan;
 use crate::chat::rooms::logins::{
     CONFIRMED, CURRENT, Confirmation, EXTENDED, LAPSED, Lapse, StoredFactor, Subject,
@@ -40,6 +39,7 @@ use crate::types::image::ImageChange;
 use crate::types::strings::name::fold;
 use crate::types::token::LoginClaims;
 use crate::types::{annotation, audit, first_sixteen, flag, image, setting_table};
+use chatty_protocol::features::admin::external::External;
 
 macro_rules! registers {
     (@merge First) => { |_| Merge::First };

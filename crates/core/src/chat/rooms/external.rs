@@ -1,9 +1,11 @@
 //! Who is an external member, and what is hidden from them.
 
+use chatty_protocol::features::admin::external::External;
+
+use super::members::has_unused_admission;
 use super::{Refusal, Rooms};
 use crate::bugs::bug;
-use crate::chat::access::is_admitted;
-use crate::chat::features::admin::external::External;
+
 use crate::chat::registers::{self, EXTERNAL};
 use crate::store::register::RegisterKey;
 use crate::text;
@@ -52,7 +54,7 @@ impl Rooms {
     pub(crate) fn hides_room(&self, viewer: AccountId, room: RoomId) -> bool {
         self.is_external(viewer)
             && self.membership(room, viewer).is_none()
-            && !is_admitted(self, room, viewer)
+            && !has_unused_admission(self, room, viewer)
     }
 
     /// The holder of a nickname, unless they are hidden from the viewer.
