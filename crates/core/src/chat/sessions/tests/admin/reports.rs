@@ -118,7 +118,9 @@ fn report_reaches_those_whom_the_reporter_was_told_of_and_never_the_author() {
 fn report_needs_a_reader_a_reason_and_someone_to_receive_it() {
     let (mut cluster, [olga, ada, _, cid, dee]) = school();
     let message = cluster.post_to_report(&cid, &room("den"), "rude words");
-    assert!(cluster.submit(&ada, &report(message, Moderators, "unkind")).starts_with("NoSuchRoom"));
+    assert!(
+        cluster.submit(&ada, &report(message, Moderators, "unkind")).contains("den is private")
+    );
     assert!(
         cluster.submit(&cid, &report(message, Moderators, "unkind")).contains("your own message")
     );
@@ -238,7 +240,7 @@ fn limit_counts_one_users_open_reports_and_their_registers_are_reused() {
     for _ in 0..3 {
         (0..OWN_REPORTS_MAX).for_each(|_| cluster.succeeds(&dee, &request));
         assert!(cluster.submit(&dee, &request).contains("10 open reports"));
-        cluster.succeeds(&bob, &request);
+        cluster.succeeds(&bob, &report(message, Administrators, "unkind"));
         cluster.succeeds(&olga, &CloseReports::new(message));
         cluster.pass(10_000);
     }
