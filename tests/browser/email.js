@@ -1,13 +1,13 @@
 /**
  * Bob goes from an emailed invitation to chatting, confirms his address, forgets his password and gets back in, and
- * unsubscribes. A mail scanner opens every link before him. See `journey.js` for how to run it.
+ * unsubscribes. Then a guest from Slack is invited. A mail scanner opens every link first. See `journey.js` for how to run it.
  */
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { createHmac } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -21,6 +21,7 @@ import {
   folder,
   new_user,
   run,
+  send,
   start_servers,
   t,
 } from "./journey.js";
@@ -40,11 +41,11 @@ function operate(...args) {
 }
 
 /** Waits for the next email, has the scanner fetch and open its link of this kind, and returns the link. */
-async function receive(kind) {
+async function receive(kind, address = ADDRESS) {
   const file = mailbox(`${++received}.json`);
   await eventually(`email ${received}`, () => existsSync(file));
   const { to, text, html } = JSON.parse(readFileSync(file, "utf8"));
-  assert.deepEqual(to, [ADDRESS]);
+  assert.deepEqual(to, [address]);
   const [link] = new RegExp(`http\\S+#${kind}/\\w+`).exec(text);
   await scanner.visit("about:blank");
   await scanner.page.setContent(html);
@@ -108,7 +109,7 @@ async function join_by_email() {
   await bob.fill(t("login-your-name"), bob.name);
   await click("login-join");
   await bob.is_in("general");
-  await bob.send("Thanks for the invitation!");
+  await send("Thanks for the invitation!");
   await ann.read("Thanks for the invitation!");
 }
 
@@ -171,7 +172,7 @@ async function forget_the_password() {
   await bob.fill(t("factor-code"), recovery_code);
   await click("app-log-in");
   await bob.open("general");
-  await bob.send("I am back.");
+  await send("I am back.");
   await ann.read(/Bob Okafor.*I am back/);
 }
 
@@ -191,6 +192,31 @@ async function miss_a_mention_and_unsubscribe() {
   await bob.check("account");
 }
 
+async function invite_a_guest_from_slack() {
+  const [slack, email] = [join(folder, "slack"), "dana@example.org"];
+  const files = {
+    "users.json": [{ id: "U0DANA", team_id: "T01", name: "dana", is_restricted: true, profile: { email } }],
+    "channels.json": [{ id: "C01", name: "design", created: 1700000000, members: ["U0DANA"] }],
+    "design/2023-11-14.json": [{ type: "message", user: "U0DANA", text: "Drafts", ts: "1700000001.000000" }],
+  };
+  mkdirSync(join(slack, "design"), { recursive: true });
+  for (const [file, content] of Object.entries(files))
+    writeFileSync(join(slack, file), JSON.stringify(content));
+  operate("import", "slack", slack);
+  await ann.click("Marigold Administration");
+  await (await ann.find(".filters button", "Imported")).click();
+  await ann.find("summary", /dana.*will be external/);
+  await ann.click("Email the invitation…", "Email the invitation");
+  await ann.find("[role=status]", "1 invitation is on its way.");
+  await ann.check("imported");
+  const dana = await new_user("Dana", 1366, "en-GB");
+  await dana.visit(await receive("join", email));
+  await dana.click("Join");
+  await dana.is_in("design");
+  await dana.find(".external-note");
+  assert.deepEqual(await dana.page.locator(".rooms li bdi").allInnerTexts(), ["design"]);
+}
+
 await run([
   set_up,
   join_by_email,
@@ -198,4 +224,5 @@ await run([
   set_up_a_second_factor,
   forget_the_password,
   miss_a_mention_and_unsubscribe,
+  invite_a_guest_from_slack,
 ]);

@@ -15,6 +15,7 @@ import {
   new_user,
   open_place,
   run,
+  send,
   start_servers,
   t,
 } from "./journey.js";
@@ -73,7 +74,7 @@ async function join_one_room() {
   await click("login-join");
   await bob.is_in("website");
   await bob.read("Please send the invoice here.");
-  await bob.send("Hello from outside.");
+  await send("Hello from outside.");
   await ann.read(/Bob Okafor External.*Hello from outside/);
   await bob.find(".message .tag", t("external-tag"));
   await check("room");
@@ -90,12 +91,16 @@ async function find_nothing_else() {
   await check("sidebar");
 
   await (await bob.find(".jump")).click();
-  // Every name has an e.
-  await bob.top.getByRole("combobox").fill("e");
+  const query = bob.top.getByRole("combobox");
+  await query.fill("ann");
   await bob.find("[role=option]", ann.name);
-  assert.equal(await bob.top.getByRole("option").count(), 2);
   await check("switcher");
-  await click("app-close");
+  await query.fill("general");
+  await bob.lose("[role=option]");
+  // Enter waits for the server's response, and closes the dialog if it has found nobody.
+  await query.fill("cid");
+  await query.press("Enter");
+  await bob.lose("dialog[open]");
 
   await open_place("shell-people");
   await bob.find(".person-row", ann.name);
@@ -122,12 +127,20 @@ async function find_nothing_else() {
     assert.doesNotMatch(await bob.page.locator(".suggestions").innerText(), HIDDEN);
     await bob.composer.clear();
   }
-  await bob.composer.fill("/msg cid-moreau Hello");
-  await click("composer-send");
-  await bob.find(".log .error");
+  await send("/msg cid-moreau Hello");
+  await bob.find(".log", /(no user|niemand).*cid-moreau/i);
   await bob.composer.clear();
   await bob.page.reload();
   await bob.is_in("website");
+}
+
+async function message_someone_in_the_room() {
+  await bob.home();
+  await click("shell-new-message");
+  await bob.pick(ann);
+  await bob.is_in(ann.name);
+  await send("A word in private?");
+  await ann.find(".rooms li", "Bob Okafor External");
 }
 
 async function lose_the_server() {
@@ -135,7 +148,7 @@ async function lose_the_server() {
   await bob.find('.logo [data-server="s1"] .current');
   cluster("kill", "s1");
   await bob.open("website");
-  await bob.send("Still here.");
+  await send("Still here.");
   await ann.read("Still here.");
   await open_place("shell-people");
   await bob.find(".person-row", ann.name);
@@ -187,6 +200,7 @@ await run([
   set_up,
   join_one_room,
   find_nothing_else,
+  message_someone_in_the_room,
   lose_the_server,
   get_an_end_date,
   become_a_full_member,

@@ -75,6 +75,11 @@ export const bob = await new_user("Bob Okafor");
 /** Bob clicks the buttons with these texts. */
 export const click = (...ids) => bob.click(...ids.map(t));
 
+export async function send(text) {
+  await bob.composer.fill(text);
+  await click("composer-send");
+}
+
 export async function choose(selector, id) {
   await (await bob.find(selector, t(id))).click();
 }

@@ -30,6 +30,8 @@ pub(crate) struct Navigation {
     first_unread: FirstUnread,
     /// Whether any conversation was opened with a server's knowledge of what is unread.
     has_opened: bool,
+    /// Whether an external member's notes were opened for want of a room.
+    pub(crate) awaits_room: bool,
 }
 
 /// A step through the unread conversations.
@@ -45,6 +47,7 @@ impl Navigation {
 
     pub(crate) fn reset(&mut self) {
         (self.jump, self.focus) = (None, None);
+        self.awaits_room = false;
     }
 
     pub(crate) fn landing(&self) -> &str {

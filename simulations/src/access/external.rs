@@ -25,7 +25,14 @@ use super::{Explorer, Rule};
 
 const REQUESTS_COMPARED: usize = 60;
 /// Their responses may depend on what is hidden: through a link that leads to it, a cursor or a counter.
-const NOT_COMPARED: [&str; 6] = ["UseInvitation", "EmailInvitation", "GetIdentityOffer", "ClaimIdentity", "GetCursor", "Verify"];
+const NOT_COMPARED: [&str; 6] = [
+    "UseInvitation",
+    "EmailInvitation",
+    "GetIdentityOffer",
+    "ClaimIdentity",
+    "GetCursor",
+    "Verify",
+];
 
 /// A request's name, and what was received after it in each chat.
 type Difference = (&'static str, [Vec<Item>; 2]);

@@ -133,6 +133,7 @@ impl View {
                 &mut self.session,
             );
             self.sync_imported();
+            self.on_first_room();
         } else if let Some(imported) = ImportedDirect::read(update) {
             self.session.imported.on_update(imported, &self.conversations);
         } else if let Some(people) = MembersUpdate::read(update) {

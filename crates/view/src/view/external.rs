@@ -4,6 +4,7 @@ use chatty_protocol::features::admin::external::ExternalStatus;
 
 use super::View;
 use crate::model::{ConversationId, EntryKind};
+use crate::requests::RequestPurpose;
 use crate::tr;
 
 impl View {
@@ -24,10 +25,28 @@ impl View {
         let notes = ConversationId::Person(self.session.me());
         self.conversations.get_or_insert(notes, self.session.client().called());
         self.activate(notes);
+        self.navigation.awaits_room = true;
+        if self.session.pending().any(|(_, purpose)| matches!(purpose, RequestPurpose::Accept(_))) {
+            return;
+        }
         let text = tr!(
             "external-no-rooms",
             "You aren't in any room. As an external member, you have to be added to one."
         );
         self.show_note(notes, EntryKind::Info, text);
+    }
+
+    /// Closes those notes once a room is listed, unless the user has written in them.
+    pub(super) fn on_first_room(&mut self) {
+        let notes = ConversationId::Person(self.session.me());
+        if !self.navigation.awaits_room || self.conversations.iter().all(|(conv, _)| *conv == notes)
+        {
+            return;
+        }
+        self.navigation.awaits_room = false;
+        let listed = self.conversations.get(&notes);
+        if listed.is_some_and(|it| it.listed_at.is_none() && it.draft.is_empty()) {
+            self.remove_conversation(notes);
+        }
     }
 }

@@ -18,10 +18,9 @@ use crate::translation::translate;
 use crate::view::{PAGE, View};
 
 impl View {
-    /// Switches to a listed conversation, or to a user who appears in the active one.
+    /// Switches to a listed conversation, or to a known user. That may be the user, for their notes.
     pub(super) fn go_to(&mut self, conv: ConversationId) {
         if let ConversationId::Person(account) = conv
-            && account != self.session.me()
             && crate::author_tag(account).is_none()
             && !self.conversations.contains_key(&conv)
             && let Some(nick) = self
@@ -266,7 +265,7 @@ impl View {
     }
 
     /// Removes a conversation, and switches to the previous one or else the landing room.
-    fn remove_conversation(&mut self, conv: ConversationId) {
+    pub(super) fn remove_conversation(&mut self, conv: ConversationId) {
         self.conversations.forget(conv);
         if self.conversations.active_id() == Some(conv) {
             self.conversations.set_active(None);

@@ -31,7 +31,8 @@ export function EmailSettings({ hasPassword, ...props }: Props & { hasPassword: 
     <section class="email-settings" aria-labelledby="email-settings">
       <h3 id="email-settings">{t("email-title")}</h3>
       <div role="status">
-        <p>{address ? tx("email-confirmed", { address: <bdi>{address}</bdi> }) : t("email-purpose")}</p>
+        {!address && !pending && <p>{t("email-purpose")}</p>}
+        {address && <p>{tx("email-confirmed", { address: <bdi>{address}</bdi> })}</p>}
         {pending && <p>{tx("email-pending", { address: <bdi>{pending}</bdi> })}</p>}
       </div>
       {!canChange && <small>{isFromProvider ? t("email-from-provider") : t("email-needs-password")}</small>}

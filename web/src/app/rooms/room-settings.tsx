@@ -50,7 +50,7 @@ export function RoomSettingsDialog({ conversation, snapshot, onClose }: Props) {
         {isModerator && !conversation.is_archived && (
           <DialogButton kind="invite_to_room" label={t("shell-invite-to-room")} />
         )}
-        <DialogButton kind="restrictions" label={t("shell-restrictions")} />
+        {!snapshot.chat.external && <DialogButton kind="restrictions" label={t("shell-restrictions")} />}
         {snapshot.chat.can_administer && !conversation.is_private && (
           <DialogButton kind="default_rooms" label={t("shell-defaults")} />
         )}

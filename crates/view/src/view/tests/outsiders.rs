@@ -88,10 +88,15 @@ fn external_member_is_not_offered_to_add_people() {
 }
 
 #[test]
-fn external_member_without_rooms_does_not_try_the_landing_room() {
+fn external_member_without_rooms_waits_in_their_notes() {
     let mut front_end = connected();
     front_end.item(external_status(true));
     front_end.act(Action::Leave(room("deck")));
     assert_eq!(front_end.screen().active.unwrap().id, ConversationId::Person(ME));
     assert!(front_end.opens.iter().all(|(_, mode)| *mode != Mode::Join));
+    front_end.receive_listing(listed("galley", 0, 0));
+    assert_eq!(
+        (front_end.screen().active.unwrap().id, front_end.list().len()),
+        (room("galley"), 1)
+    );
 }

@@ -268,3 +268,13 @@ fn whois_adds_the_profile_only_where_profiles_are_shown() {
     assert_eq!(whois(&mut app), plain);
     assert_eq!(app.requested::<GetImageTicket>(), []);
 }
+
+#[test]
+fn notes_open_before_the_first_one_is_written() {
+    let mut front_end = connected_to(ACTIVITY_SINCE);
+    front_end.profiles.push(profile(ME, "bosun", ""));
+    front_end.act(show(&[ME], &[]));
+    front_end.stay_for(1200);
+    front_end.act(Action::Open(ConversationId::Person(ME)));
+    assert_eq!(front_end.screen().active.unwrap().id, ConversationId::Person(ME));
+}
