@@ -221,3 +221,20 @@ fn every_founder_is_replaced_under_load_with_kills_and_nothing_is_lost() {
         assert!(numbers.into_iter().eq(0..=sent), "{heading} has {count} of 0..={sent}");
     }
 }
+
+#[test]
+fn servers_with_stale_names_link_at_the_addresses_that_a_neighbour_sees() {
+    let steps = r#"
+names() { printf '10.0.0.1 one\n10.0.0.%s two\n10.0.0.%s three\n' "$2" "$3" | on "$1" 'cat >/etc/hosts'; }
+names 1 2 3 && names 2 2 7 && names 3 7 3
+shared="CHATTY_PEERS=one CHATTY_SECRET=$(openssl rand -hex 32) CHATTY_MONITORING=9740"
+serve() { on "$1" "$shared CHATTY_ADDRESS=$2 CHATTY_CREATE=$3 chatty-server serve >/var/log/chatty 2>&1 &"; }
+serve 1 one yes && serve 2 two no && serve 3 three no
+links() { curl -s --noproxy '*' "http://10.0.0.$1:9740/metrics" | grep -c '^chatty_link_up.* 1$'; }
+has_both() { [[ $(links "$1") == 2 ]]; }
+for i in 1 2 3; do eventually has_both $i; done
+echo '=== result'
+links 2
+"#;
+    assert_eq!(super::https::result(&super::https::run(&[steps])), ["2"]);
+}

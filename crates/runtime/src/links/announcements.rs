@@ -26,11 +26,18 @@ pub enum Topic {
     WebCertificate = 129,
     Purge = 130,
     PreviousWebCertificate = 131,
+    /// The addresses from which the sender's links come.
+    PeerAddresses = 132,
 }
 
 impl Topic {
-    const ALL: [Self; 4] =
-        [Self::WebOrigins, Self::WebCertificate, Self::Purge, Self::PreviousWebCertificate];
+    const ALL: [Self; 5] = [
+        Self::WebOrigins,
+        Self::WebCertificate,
+        Self::Purge,
+        Self::PreviousWebCertificate,
+        Self::PeerAddresses,
+    ];
 }
 
 /// The documents of this server and of the linked ones. Clones share them.

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use chatty_core::id::Slot;
 use chatty_core::rng::Rng;
 use chatty_core::session::ServerAddr;
 use chatty_net::endpoint::{LONG_PATH, can_reach, canonical};
@@ -13,7 +14,7 @@ use chatty_net::{Connection, ConnectionError, Endpoint, Identity};
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio::task::{AbortHandle, JoinSet};
 
-use super::{Greeter, Linked};
+use super::{Announcements, Greeter, Linked, Topic};
 use crate::transport::close;
 
 /// The initial delay between dials. It doubles after each failure.
@@ -50,12 +51,8 @@ enum DialStep {
     Stop,
 }
 
-/// Starts a dialler for each other member, following the roster and its addresses.
-pub fn start_dialling(endpoint: Endpoint, greeter: Greeter, rng: Rng, tasks: &mut JoinSet<()>) {
-    tasks.spawn(dial_all(endpoint, greeter, rng));
-}
-
-async fn dial_all(endpoint: Endpoint, greeter: Greeter, mut rng: Rng) {
+/// Runs a dialler for each other member, following the roster and its addresses.
+pub async fn dial_all(endpoint: Endpoint, greeter: Greeter, hints: Announcements, mut rng: Rng) {
     let parallel = Arc::new(Semaphore::new(PARALLEL));
     let mut cluster = greeter.cluster.clone();
     // Dropping this set with the task aborts all diallers.
@@ -74,6 +71,7 @@ async fn dial_all(endpoint: Endpoint, greeter: Greeter, mut rng: Rng) {
                     endpoint: endpoint.clone(),
                     to,
                     greeter: greeter.clone(),
+                    hints: hints.clone(),
                     linked: gate.linked.subscribe(),
                     redial: gate.redial,
                     parallel: parallel.clone(),
@@ -96,6 +94,7 @@ struct Dialler {
     endpoint: Endpoint,
     to: ServerAddr,
     greeter: Greeter,
+    hints: Announcements,
     linked: watch::Receiver<Linked>,
     redial: Arc<Notify>,
     parallel: Arc<Semaphore>,
@@ -254,22 +253,16 @@ impl Dialler {
         if needless() {
             return Err("linked meanwhile".into());
         }
-        let addresses = resolve(&self.to.addr, known, self.endpoint.local_addr().ok()).await?;
-        let (connection, identity) = self.dial_first(&addresses).await?;
+        let (connection, identity) = match self.reach_by_name(&self.to.addr, known).await {
+            Ok(reached) => reached,
+            Err(error) => self.reach_otherwise(known).await.ok_or(error)?,
+        };
         let was_slow = self.is_slow();
         self.is_path_long = connection.min_rtt() >= LONG_PATH;
         if self.is_path_long && !was_slow {
             let reason = "reconnecting with the settings for a slow link";
             close::close(&connection, close::DONE, reason);
             return Err(reason.into());
-        }
-        if identity.slot != self.to.name {
-            let reason = format!(
-                "{} answered at that address; compare the [[servers]] lists, or correct it with `chatty-server set-address`",
-                identity.slot
-            );
-            close::close(&connection, close::REFUSED, &reason);
-            return Err(reason);
         }
         if needless() {
             close::close(&connection, close::DUPLICATE, "already linked by another connection");
@@ -279,6 +272,48 @@ impl Dialler {
         let introduced = self.greeter.introduce(connection.clone(), identity, me).await;
         introduced.map_err(|error| error.to_string())?;
         Ok(connection)
+    }
+
+    async fn reach_by_name(
+        &self,
+        address: &str,
+        known: Option<SocketAddr>,
+    ) -> Result<(Connection, Identity), String> {
+        self.reach(&resolve(address, known, self.endpoint.local_addr().ok()).await?).await
+    }
+
+    /// Tries the addresses that may work although the server's own has failed.
+    async fn reach_otherwise(&self, known: Option<SocketAddr>) -> Option<(Connection, Identity)> {
+        let members = self.greeter.cluster.borrow().members.clone();
+        if self.is_remote() {
+            // Its own address may be valid only inside its container network.
+            let outer = members.for_clients().iter().find(|it| it.name == self.to.name)?;
+            let outer = Some(outer).filter(|it| it.addr != self.to.addr)?;
+            return self.reach_by_name(&outer.addr, known).await.ok();
+        }
+        // A cache may still hold a name's previous address, while a neighbour already has a link from the new one.
+        let is_name = self.to.addr.parse::<SocketAddr>().is_err();
+        let neighbours = self.hints.read::<BTreeMap<Slot, SocketAddr>>(Topic::PeerAddresses);
+        let seen = neighbours
+            .into_iter()
+            .filter(|it| is_name && !members.is_remote(&it.name))
+            .filter_map(|it| it.document?.remove(&self.to.name).map(canonical))
+            .filter(|it| !it.ip().is_loopback());
+        self.reach(&in_order(seen.collect(), known, None)).await.ok()
+    }
+
+    /// Connects to the first address that answers, if this dialler's server is there.
+    async fn reach(&self, addresses: &[SocketAddr]) -> Result<(Connection, Identity), String> {
+        let (connection, identity) = self.dial_first(addresses).await?;
+        if identity.slot != self.to.name {
+            let reason = format!(
+                "{} answered at that address; compare the [[servers]] lists, or correct it with `chatty-server set-address`",
+                identity.slot
+            );
+            close::close(&connection, close::REFUSED, &reason);
+            return Err(reason);
+        }
+        Ok((connection, identity))
     }
 
     /// The first address that answers. Tries one after the other: a server that is dialled at two addresses at once has

@@ -34,7 +34,7 @@ use chatty_net::endpoint::{canonical, patience};
 use chatty_net::{Connection, Identity};
 
 pub use announcements::{Announced, AnnouncementWatch, Announcements, Topic};
-pub use dial::start_dialling;
+pub use dial::dial_all;
 pub(crate) use duplicate_run::{DuplicateChecks, duplicate_message};
 pub(crate) use handshake::GreetError;
 pub use handshake::{Gates, Greeter};
@@ -237,6 +237,7 @@ impl Links {
 
     fn publish(&self, slot: &Slot, state: Linked) {
         self.gates.of(slot).linked.send_replace(state);
+        self.announcements.publish(Topic::PeerAddresses, &self.gates.linked());
     }
 }
 
