@@ -21,7 +21,7 @@ use chatty_runtime::files::folder::FileFolder;
 use chatty_runtime::files::{FileServices, FileThreads, Files};
 use chatty_runtime::gateway::{Sessions, Transfers};
 use chatty_runtime::inbox::{InboxSender, inbox};
-use chatty_runtime::links::{Gates, Greeter, Links, peer_retention, start_dialling};
+use chatty_runtime::links::{Gates, Greeter, Links, dial_all, peer_retention};
 use chatty_runtime::store::{self, FjallStore};
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::random::{self, NoRandomness};
@@ -149,6 +149,7 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
     let done = runtime.block_on(async {
         let signals = Signals::install()?;
         let mut running = start_when_bindable(config, web_files).await?;
+        let drain_limit = peers.as_ref().map(|it| it.drain_limit).unwrap_or_default();
         if let Some((peers, me)) = peers.zip(running.endpoint.identity()) {
             running.sources.spawn(running.enrolments.clone().watch_peers(
                 peers,
@@ -157,7 +158,7 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
             ));
         }
         last_resources = Some(Arc::clone(&running.last_resources));
-        signals.forward_to(running.inbox.clone(), running.reloader.clone());
+        signals.forward_to(running.inbox.clone(), running.reloader.clone(), drain_limit);
         systemd::notify_ready();
         running.finish().await
     });
@@ -326,7 +327,7 @@ impl RunningServer {
             inbox: inbox_sender.clone(),
         };
         let mut sources = JoinSet::new();
-        start_dialling(endpoint.clone(), greeter.clone(), rng, &mut sources);
+        sources.spawn(dial_all(endpoint.clone(), greeter.clone(), links.announcements(), rng));
         sources.spawn(peer_retention::restore(&config.data, &mut replica, inbox_sender.clone()));
         sources.spawn(chatty_runtime::links::absences::restore(
             &config.data,

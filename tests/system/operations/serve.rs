@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::process::{Child, Command};
 
@@ -254,6 +255,49 @@ fn removed_server_stays_out_until_it_is_told_to_rejoin() {
     servers.run(3, &["status", "--ready"]).unwrap_err();
     servers.start(3, &[("CHATTY_REJOIN", "yes")]);
     servers.assert_one_cluster(&["first"]);
+}
+
+#[test]
+fn cluster_is_created_on_request_grows_beyond_its_list_and_is_scaled_down() {
+    let mut servers = Servers::new();
+    let variables = |instance| {
+        [("CHATTY_CREATE", "on-request"), ("CHATTY_DRAIN", "20"), ("CHATTY_INSTANCE", instance)]
+    };
+    (1..=4).for_each(|n| servers.start(n, &variables("first")));
+    (1..=4).for_each(|n| servers.assert_waits(n, "run `chatty-server create`"));
+    let with_wrong_secret = |servers: &Servers, arguments: &[&str]| {
+        let mut command = servers.command(5, &[], &[arguments, &["--limit", "0"]].concat());
+        let error = chatty_tests::system::output(command.env("CHATTY_SECRET", SECRET.repeat(2)));
+        assert!(error.as_ref().is_err_and(|it| it.contains("another CHATTY_SECRET")), "{error:?}");
+    };
+    with_wrong_secret(&servers, &["create"]);
+    servers.run(5, &["create"]).unwrap();
+    servers.user(4).send("lobby", "first");
+
+    let leavers = [servers.address(4), servers.address(5)];
+    let scale_down = ["scale-down", &leavers[0], &leavers[1]];
+    with_wrong_secret(&servers, &scale_down);
+    servers.run(5, &scale_down).unwrap();
+    servers.wait_for_log(4, "stays out");
+    servers.assert_one_cluster(&["first"]);
+    servers.start(4, &variables("first"));
+    servers.wait_for_log(4, "stays out");
+    servers.start(4, &variables("second"));
+    assert_eq!(servers.user(4).history("lobby"), ["first"]);
+
+    // Of the listed servers, only two are left. It needs the third answer from s4.
+    servers.lose(1);
+    servers.start(1, &variables("second"));
+    assert_eq!(servers.user(1).history("lobby"), ["first"]);
+
+    let key = servers.dir(2).join("data/authority.key");
+    fs::set_permissions(&key, fs::Permissions::from_mode(0o660)).unwrap();
+    let pid = servers.running[&2].id().to_string();
+    assert!(Command::new("kill").arg(pid).status().unwrap().success());
+    servers.wait_for_log(2, "drained: no clients are left");
+    servers.start(2, &variables("second"));
+    servers.user(2);
+    assert_eq!(key.metadata().unwrap().permissions().mode() & 0o777, 0o600);
 }
 
 #[test]

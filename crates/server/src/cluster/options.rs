@@ -56,6 +56,10 @@ pub(crate) struct ProxyOptions {
     /// The address at which browsers open that proxy [default: `https://` and the public name, or else this server's].
     #[arg(long, value_name = "URL", requires = "proxy", value_parser = parse_origin)]
     web_address: Option<String>,
+    /// The address that the proxy forwards to this server alone, to which browsers fail over [default: `https://` and
+    /// this server's name].
+    #[arg(long, value_name = "URL", requires = "proxy", value_parser = parse_origin)]
+    direct_address: Option<String>,
 }
 
 pub(crate) fn switch(text: &str) -> Result<bool, &'static str> {
@@ -73,7 +77,7 @@ fn proxy(text: &str) -> Result<String, String> {
 impl ProxyOptions {
     /// For a proxy at these addresses, if there are any.
     pub(super) const fn at(proxy: Vec<String>) -> Self {
-        Self { proxy, web_address: None }
+        Self { proxy, web_address: None, direct_address: None }
     }
 
     /// The settings for a server behind the proxy, if there is one.
@@ -96,10 +100,9 @@ impl ProxyOptions {
             ("listen".into(), vec![listen.to_string()].into()),
             ("trusted_proxies".into(), self.proxy.clone().into()),
         ];
-        let own_web = keys
-            .into_iter()
-            .chain(origin.map(|it| ("address".to_owned(), toml::Value::from(it))))
-            .collect();
+        let origins = [("address", origin), ("direct_address", self.direct_address.clone())];
+        let origins = origins.into_iter().filter_map(|(key, it)| Some((key.into(), it?.into())));
+        let own_web = keys.into_iter().chain(origins).collect();
         Some(Settings { own_web, ..Settings::default() })
     }
 }

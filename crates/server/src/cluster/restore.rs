@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use chatty_core::id::Slot;
+use chatty_core::types::setting_kind::unquote;
 use chatty_core::types::strings::calendar::utc_minute;
 use chatty_net::Authority;
 use chatty_runtime::system::file_owner::as_owner_of;
@@ -75,7 +76,7 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
     } else {
         check_same_keys(&summary, has_data, recover.site)?
     };
-    let new = configured.is_none().then(|| NewServer::of(&summary, recover)).transpose()?;
+    let new = configured.is_none().then(|| NewServer::of(&summary, recover, &home)).transpose()?;
     confirm(&effect)?;
     let pause = service::halt(&home)?;
     service::prepare(&home)?;
@@ -204,23 +205,24 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
 
 impl NewServer {
     /// The server that was backed up, except where the arguments differ.
-    fn of(summary: &Summary, recover: &Recover) -> Outcome<Self> {
+    fn of(summary: &Summary, recover: &Recover, home: &Home) -> Outcome<Self> {
         let words = ["recover --"].into_iter().chain(recover.options.iter().map(String::as_str));
         let NewOptions { mut options, name } = NewOptions::try_parse_from(words)?;
         let setup = summary.setup.as_ref();
+        // In a container, the backup may be another server's.
+        let variable = |name| std::env::var(name).ok().filter(|_| home.is_served);
+        let given = recover.address.clone().or_else(|| variable("CHATTY_ADDRESS")?.parse().ok());
+        let name = name.or_else(|| server_name(unquote(&variable("CHATTY_NAME")?)).ok());
         let is_this = |name: &Slot, address: &str| {
-            recover
-                .address
-                .as_ref()
-                .map_or(*name == summary.source.slot, |it| it.to_string() == address)
+            given.as_ref().map_or(*name == summary.source.slot, |it| it.to_string() == address)
         };
         let listed = setup.and_then(|it| it.servers.iter().find(|it| is_this(&it.name, &it.addr)));
-        let address = recover
-            .address
+        let address = given
             .clone()
             .or_else(|| listed?.addr.parse().ok())
             .ok_or("give this machine's address with --address")?;
-        if !recover.no_start {
+        // `serve` has the port for as long as it waits.
+        if !recover.no_start && !home.is_served {
             address.check_free()?;
         }
         options.public = recover

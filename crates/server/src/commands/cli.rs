@@ -17,9 +17,9 @@ use chatty_services::logging;
 use chatty_services::runtime::{restart, stored_settings};
 use chatty_services::system::console::{print_err, print_out};
 use chatty_services::system::systemd;
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, CommandFactory as _, Parser, Subcommand};
 
-use crate::cluster::serve::{self, arguments};
+use crate::cluster::serve::{self, arguments, remote};
 use crate::cluster::{self, Address, adopt, home::NO_SERVER, members, recover, server_name};
 use crate::commands::backups;
 use crate::commands::locate::{AnyServer, OneServer};
@@ -59,6 +59,21 @@ enum Command {
     ///
     /// Every option can be an environment variable instead: --web-port is CHATTY_WEB_PORT, and --acme is CHATTY_ACME=yes.
     Serve(arguments::Serve),
+    /// Let the servers that `serve` runs with CHATTY_CREATE=on-request create an empty chat.
+    ///
+    /// It does nothing if one of them is a member. Run it on any machine, with their CHATTY_PEERS and secret.
+    Create(remote::Remote),
+    /// Remove the servers at these addresses, if there are any, before their containers are deleted.
+    ///
+    /// Run it on any machine, with the CHATTY_PEERS and the secret of `serve`. If no server answers, it succeeds only
+    /// if none of the addresses resolves.
+    ScaleDown {
+        /// The servers' CHATTY_ADDRESS.
+        #[arg(value_name = "HOST[:PORT]")]
+        addresses: Vec<Address>,
+        #[command(flatten)]
+        remote: remote::Remote,
+    },
     /// Show whether this machine's server is running, and the cluster's URL. The exit code is 1 if it is not.
     Status {
         /// Also fail unless it accepts clients, as a health check for a container.
@@ -428,10 +443,11 @@ fn named(text: &str) -> Result<(String, String), String> {
 /// Exits after a usage error.
 fn parse() -> Cli {
     let wants_help = std::env::args_os().any(|it| it == "--help" || it == "-h");
-    if wants_help || std::env::args_os().nth(1).is_none_or(|it| it != "serve") {
-        return Cli::parse();
-    }
-    let parsed = arguments::from_environment().and_then(|flags| {
+    let name = std::env::args_os().nth(1);
+    let name = name.filter(|name| ["serve", "create", "scale-down"].iter().any(|it| name == it));
+    let command = name.and_then(|name| Cli::command().find_subcommand(name).cloned());
+    let Some(command) = command.filter(|_| !wants_help) else { return Cli::parse() };
+    let parsed = arguments::from_environment(&command).and_then(|flags| {
         Cli::try_parse_from(std::env::args_os().chain(flags))
             .map_err(|error| arguments::name_variables(error.into()))
     });
@@ -465,6 +481,8 @@ fn execute(command: Command) -> CommandResult {
         Command::New(args) => cluster::new::run(&args),
         Command::Join(args) => cluster::join::run(&args),
         Command::Serve(args) => serve::run(args),
+        Command::Create(remote) => remote::create(&remote),
+        Command::ScaleDown { addresses, remote } => remote::scale_down(&remote, &addresses),
         Command::Status { ready, server } => cluster::lifecycle::status(&server.config()?, ready),
         Command::Start { server } => cluster::lifecycle::start(&server.config()?),
         Command::Restart { server, limit, force } => {

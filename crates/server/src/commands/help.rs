@@ -22,7 +22,6 @@ pub(super) const GROUPS: &[(&str, &[(&str, &str)])] = &[
             ("new", "Create a cluster with this machine as its first server"),
             ("invite", "Print a join link"),
             ("join", "Add or repair this machine's server, with a join link"),
-            ("serve", "Create, join or resume in the foreground, as in a container"),
             ("remove", "Remove a running or dead server"),
             ("set-address", "Tell the cluster a server's new address"),
             ("set-site", "Say at which site a server is"),
@@ -40,6 +39,14 @@ pub(super) const GROUPS: &[(&str, &[(&str, &str)])] = &[
             ("export", "Save all messages and files to a folder"),
             ("verify-backup", "Check a backup"),
             ("purge", "Erase deleted text from the servers' files now"),
+        ],
+    ),
+    (
+        "In containers",
+        &[
+            ("serve", "Create, join or resume in the foreground"),
+            ("create", "Let waiting servers create an empty chat"),
+            ("scale-down", "Remove servers before their containers are deleted"),
         ],
     ),
     ("A whole cluster on this machine", &[("up", "Create and start it"), ("down", "Stop it")]),

@@ -138,6 +138,9 @@ keys! {
         key,
         /// The addresses of [reverse proxies](../operate/web-hosting.md#behind-a-reverse-proxy).
         trusted_proxies,
+        /// The address that a proxy forwards to this server alone. Browsers fail over to it.
+        /// - Default: `https://` and this server's own name, if the cluster has a public name
+        direct_address,
         /// `"yes"` or `"no"`: whether people can join in the web app without an invitation.
         guests,
     }

@@ -4,9 +4,14 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 
-/// The trusted proxies. A single address is stored as a network of one.
+/// The trusted proxies.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Proxies(Vec<IpNet>);
+pub struct Proxies {
+    /// A single address is stored as a network of one.
+    networks: Vec<IpNet>,
+    /// The origin that they forward to this server alone.
+    pub(crate) direct_address: Option<String>,
+}
 
 impl Proxies {
     /// Adds an address, or a network in CIDR notation.
@@ -17,7 +22,7 @@ impl Proxies {
         let single = text.parse().map(|address: IpAddr| address.to_canonical().into());
         let problem = match single.or_else(|_| text.parse::<IpNet>()) {
             Ok(network) if network.prefix_len() > 0 => {
-                self.0.push(network);
+                self.networks.push(network);
                 return Ok(());
             }
             Ok(_) => "would let anyone forge their address",
@@ -30,12 +35,12 @@ impl Proxies {
 
     /// Whether a connection from this address comes from a trusted proxy.
     pub fn contains(&self, address: &IpAddr) -> bool {
-        self.0.iter().any(|network| network.contains(&address.to_canonical()))
+        self.networks.iter().any(|network| network.contains(&address.to_canonical()))
     }
 
     /// Whether no proxy is trusted.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.networks.is_empty()
     }
 }
 

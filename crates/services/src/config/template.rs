@@ -133,6 +133,8 @@ token_key = "{keys}token.key"
 # listen = [{page}]
 # Addresses or networks ("172.18.0.0/16") of reverse proxies whose X-Forwarded-For header is trusted.
 # trusted_proxies = []
+# If a proxy forwards another name than this server's own to it alone, browsers fail over to that:
+#   direct_address = "https://s1.example.org"
 # Whether people without an account can join in the web app. With "no" they need an invitation.
 # The default is "yes" on loopback and "no" anywhere else.
 # guests = "{page_guests}"

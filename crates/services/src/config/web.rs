@@ -135,6 +135,12 @@ pub(super) fn web(
     for (text, at) in given.texts("trusted_proxies", "\"127.0.0.1\"")?.unwrap_or_default() {
         trusted_proxies.add(&text).map_err(|what| at.error(what))?;
     }
+    if let Some((text, at)) = given.optional_text("direct_address", "https://s1.example.org")? {
+        if trusted_proxies.is_empty() {
+            return Err(at.error("it has no effect without trusted_proxies; add that or remove it"));
+        }
+        trusted_proxies.direct_address = Some(page(&text).map_err(|what| at.error(what))?);
+    }
     let here = listen.iter().find(|address| address.ip().is_loopback());
     let own_page = address.clone().or_else(|| here.map(|address| format!("http://{address}")));
     let served = own_page.filter(|_| !listen.is_empty());

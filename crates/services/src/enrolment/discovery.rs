@@ -3,7 +3,8 @@
 //! Neither side can verify the other's certificate yet. Each proves the secret with a MAC over the TLS exporter and its
 //! role, so a proof is useless on another connection and can't be reflected.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use chatty_core::id::ServerId;
 use chatty_core::types::roster::ClusterView;
@@ -14,16 +15,20 @@ use serde::{Deserialize, Serialize};
 
 use super::Request;
 use super::client::{DIAL_LIMIT, exchange};
+use crate::system::console::print_err;
 
 pub(super) const CALLER: &[u8] = b"caller";
 pub(super) const RESPONDER: &[u8] = b"responder";
 
 /// This server, its peers and their secret.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Peers {
+    /// Empty for a command that runs on no server.
     pub address: String,
     pub client_address: Option<String>,
-    /// The addresses of all servers, in order.
+    /// How long this server drains when it is told to stop.
+    pub drain_limit: Duration,
+    /// The addresses of the servers that create the cluster, in order.
     pub list: Vec<String>,
     pub secret: Option<Secret>,
 }
@@ -66,11 +71,14 @@ impl<T> Proved<T> {
 }
 
 /// Who asks.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Caller {
     pub list: Vec<String>,
     /// The random ID of its folder, if it wants to create the cluster.
     pub founder: Option<String>,
+    /// Whether it is `chatty-server create`.
+    #[serde(default)]
+    pub requests_creation: bool,
 }
 
 /// What a peer says about itself.
@@ -97,12 +105,30 @@ pub struct MemberState {
 /// What each address answered, or why it did not.
 pub type Answers = BTreeMap<String, Result<PeerState, String>>;
 
+/// The peers that have proved to be members.
+pub fn members(answers: &Answers) -> Vec<&MemberState> {
+    answers
+        .values()
+        .filter_map(|it| if let Ok(PeerState::Member(member)) = it { Some(member) } else { None })
+        .collect()
+}
+
+/// The member with the latest roster.
+pub fn newest_member(answers: &Answers) -> Option<&MemberState> {
+    members(answers).into_iter().max_by_key(|it| {
+        let roster = &it.view.roster;
+        (roster.id.era.counter, roster.id.number, roster.is_voter(it.disk))
+    })
+}
+
+type AnyError = Box<dyn std::error::Error + Send + Sync>;
+
 impl Peers {
     fn secret(&self) -> Result<&Secret, &'static str> {
         self.secret.as_ref().ok_or("it has no CHATTY_SECRET")
     }
 
-    fn verify<T>(
+    pub(super) fn verify<T>(
         &self,
         connection: &Connection,
         role: &[u8],
@@ -129,30 +155,38 @@ impl Peers {
             .map_err(|error| error.to_string())
     }
 
-    /// Asks the other servers in the list, except those at `skipped`.
-    pub async fn ask_all(&self, skipped: &[String], founder: Option<String>) -> Answers {
-        let caller = &Caller { list: self.list.clone(), founder };
+    /// Asks the other servers in the list, and then the further voters that those know.
+    pub async fn ask_all(&self, caller: Caller) -> Answers {
+        let mut answers = self.ask_each(self.list.iter().map(String::as_str), &caller).await;
+        let further =
+            newest_member(&answers).into_iter().flat_map(|MemberState { view, .. }| {
+                let voters = view.roster.members.iter().filter(|it| view.roster.is_voter(it.disk));
+                voters.map(|it| view.address(it)).filter(|it| !answers.contains_key(*it))
+            });
+        let mut further = self.ask_each(BTreeSet::from_iter(further), &caller).await;
+        answers.append(&mut further);
+        answers
+    }
+
+    /// Asks the servers at these addresses, except this one.
+    pub(super) async fn ask_each(
+        &self,
+        addresses: impl IntoIterator<Item = &str>,
+        caller: &Caller,
+    ) -> Answers {
+        let caller = &Caller { list: self.list.clone(), ..caller.clone() };
         let mut calls = Vec::new();
-        for address in &self.list {
-            if *address != self.address && !skipped.contains(address) {
-                calls.push(async move {
-                    (
-                        address.clone(),
-                        self.ask(address, caller.clone()).await.map_err(|error| error.to_string()),
-                    )
-                });
-            }
+        for address in addresses.into_iter().filter(|it| *it != self.address) {
+            calls.push(async move {
+                let answer = self.ask(address, caller.clone()).await;
+                (address.to_owned(), answer.map_err(|error| error.to_string()))
+            });
         }
         join_all(calls).await.into_iter().collect()
     }
 
-    async fn ask(
-        &self,
-        address: &str,
-        body: Caller,
-    ) -> Result<PeerState, Box<dyn std::error::Error + Send + Sync>> {
-        let (endpoint, trust) = (Endpoint::client()?, Trust::for_discovery()?);
-        let (_, connection) = endpoint.dial_name(address, &trust, DIAL_LIMIT).await?;
+    async fn ask(&self, address: &str, body: Caller) -> Result<PeerState, AnyError> {
+        let (_endpoint, connection) = connect(address).await?;
         let request = Request::Discover(Proved::new(self.secret()?, &connection, CALLER, body)?);
         let reply = tokio::time::timeout(
             chatty_net::endpoint::patience(connection.min_rtt(), DIAL_LIMIT),
@@ -162,4 +196,17 @@ impl Peers {
         .map_err(|_| "it does not answer")??;
         Ok(self.verify(&connection, RESPONDER, serde_json::from_str(&reply)?)?)
     }
+
+    /// Has the member at `through` remove another one. Its reply is not proved, so ask again to be sure.
+    pub async fn remove(&self, through: &str, disk: ServerId) -> Result<(), AnyError> {
+        let (_endpoint, connection) = connect(through).await?;
+        let request = Request::Remove(Proved::new(self.secret()?, &connection, CALLER, disk)?);
+        Ok(exchange(&connection, &request, |line| print_err(line)).await.map(drop)?)
+    }
+}
+
+async fn connect(address: &str) -> Result<(Endpoint, Connection), AnyError> {
+    let (endpoint, trust) = (Endpoint::client()?, Trust::for_discovery()?);
+    let (_, connection) = endpoint.dial_name(address, &trust, DIAL_LIMIT).await?;
+    Ok((endpoint, connection))
 }

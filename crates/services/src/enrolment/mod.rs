@@ -44,6 +44,8 @@ pub enum Request {
     DialBack { proof: Secret },
     /// Prove the secret of `serve`, and say whether this server is a member. See `discovery`.
     Discover(discovery::Proved<discovery::Caller>),
+    /// Prove that secret, and remove the member with this disk.
+    Remove(discovery::Proved<ServerId>),
     /// Say whether this server is in the caller's cluster. See `former`.
     Compare(discovery::Proved<former::ClusterReport>),
     /// Describe this server. The final reply is an [`adoption::Inspection`] in JSON.

@@ -13,7 +13,7 @@ use chatty_runtime::system::random;
 use tokio::sync::watch;
 
 use super::changes::{STOPPING, apply, stored_roster};
-use super::discovery::{MemberState, PeerState, Peers};
+use super::discovery::{Caller, MemberState, PeerState, Peers};
 
 /// How often the links are checked.
 const LINK_INTERVAL: Duration = Duration::from_millis(500);
@@ -100,7 +100,9 @@ impl PeerWatch {
                     .map(|it| view.address(it).to_owned()),
             );
             let mut strangers = BTreeSet::new();
-            for (address, answer) in self.peers.ask_all(&linked, None).await {
+            let unlinked = self.peers.list.iter().filter(|it| !linked.contains(it));
+            let unlinked = Vec::from_iter(unlinked.map(String::as_str));
+            for (address, answer) in self.peers.ask_each(unlinked, &Caller::default()).await {
                 let Ok(PeerState::Member(peer)) = answer else { continue };
                 if peer.authority != self.authority {
                     strangers.insert(address);

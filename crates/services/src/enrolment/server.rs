@@ -18,7 +18,7 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
 
 use super::changes::{STOPPING, apply, await_link, stored_roster};
-use super::discovery::Peers;
+use super::discovery::{CALLER, Peers, Proved};
 use super::former::Comparer;
 use super::peer_watch::PeerWatch;
 use super::relay::Relay;
@@ -108,12 +108,11 @@ impl Enrolments {
                 Request::Adopt { key, view } => {
                     adoption::adopt(key, view, &this.reloader, &this.inbox, &mut caller).await
                 }
-                Request::Discover(request) => match this.peers.get() {
-                    Some(watch) => watch.peers.answer(connection, request, |_| watch.state()).await,
-                    None => {
-                        Err("it is a member, but does not run under `chatty-server serve`".into())
-                    }
+                Request::Discover(request) => match this.peer_watch() {
+                    Ok(watch) => watch.peers.answer(connection, request, |_| watch.state()).await,
+                    Err(reason) => Err(reason.into()),
                 },
+                Request::Remove(disk) => this.remove(connection, disk, &mut caller).await,
             };
             (outcome, caller)
         })
@@ -139,6 +138,20 @@ impl Enrolments {
             missing: watch::Sender::default(),
         });
         tokio::join!(watch.time_absences(), watch.find_peers(has_met_second_cluster));
+    }
+
+    fn peer_watch(&self) -> Result<&PeerWatch, &'static str> {
+        self.peers.get().ok_or("it is a member, but does not run under `chatty-server serve`")
+    }
+
+    async fn remove(
+        &self,
+        connection: &Connection,
+        disk: Proved<ServerId>,
+        caller: &mut SendStream,
+    ) -> Result<String, String> {
+        let disk = self.peer_watch()?.peers.verify(connection, CALLER, disk)?;
+        apply(&self.inbox, RosterChange::Remove(disk), caller).await.map(|()| String::new())
     }
 
     async fn join(

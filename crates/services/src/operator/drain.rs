@@ -73,6 +73,24 @@ pub(super) async fn drain(
     }
 }
 
+/// Stops the server once it is drained, or at the limit. It doesn't drain if that is zero.
+pub(crate) async fn stop_after_drain(inbox: InboxSender, limit: Duration) {
+    if !limit.is_zero() {
+        let began = Instant::now();
+        inbox.send(InboxEvent::Request(ReplicaRequest::Drain));
+        while let Some(state) = inbox.request(|replica, _| replica.drain()).await {
+            if state.is_done() {
+                break tracing::info!("drained: {}", describe_done(&state));
+            }
+            if began.elapsed() >= limit {
+                break tracing::warn!("not drained: {}; stopping anyway", describe_pending(&state));
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+    inbox.send(InboxEvent::Stop);
+}
+
 fn describe_pending(state: &DrainStatus) -> String {
     let mut parts = Vec::new();
     match state.sessions {

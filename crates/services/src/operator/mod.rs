@@ -21,6 +21,8 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
+pub(crate) use drain::stop_after_drain;
+
 use crate::backup;
 use crate::control::{BROWSER_LINK_NOTE, Command, Reply, Socket};
 use crate::email::Mailer;

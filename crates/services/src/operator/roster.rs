@@ -49,6 +49,9 @@ pub(super) async fn execute(
             // This server is running, so it comes first.
             let mut servers = view.servers();
             let members = Members::of(config.name.clone(), view);
+            // A machine outside a container network reaches only these.
+            let outer = members.for_clients().iter().filter(|it| !servers.contains(it));
+            servers.append(&mut outer.cloned().collect());
             servers.retain(|it| members.relies_on(&it.name));
             servers.sort_by_key(|server| server.name != config.name);
             let addresses = servers.into_iter().map(|server| server.addr).collect();

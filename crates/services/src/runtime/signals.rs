@@ -3,12 +3,14 @@
 
 use std::io;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
-use chatty_runtime::inbox::{InboxEvent, InboxSender};
+use chatty_runtime::inbox::InboxSender;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::identity::certificate::CertificateReloader;
 use crate::logging;
+use crate::operator::stop_after_drain;
 use crate::runtime::reload::reload_all;
 
 /// Forwards signals to the server. Clones share their state.
@@ -19,6 +21,7 @@ pub struct Signals(Arc<OnceLock<Server>>);
 struct Server {
     inbox: InboxSender,
     reloader: CertificateReloader,
+    drain_limit: Duration,
 }
 
 impl Signals {
@@ -34,9 +37,14 @@ impl Signals {
     }
 
     /// Forwards signals to this server. Before this call, there is nothing to shut down cleanly.
-    pub(crate) fn forward_to(&self, inbox: InboxSender, reloader: CertificateReloader) {
+    pub(crate) fn forward_to(
+        &self,
+        inbox: InboxSender,
+        reloader: CertificateReloader,
+        drain_limit: Duration,
+    ) {
         // There is one server in a process.
-        let _ = self.0.set(Server { inbox, reloader });
+        let _ = self.0.set(Server { inbox, reloader, drain_limit });
     }
 
     async fn run(self, [mut terminate, mut interrupt]: [Signal; 2], mut hangup: Signal) {
@@ -54,7 +62,7 @@ impl Signals {
                 Some(server) if !stopping => {
                     stopping = true;
                     tracing::info!("asked to stop");
-                    server.inbox.send(InboxEvent::Stop);
+                    tokio::spawn(stop_after_drain(server.inbox.clone(), server.drain_limit));
                 }
                 Some(_) => {
                     // What was acknowledged is on disk.

@@ -6,6 +6,7 @@ use std::ffi::OsString;
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use chatty_core::id::Slot;
 use chatty_core::types::secret::Secret;
@@ -14,7 +15,7 @@ use chatty_core::types::strings::nearest::nearest;
 use chatty_runtime::system::files::{self, FileError};
 use chatty_runtime::system::random;
 use chatty_services::enrolment::discovery::Peers;
-use clap::{ArgAction, Args, Command};
+use clap::{Args, Command};
 
 use super::super::home::Home;
 use super::super::options::{ClusterOptions, SiteOptions, switch};
@@ -36,18 +37,15 @@ pub(crate) struct Serve {
     /// Another address for clients, if they can't use that one.
     #[arg(long, value_name = "HOST[:PORT]")]
     client_address: Option<Address>,
-    /// The addresses of all servers, in the same order on each. The first creates the cluster [default: none].
-    #[arg(long, value_name = "ADDRESSES", value_delimiter = ',')]
-    peers: Vec<Address>,
-    /// The file with the secret that the peers share, of at least 32 characters. CHATTY_SECRET gives it directly.
-    #[arg(long, value_name = "FILE")]
-    secret_file: Option<PathBuf>,
+    #[command(flatten)]
+    peers: PeerOptions,
     /// Create that file with a random secret if it is missing.
     #[arg(long, requires = "secret_file")]
     generate_secret: bool,
-    /// With no, never create a cluster or let a peer do so. Use it once the cluster exists.
-    #[arg(long, value_name = "yes|no", default_value = "yes", action = ArgAction::Set, value_parser = switch)]
-    pub(super) create: bool,
+    /// With no, never create a cluster or let a peer do so: use it once the cluster exists. With on-request, wait for
+    /// `chatty-server create`.
+    #[arg(long, value_name = "yes|no|on-request", default_value = "yes", value_parser = creation)]
+    pub(super) create: Creation,
     /// A folder with backups. While it has any, a server without data waits for its peers or a restore, and creates no cluster.
     #[arg(long, value_name = "FOLDER")]
     pub(super) backups: Option<PathBuf>,
@@ -63,6 +61,13 @@ pub(crate) struct Serve {
     /// Join again although this server was removed.
     #[arg(long)]
     pub(super) rejoin: bool,
+    /// An ID that changes when the container is created anew, such as a pod's UID. A removed server joins again once
+    /// it has changed.
+    #[arg(long, value_name = "ID")]
+    pub(super) instance: Option<String>,
+    /// How long to drain on SIGTERM before stopping.
+    #[arg(long, value_name = "SECONDS", default_value_t = 0, value_parser = seconds)]
+    drain: u64,
     /// How long a majority must have missed the member at this address before this server replaces it.
     #[arg(long, value_name = "SECONDS", default_value_t = 120, value_parser = seconds)]
     pub(super) replace_after: u64,
@@ -78,7 +83,35 @@ pub(crate) struct Serve {
     pub(super) site: SiteOptions,
 }
 
-fn seconds(text: &str) -> Result<u64, &'static str> {
+/// How to find the servers of `serve`, and to prove their secret.
+#[derive(Debug, Args)]
+pub(crate) struct PeerOptions {
+    /// The addresses of the servers, in the same order on each. The first creates the cluster [default: none].
+    #[arg(long = "peers", value_name = "ADDRESSES", value_delimiter = ',')]
+    list: Vec<Address>,
+    /// The file with the secret that the peers share, of at least 32 characters. CHATTY_SECRET gives it directly.
+    #[arg(long, value_name = "FILE")]
+    secret_file: Option<PathBuf>,
+}
+
+/// When empty servers create a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Creation {
+    AtOnce,
+    OnRequest,
+    Never,
+}
+
+fn creation(text: &str) -> Result<Creation, &'static str> {
+    match switch(text) {
+        Ok(true) => Ok(Creation::AtOnce),
+        Ok(false) => Ok(Creation::Never),
+        Err(_) if text.eq_ignore_ascii_case("on-request") => Ok(Creation::OnRequest),
+        Err(_) => Err("use yes, no or on-request"),
+    }
+}
+
+pub(super) fn seconds(text: &str) -> Result<u64, &'static str> {
     parse_number("seconds", text).ok_or("use a number of seconds, or a time such as 5min")
 }
 
@@ -93,14 +126,17 @@ fn listener(text: &str) -> Result<String, &'static str> {
 impl Serve {
     /// The name that this server would like.
     pub(super) fn preferred_name(&self) -> Outcome<Slot> {
-        let position =
-            self.peers.iter().position(|it| *it == self.address).unwrap_or(self.peers.len());
+        let list = &self.peers.list;
+        let position = list.iter().position(|it| *it == self.address).unwrap_or(list.len());
         Ok(self.name.clone().map_or_else(|| server_name(&format!("s{}", position + 1)), Ok)?)
     }
 
     /// Checks the options for a new server.
     pub(super) fn check(&self, home: &Home) -> Outcome {
-        self.address.resolve().map_err(|error| format!("--address: {error}"))?;
+        // Otherwise an orchestrator runs it, whose DNS learns the name only now.
+        if self.create != Creation::OnRequest {
+            self.address.resolve().map_err(|error| format!("--address: {error}"))?;
+        }
         install::check_settings(
             home,
             &self.preferred_name()?,
@@ -111,12 +147,10 @@ impl Serve {
 
     /// Checks the list, and reads the secret.
     pub(super) fn peers(&self) -> Outcome<Peers> {
-        let (address, list) =
-            (self.address.to_string(), Vec::from_iter(self.peers.iter().map(Address::to_string)));
-        let client_address = self.client_address.as_ref().map(Address::to_string);
-        if !list.is_empty() && !list.contains(&address) {
+        let (address, list) = (self.address.to_string(), self.peers.list()?);
+        if self.create == Creation::AtOnce && !list.is_empty() && !list.contains(&address) {
             return Err(format!(
-                "CHATTY_PEERS must list all servers, but lacks this one's CHATTY_ADDRESS, {address}"
+                "CHATTY_PEERS lacks this server's CHATTY_ADDRESS, {address}; add it, or set CHATTY_CREATE=no to only join"
             )
             .into());
         }
@@ -125,51 +159,82 @@ impl Serve {
                 "with CHATTY_SITE, list the main site's servers first in CHATTY_PEERS".into()
             );
         }
-        if BTreeSet::from_iter(&list).len() < list.len() {
-            return Err("CHATTY_PEERS lists an address twice".into());
+        if let Some(file) = self.peers.secret_file.as_ref().filter(|_| self.generate_secret) {
+            create_once(file).map_err(|error| format!("CHATTY_SECRET_FILE: {error}"))?;
         }
-        let (source, secret) =
-            match (std::env::var(SECRET).ok().filter(|it| !it.is_empty()), &self.secret_file) {
-                (Some(_), Some(_)) => {
-                    return Err("set either CHATTY_SECRET or CHATTY_SECRET_FILE, not both".into());
-                }
-                (None, Some(file)) => (
-                    "CHATTY_SECRET_FILE",
-                    self.read_secret(file)
-                        .map_err(|error| format!("CHATTY_SECRET_FILE: {error}"))?,
-                ),
-                (None, None) if list.len() <= 1 => {
-                    return Ok(Peers { address, client_address, list, secret: None });
-                }
-                (secret, None) => (SECRET, secret.unwrap_or_default()),
-            };
-        if secret.trim().chars().count() < SECRET_CHARS_MIN {
-            let reason = format!(
-                "{source}: the peers need a shared secret of at least {SECRET_CHARS_MIN} characters; \
-                 make one with `openssl rand -hex 32`"
-            );
-            return Err(reason.into());
-        }
-        Ok(Peers { address, client_address, list, secret: Some(Secret::new(secret.trim())) })
-    }
-
-    fn read_secret(&self, file: &Path) -> Outcome<String> {
-        if self.generate_secret && !files::exists(file)? {
-            create_once(file, &random::hex_key()?).map_err(FileError::new(file, "writing"))?;
-        }
-        Ok(files::read(file)?)
+        let is_alone = self.create != Creation::OnRequest && list.iter().all(|it| *it == address);
+        let secret = match self.peers.secret()? {
+            None if !is_alone => return Err(too_short(SECRET)),
+            secret => secret,
+        };
+        let client_address = self.client_address.as_ref().map(Address::to_string);
+        let drain_limit = Duration::from_secs(self.drain);
+        Ok(Peers { address, client_address, drain_limit, list, secret })
     }
 }
 
-/// Creates a file, unless another server does so first.
-fn create_once(file: &Path, text: &str) -> io::Result<()> {
-    let mut new = tempfile::NamedTempFile::new_in(file.with_file_name("."))?;
-    writeln!(new, "{text}")?;
-    new.as_file().sync_all()?;
-    match new.persist_noclobber(file) {
-        Err(failed) if failed.error.kind() != io::ErrorKind::AlreadyExists => Err(failed.error),
-        _ => files::sync_parent(file),
+impl PeerOptions {
+    /// For a command that runs on no server.
+    pub(super) fn for_command(&self) -> Outcome<Peers> {
+        if self.list.is_empty() {
+            return Err("name the servers with CHATTY_PEERS".into());
+        }
+        let secret = Some(self.secret()?.ok_or_else(|| too_short(SECRET))?);
+        Ok(Peers { list: self.list()?, secret, ..Peers::default() })
     }
+
+    fn list(&self) -> Outcome<Vec<String>> {
+        let list = Vec::from_iter(self.list.iter().map(Address::to_string));
+        if BTreeSet::from_iter(&list).len() < list.len() {
+            return Err("CHATTY_PEERS lists an address twice".into());
+        }
+        Ok(list)
+    }
+
+    fn secret(&self) -> Outcome<Option<Secret>> {
+        let variable = std::env::var(SECRET).ok().filter(|it| !it.is_empty());
+        let (source, secret) = match (variable, &self.secret_file) {
+            (Some(_), Some(_)) => {
+                return Err("set either CHATTY_SECRET or CHATTY_SECRET_FILE, not both".into());
+            }
+            (Some(secret), None) => (SECRET, secret),
+            (None, Some(file)) => {
+                let source = "CHATTY_SECRET_FILE";
+                (source, files::read(file).map_err(|error| format!("{source}: {error}"))?)
+            }
+            (None, None) => return Ok(None),
+        };
+        if secret.trim().chars().count() < SECRET_CHARS_MIN {
+            return Err(too_short(source));
+        }
+        Ok(Some(Secret::new(secret.trim())))
+    }
+}
+
+fn too_short(source: &str) -> Box<dyn Error> {
+    let reason = format!(
+        "{source}: the peers need a shared secret of at least {SECRET_CHARS_MIN} characters; \
+         make one with `openssl rand -hex 32`"
+    );
+    reason.into()
+}
+
+/// Creates a file with a random secret, unless it exists or another server does so first.
+fn create_once(file: &Path) -> Outcome {
+    if files::exists(file)? {
+        return Ok(());
+    }
+    let secret = random::hex_key()?;
+    let write = || {
+        let mut new = tempfile::NamedTempFile::new_in(file.with_file_name("."))?;
+        writeln!(new, "{secret}")?;
+        new.as_file().sync_all()?;
+        match new.persist_noclobber(file) {
+            Err(failed) if failed.error.kind() != io::ErrorKind::AlreadyExists => Err(failed.error),
+            _ => files::sync_parent(file),
+        }
+    };
+    Ok(write().map_err(FileError::new(file, "writing"))?)
 }
 
 /// An option in both of its forms.
@@ -193,22 +258,27 @@ fn variables() -> Vec<Variable> {
 }
 
 impl Variable {
+    fn is_taken_by(&self, command: &Command) -> bool {
+        command.get_arguments().any(|it| it.get_long() == self.flag.strip_prefix("--"))
+    }
+
     fn is_given_as_flag(&self) -> bool {
         std::env::args_os().any(|it| it.to_string_lossy().split('=').next() == Some(&self.flag))
     }
 }
 
-/// The flags for the variables that are set. An empty variable is ignored, and a real flag wins.
+/// The flags for the variables that are set and that `command` takes. An empty variable is ignored, and a real flag wins.
 ///
 /// # Errors
 /// A variable is unknown, or is not yes or no as it must be.
-pub(crate) fn from_environment() -> Result<Vec<OsString>, String> {
+pub(crate) fn from_environment(command: &Command) -> Result<Vec<OsString>, String> {
     let (known, mut flags) = (variables(), Vec::new());
     for (name, value) in std::env::vars_os() {
         let (name, value) = (name.to_string_lossy(), value.to_string_lossy());
         let value = unquote(&value).trim_end_matches([',', ' ']);
         match known.iter().find(|it| it.name == name) {
             Some(variable) if value.is_empty() || variable.is_given_as_flag() => {}
+            Some(variable) if !variable.is_taken_by(command) => {}
             Some(Variable { flag, takes_value: true, .. }) => {
                 flags.push(format!("{flag}={value}").into())
             }

@@ -2,7 +2,9 @@
 
 use chatty_core::id::{ServerId, Slot};
 use chatty_core::types::roster::Stage;
-use chatty_services::enrolment::discovery::{Answers, MemberState, PeerState};
+use chatty_services::enrolment::discovery::{
+    Answers, MemberState, PeerState, members, newest_member,
+};
 
 /// A server that is not a member.
 pub(super) struct Candidate<'a> {
@@ -25,22 +27,10 @@ pub(super) enum Decision<'a> {
     Wait(String),
 }
 
-/// The peers that have proved to be members.
-pub(super) fn members(answers: &Answers) -> Vec<&MemberState> {
-    answers
-        .values()
-        .filter_map(|it| if let Ok(PeerState::Member(member)) = it { Some(member) } else { None })
-        .collect()
-}
-
 impl Candidate<'_> {
     pub(super) fn decide<'a>(&self, answers: &'a Answers) -> Decision<'a> {
         let members = members(answers);
-        let newest = members.iter().max_by_key(|it| {
-            let roster = &it.view.roster;
-            (roster.id.era.counter, roster.id.number, roster.is_voter(it.disk))
-        });
-        let Some(through) = newest else { return self.without_members(answers) };
+        let Some(through) = newest_member(answers) else { return self.without_members(answers) };
         if let Some(other) = members.iter().find(|it| it.authority != through.authority) {
             return Decision::Wait(format!(
                 "{} and {} have the same secret, but belong to two clusters; stop the servers of one",

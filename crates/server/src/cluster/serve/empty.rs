@@ -1,6 +1,8 @@
-//! Tells the peers that this server is empty, so that the first of them can create the cluster.
+//! Tells the peers that this server is empty, so that the first of them can create the cluster, and takes the request to
+//! do so.
 
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use chatty_core::id::{ClusterId, ServerId, Slot};
@@ -18,12 +20,13 @@ use super::super::Outcome;
 const CALLERS_MAX: usize = 64;
 
 /// Answers on the server's port until it is dropped.
-pub(super) struct EmptyListener(Endpoint);
+pub(super) struct EmptyListener(Endpoint, Arc<Responder>);
 
 struct Responder {
     peers: Peers,
     /// The only server whose new cluster this one agrees to, in case two have the first address.
     founder: OnceLock<String>,
+    is_creation_requested: AtomicBool,
 }
 
 impl EmptyListener {
@@ -40,10 +43,17 @@ impl EmptyListener {
             authority_pem: authority.cert_pem().to_owned(),
             reset_secret: random::bytes()?,
         })?;
-        tokio::spawn(
-            Arc::new(Responder { peers, founder: OnceLock::new() }).accept(endpoint.clone()),
-        );
-        Ok(Self(endpoint))
+        let responder = Arc::new(Responder {
+            peers,
+            founder: OnceLock::new(),
+            is_creation_requested: AtomicBool::new(false),
+        });
+        tokio::spawn(responder.clone().accept(endpoint.clone()));
+        Ok(Self(endpoint, responder))
+    }
+
+    pub(super) fn is_creation_requested(&self) -> bool {
+        self.1.is_creation_requested.load(Ordering::Relaxed)
     }
 }
 
@@ -91,6 +101,7 @@ impl Responder {
         if caller.founder.is_some_and(|id| *self.founder.get_or_init(|| id.clone()) != id) {
             return Err("it waits for another server with this CHATTY_ADDRESS; if that one is gone, restart it".into());
         }
+        self.is_creation_requested.fetch_or(caller.requests_creation, Ordering::Relaxed);
         Ok(PeerState::Empty(self.peers.address.clone()))
     }
 }

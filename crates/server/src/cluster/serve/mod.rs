@@ -7,15 +7,19 @@
 pub(crate) mod arguments;
 mod decision;
 mod empty;
+pub(crate) mod remote;
 mod setup;
 
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::CommandExt as _;
+use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
 use chatty_runtime::store::roster_file;
 use chatty_runtime::system::file_owner::as_owner_of;
-use chatty_runtime::system::files::{self, Readable};
+use chatty_runtime::system::files::{self, FileError, Readable};
 use chatty_runtime::system::state_file::StateFile;
 use chatty_services::config::{self, Config};
 use chatty_services::control;
@@ -36,6 +40,8 @@ use arguments::Serve;
 const HOSTING_FILE: &str = "serve-options.json";
 /// The file that names the sections whose key an option has set.
 const KEYS_FILE: &str = "serve-keys.json";
+/// The file with the last `--instance` that took part in the cluster.
+const INSTANCE_FILE: &str = "serve-instance";
 /// Set in the later stages of a process.
 const CONTINUED: &str = "CHATTY_CONTINUED";
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
@@ -106,9 +112,14 @@ pub(crate) fn run(serve: Serve) -> Outcome {
     let is_first_stage = std::env::var_os(CONTINUED).is_none();
     if is_first_stage {
         pause::claim(&home).map_err(|error| format!("CHATTY_DIR: {error}"))?;
+        make_private(&home);
     }
     // Otherwise `remove` would not last.
-    if folder == Folder::Removed && serve.rejoin && is_first_stage {
+    let is_new_instance = serve
+        .instance
+        .as_ref()
+        .is_some_and(|id| files::read(&home.data().join(INSTANCE_FILE)).ok().as_ref() != Some(id));
+    if folder == Folder::Removed && (serve.rejoin && is_first_stage || is_new_instance) {
         folder = Folder::Joining;
     }
     if folder == Folder::Member {
@@ -130,11 +141,43 @@ fn resume(serve: &Serve, home: &Home, peers: Peers) -> Outcome {
         let config = config::load(&file)?;
         std::thread::spawn(move || log_links(&config));
     }
+    if let Some(id) = serve.instance.clone() {
+        let config = config::load(&file)?;
+        std::thread::spawn(move || record_once_linked(&config, &id));
+    }
     match run::with_peers(&file, Some(peers)) {
         Ok(()) | Err(RunError::Excluded) => Ok(()),
         Err(RunError::Damaged(reason)) => Err(restart::restart(reason).into()),
         Err(error) => Err(error.into()),
     }
+}
+
+/// Restricts the data folder and the keys to their owner. Kubernetes opens a whole volume to its pod's group.
+fn make_private(home: &Home) {
+    let entries = fs::read_dir(home.data()).into_iter().flatten().flatten().map(|it| it.path());
+    let keys = entries.filter(|it| it.extension().is_some_and(|ending| ending == "key"));
+    for (path, mode) in keys.map(|it| (it, 0o600)).chain([(home.data(), 0o700)]) {
+        let restrict = || fs::set_permissions(&path, Permissions::from_mode(mode));
+        if let Err(error) = as_owner_of(&home.dir, restrict)
+            && path.exists()
+        {
+            print_err(format!("warning: cannot make {} private: {error}", path.display()));
+        }
+    }
+}
+
+/// Records the instance once it has a link. One that was removed before it started gets none, and so joins again.
+fn record_once_linked(config: &Config, instance: &str) {
+    while !control::links(config).is_ok_and(|it| !it.linked.is_empty()) {
+        std::thread::sleep(RETRY_INTERVAL);
+    }
+    if let Err(error) = record_instance(&config.data, instance) {
+        tracing::warn!("{error}");
+    }
+}
+
+fn record_instance(data: &Path, instance: &str) -> Result<(), FileError> {
+    as_owner_of(data, || files::write(&data.join(INSTANCE_FILE), instance, Readable::ByOwner))
 }
 
 /// Applies the options for this machine if they have changed, and points out those that no longer apply.

@@ -9,7 +9,7 @@ use chatty_runtime::system::files::{self, Readable};
 use chatty_runtime::system::random;
 use chatty_services::backup::folder::backups_in;
 use chatty_services::config;
-use chatty_services::enrolment::discovery::{MemberState, Peers};
+use chatty_services::enrolment::discovery::{Caller, MemberState, Peers, members};
 use chatty_services::enrolment::join_link::JoinLink;
 use chatty_services::local_state::set_problem;
 use chatty_services::runtime::signals::Signals;
@@ -18,10 +18,13 @@ use chatty_services::system::console::print_err;
 use super::super::home::Home;
 use super::super::join::Join;
 use super::super::{Outcome, enrol, new, pause, service};
-use super::arguments::Serve;
-use super::decision::{Candidate, Decision, members};
+use super::arguments::{Creation, Serve};
+use super::decision::{Candidate, Decision};
 use super::empty::EmptyListener;
-use super::{Folder, HOSTING_FILE, RETRY_INTERVAL};
+use super::{Folder, HOSTING_FILE, RETRY_INTERVAL, record_instance};
+
+const NOT_REQUESTED: &str = "no peer answers as a member. If all servers have lost their data, run \
+    `chatty-server recover --from BACKUP` on one of them. For a new, empty chat, run `chatty-server create`";
 
 /// Returns once the folder holds a member, or a command wants to work on it.
 pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> Outcome {
@@ -49,20 +52,23 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
         .map_err(|_| "CHATTY_DIR: another server is using this folder; give each its own")?;
     let is_first = peers.list.first().is_none_or(|first| *first == peers.address);
     let backups = serve.backups.as_ref().filter(|it| !backups_in(it).is_empty());
-    let mut is_new = folder == Folder::Empty && serve.create && backups.is_none();
+    let mut is_new =
+        folder == Folder::Empty && serve.create != Creation::Never && backups.is_none();
+    let mut is_wanted = serve.create == Creation::AtOnce;
     let (mut listener, mut logged) = (None, String::new());
     while !pause::is_requested(home) {
-        let may_create = is_new && is_first;
-        let answers =
-            runtime.block_on(peers.ask_all(&[], may_create.then(|| folder_id(home)).transpose()?));
+        is_wanted |= listener.as_ref().is_some_and(EmptyListener::is_creation_requested);
+        let may_create = is_new && is_first && is_wanted;
+        let founder = may_create.then(|| folder_id(home)).transpose()?;
+        let answers = runtime.block_on(peers.ask_all(Caller { founder, ..Caller::default() }));
         // Once a cluster was seen, this server helps to create no other.
         is_new &= members(&answers).is_empty();
-        if !is_new {
+        if !is_new || may_create {
             // Its port takes a moment to become free.
             if listener.take().is_some() {
                 std::thread::sleep(RETRY_INTERVAL);
             }
-        } else if !is_first && listener.is_none() {
+        } else if listener.is_none() {
             let start = async {
                 EmptyListener::start(serve.address.listen(), serve.preferred_name()?, peers.clone())
             };
@@ -76,13 +82,18 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
             replace_after: serve.replace_after,
         };
         let reason = match candidate.decide(&answers) {
-            Decision::Create => return create(serve, home),
+            // A new container's name can take a while to appear in DNS.
+            Decision::Create => match serve.address.resolve() {
+                Ok(_) => return create(serve, home),
+                Err(error) => format!("CHATTY_ADDRESS: {error}"),
+            },
             Decision::Wait(reason) => match backups.filter(|_| members(&answers).is_empty()) {
                 Some(backups) => format!(
                     "no peer answers as a member, and there are backups in {0}. If all servers have lost their data, run \
                      `chatty-server recover --from {0}` on one of them. For an empty chat, move the backups away",
                     backups.display()
                 ),
+                None if is_new && !is_wanted => NOT_REQUESTED.to_owned(),
                 None => reason,
             },
             Decision::Join { through, replacing } => match enrol(serve, home, through, replacing) {
@@ -149,6 +160,7 @@ fn enrol(serve: &Serve, home: &Home, through: &MemberState, replacing: Option<Sl
     // Joining may write a new configuration.
     files::remove(&home.data().join(HOSTING_FILE))?;
     enrol::enrol(&join, home, &link, &through.view)?;
+    serve.instance.iter().try_for_each(|id| record_instance(&home.data(), id))?;
     print_err(format!("Joined the cluster through {}.", through.address));
     Ok(())
 }

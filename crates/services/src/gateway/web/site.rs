@@ -108,7 +108,8 @@ impl Site {
         // With automatic HTTPS, `address` may still have a public name that was dropped.
         let configured =
             config.web.address.clone().filter(|_| public.is_none() || config.web.https.is_none());
-        let own = || [&origin, &configured, &public, &previous].into_iter().flatten();
+        let direct = direct_origin(config, cluster);
+        let own = || [&origin, &direct, &configured, &public, &previous].into_iter().flatten();
         let hosts = own().map(|origin| origin_host(origin)).chain([host_of(address)]);
         let origins =
             pages.iter().chain(&public).chain(&previous).map(String::as_str).chain(known.all());
@@ -118,7 +119,7 @@ impl Site {
             shares_name: pages.len() < web_addresses.len(),
             allowed,
             policy: policy(&[&pages[..], &direct_pages].concat()),
-            direct: direct_origin(config, cluster),
+            direct,
             previous,
             direct_pages,
             cluster_url: authority.map(|authority| match &cluster.roster {
@@ -184,6 +185,9 @@ pub(crate) fn own_origin(config: &Config, cluster: &ClusterState) -> Option<Stri
 /// See [`Site::direct`]. There is none if browsers would not trust it.
 fn direct_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
     let (web, host) = (&config.web, host_of(own_address(config, cluster)));
+    if let Some(direct) = &web.trusted_proxies.direct_address {
+        return Some(direct.clone()).filter(|it| Some(it) != own_origin(config, cluster).as_ref());
+    }
     let can_be_certified = match &web.https {
         Some(Https::Acme(_)) => public_name(cluster).is_some() && is_public_host(host),
         Some(Https::Private) => public_name(cluster).is_some(),
@@ -405,5 +409,16 @@ pub(super) mod tests {
             [site.origin, site.direct].map(Option::unwrap),
             ["https://chat.example.org", "https://s1.example.org"]
         );
+    }
+
+    #[test]
+    fn a_configured_direct_origin_is_served() {
+        let web = "listen = '0.0.0.0:7400'\ntrusted_proxies = '10.0.0.0/8'\n\
+            address = 'https://chat.example.org'\ndirect_address = 'https://S1.chat.example.org/'";
+        let site = fixed_site("10.0.0.1:7400", web);
+        assert_eq!(site.direct.unwrap(), "https://s1.chat.example.org");
+        let host = (hyper::header::HOST, HeaderValue::from_static("s1.chat.example.org"));
+        let (headers, local) = (HeaderMap::from_iter([host]), "10.0.0.1:7400".parse().unwrap());
+        assert!(site.allowed.host(&headers, local).is_ok());
     }
 }

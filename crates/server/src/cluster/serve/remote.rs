@@ -1,0 +1,103 @@
+//! `chatty-server create` and `scale-down`, which direct the servers of `serve` with their secret, from any machine.
+
+use std::time::{Duration, Instant};
+
+use chatty_services::enrolment::discovery::{Answers, Caller, PeerState, Peers, newest_member};
+use chatty_services::system::console::{print_err, print_out};
+use clap::Args;
+
+use super::super::{Address, Outcome};
+use super::RETRY_INTERVAL;
+use super::arguments::{PeerOptions, seconds};
+
+#[derive(Debug, Args)]
+pub(crate) struct Remote {
+    #[command(flatten)]
+    peers: PeerOptions,
+    /// How long to keep trying.
+    #[arg(long, value_name = "SECONDS", default_value_t = 120, value_parser = seconds)]
+    limit: u64,
+}
+
+enum Attempt {
+    Done(&'static str),
+    /// Try again, and report this.
+    Waiting(String),
+}
+
+impl Remote {
+    fn repeat(&self, attempt: impl AsyncFn(&Peers) -> Attempt) -> Outcome {
+        let peers = self.peers.for_command()?;
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let (began, mut logged) = (Instant::now(), String::new());
+        loop {
+            match runtime.block_on(attempt(&peers)) {
+                Attempt::Done(what) => return Ok(print_out(what)?),
+                Attempt::Waiting(reason) if began.elapsed() > Duration::from_secs(self.limit) => {
+                    return Err(format!("not done after {} s: {reason}", self.limit).into());
+                }
+                Attempt::Waiting(reason) if reason != logged => {
+                    print_err(format!("Waiting: {reason}"));
+                    logged = reason;
+                }
+                Attempt::Waiting(_) => {}
+            }
+            std::thread::sleep(RETRY_INTERVAL);
+        }
+    }
+}
+
+pub(crate) fn create(remote: &Remote) -> Outcome {
+    remote.repeat(async |peers| {
+        let answers = peers.ask_all(Caller::default()).await;
+        if newest_member(&answers).is_some() {
+            return Attempt::Done("The cluster exists.");
+        }
+        // A request outlives this command, so it is only made when it can be fulfilled.
+        if answers.values().any(Result::is_err) {
+            return Attempt::Waiting(describe(
+                "all servers must answer that they are empty",
+                &answers,
+            ));
+        }
+        peers.ask_all(Caller { requests_creation: true, ..Caller::default() }).await;
+        Attempt::Waiting("the first server is creating the cluster".into())
+    })
+}
+
+/// Removes the members at these addresses, the last one first.
+pub(crate) fn scale_down(remote: &Remote, addresses: &[Address]) -> Outcome {
+    remote.repeat(async |peers| {
+        let mut answers = peers.ask_all(Caller::default()).await;
+        answers.retain(|at, _| addresses.iter().all(|it| it.to_string() != *at));
+        let Some(through) = newest_member(&answers) else {
+            // An upgrade that repairs a cluster must not be held up by its being down.
+            return match addresses.iter().any(|it| it.resolve().is_ok()) {
+                true => {
+                    Attempt::Waiting(describe("no server that stays answers as a member", &answers))
+                }
+                false => Attempt::Done("None of these addresses is in use."),
+            };
+        };
+        let member_at = |address: &Address| {
+            let members = &through.view.roster.members;
+            members.iter().find(|it| through.view.address(it) == address.to_string())
+        };
+        let Some(leaver) = addresses.iter().rev().find_map(member_at) else {
+            return Attempt::Done("No member is left at these addresses.");
+        };
+        Attempt::Waiting(match peers.remove(&through.address, leaver.disk).await {
+            Ok(()) => format!("{} has been removed; checking the others", leaver.name),
+            Err(error) => format!("cannot remove {}: {error}", leaver.name),
+        })
+    })
+}
+
+fn describe(problem: &str, answers: &Answers) -> String {
+    let lines = answers.iter().map(|(address, answer)| match answer {
+        Ok(PeerState::Empty(_)) => format!("\n  {address}: it is empty"),
+        Ok(PeerState::Member(_)) => format!("\n  {address}: it is a member"),
+        Err(reason) => format!("\n  {address}: {reason}"),
+    });
+    format!("{problem}{}", String::from_iter(lines))
+}

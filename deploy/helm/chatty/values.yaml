@@ -1,0 +1,63 @@
+# See docs/operate/kubernetes.md.
+
+# The name that people open, such as chat.example.org. Required.
+host: ""
+# Browsers fail over to each server's own name: its pod's name in this domain. The default is `host`.
+serverDomain: ""
+# Three servers survive the loss of one, and five the loss of two.
+replicas: 3
+# Whether the installation creates an empty chat. Turn it off to restore a backup instead.
+create: true
+# A Secret of your own, whose key `secret` has at least 32 random characters. Otherwise one is generated.
+existingSecret: ""
+
+image:
+  repository: localhost/chatty
+  tag: latest
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+ingress:
+  enabled: true
+  className: ""
+  annotations: {}
+  # The Secret with a certificate for `host` and the servers' names. The default is RELEASE-tls.
+  tlsSecret: ""
+  # The networks of the Ingress controller. Anything in them can claim any client address.
+  trustedProxies: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]
+
+# How terminals, sites and calls reach each server's UDP port from outside.
+udp:
+  # None, LoadBalancer (one for each server) or HostPort.
+  type: None
+  # Each server is reached at its pod's name in this domain. With HostPort, the default is its node's address.
+  domain: ""
+  # For the Services of type LoadBalancer.
+  annotations: {}
+
+# Kubernetes can't change these after the installation.
+storage:
+  size: 10Gi
+  className: ""
+backups:
+  # One claim that all servers share, instead of a volume for each.
+  existingClaim: ""
+  size: 10Gi
+  className: ""
+
+# Whether two servers may share a node: `preferred` avoids it, and `required` forbids it.
+antiAffinity: preferred
+# A rollout waits this long after each pod. It must exceed the time for which the cluster's DNS caches addresses.
+minReadySeconds: 35
+# Further variables of `chatty-server serve`, such as CHATTY_GUESTS: "no".
+env: {}
+resources:
+  requests: { cpu: 100m, memory: 256Mi }
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+
+# For the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  labels: {}
