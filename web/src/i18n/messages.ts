@@ -5,6 +5,8 @@ import type { Translation } from "./stored-translation";
 
 /** The English messages, defined by `build.js`. */
 declare const ENGLISH: string;
+/** The build inserts a copy wherever `ENGLISH` is named. */
+const ENGLISH_SOURCE = ENGLISH;
 
 export type Arguments = Record<string, string | number>;
 
@@ -52,14 +54,14 @@ export class Catalog {
   }
 }
 
-const english = new Catalog(ENGLISH_LOCALE, ENGLISH);
+const english = new Catalog(ENGLISH_LOCALE, ENGLISH_SOURCE);
 let current = english;
 
 /** Null stands for English. */
 export function setTranslation(translation: Pick<Translation, "locale" | "source"> | null): void {
   if (translation === null) current = english;
   // Greek dates and lists have no ASCII letters either, and Greek has the plural forms of English.
-  else if (translation.locale === PSEUDO_LOCALE) current = new Catalog("el", ENGLISH, accent);
+  else if (translation.locale === PSEUDO_LOCALE) current = new Catalog("el", ENGLISH_SOURCE, accent);
   else current = new Catalog(translation.locale, translation.source);
 }
 
