@@ -67,7 +67,7 @@ export function setTranslation(translation: Pick<Translation, "locale" | "source
 
 /** The locale to pass to `Intl`: the current language, in the browser's region for it. */
 export function locale(): string {
-  const { language } = new Intl.Locale(current.locale);
+  const [language = ""] = current.locale.split("-");
   const preferred = typeof window === "undefined" ? [] : navigator.languages;
   return preferred.find((tag) => tag.startsWith(`${language}-`)) ?? current.locale;
 }

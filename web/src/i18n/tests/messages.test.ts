@@ -1,3 +1,4 @@
+import { build } from "esbuild";
 import { h } from "preact";
 import { afterEach, expect, test } from "vitest";
 import { formatList, formatSize, t, translate, tx } from "..";
@@ -60,4 +61,16 @@ test("a server's text is translated only if all of it is known", () => {
 test("what users write stays text beside an element", () => {
   const room = h("b", null, "deck");
   expect(tx("push-title", { author: "<i>{ $room }", room })).toEqual(["<i>{ $room } in ", room, ""]);
+});
+
+test("a bundle has the English messages once", async () => {
+  const { outputFiles } = await build({
+    entryPoints: ["src/i18n/messages.ts"],
+    bundle: true,
+    format: "esm",
+    minify: true,
+    write: false,
+    define: { ENGLISH: JSON.stringify("all-english = messages") },
+  });
+  expect(outputFiles[0]?.text.match(/all-english/g)).toHaveLength(1);
 });
