@@ -82,6 +82,22 @@ const common = {
   preserveSymlinks: true,
 };
 
+/** The module that loads each of these parts. */
+const LOADED_BY = { "app.tsx": "./main", "area.tsx": "../app", "screens.tsx": "../app" };
+
+/**
+ * esbuild makes a chunk for each set of entry points that share some code, and each chunk costs a request. A part that
+ * imports the module which loads it shares all of that module's code, so that stays in one chunk.
+ */
+const fewer_chunks = {
+  name: "fewer chunks",
+  setup: (plugin) =>
+    plugin.onLoad({ filter: /\.tsx$/ }, ({ path }) => {
+      const parent = LOADED_BY[basename(path)];
+      return parent && { contents: `${readFileSync(path, "utf8")}import "${parent}";`, loader: "tsx" };
+    }),
+};
+
 /** Turns constants into esbuild's `define` option. */
 const defined = (constants) =>
   Object.fromEntries(Object.entries(constants).map(([name, value]) => [name, JSON.stringify(value)]));
@@ -93,7 +109,10 @@ const english = (prefix) =>
     .filter((entry) => entry.startsWith(prefix))
     .join("");
 
-/** Builds one HTML page with its scripts and style sheet. Returns the paths of the chunks for syntax colouring. */
+/**
+ * Builds one HTML page with its scripts and style sheet. Returns the paths of the chunks for syntax colouring, and of
+ * those that the chat needs besides the page's own.
+ */
 async function build_page(name, constants) {
   const main = `src/${name === "index" ? "app" : name}/main.tsx`;
   const { outputFiles, metafile } = await build({
@@ -107,37 +126,42 @@ async function build_page(name, constants) {
     jsx: "automatic",
     jsxImportSource: "preact",
     define: defined(constants),
+    plugins: [fewer_chunks],
   });
-  const [script, { cssBundle, imports }] = Object.entries(metafile.outputs).find(
-    ([, output]) => output.entryPoint === main,
-  );
+  const outputs = Object.entries(metafile.outputs);
+  const scripts_of = (entry) =>
+    outputs
+      .filter(([, { entryPoint }]) => entryPoint === entry)
+      .flatMap(([file, { imports }]) => [
+        file,
+        ...imports.filter(({ kind }) => kind === "import-statement").map(({ path }) => path),
+      ]);
+  const [script, ...chunks] = scripts_of(main);
+  const { cssBundle } = metafile.outputs[script];
   // The page's style sheet includes the styles of its chunks.
   for (const { path, contents } of outputFiles)
     if (path.endsWith(".js") || basename(path) === cssBundle) write(basename(path), contents);
   const tags = [
     `<script type="module" src="/${script}"></script>`,
-    ...imports
-      .filter(({ kind }) => kind === "import-statement")
-      .map(({ path }) => `<link rel="modulepreload" href="/${path}" />`),
+    ...chunks.map((path) => `<link rel="modulepreload" href="/${path}" />`),
     `<link rel="stylesheet" href="/${cssBundle}" />`,
   ];
-  if (name === "index") {
-    tags.unshift(
-      `<link rel="preload" href="${constants.MACHINE}" as="fetch" type="application/wasm" crossorigin />`,
-    );
-  }
+  // The login screen depends on it, and so does a session.
+  if (name === "index") tags.push(`<link rel="preload" href="/cluster.json" as="fetch" crossorigin />`);
   const html = readFileSync(join(here, `static/${name}.html`), "utf8");
   write(`${name}.html`, html.replace("<!-- files -->", tags.join("\n    ")));
-  return Object.entries(metafile.outputs)
+  const colouring = outputs
     .filter(([, { inputs }]) => Object.keys(inputs).some((path) => path.includes("/highlight.js/")))
     .map(([file]) => `/${file}`);
+  const chat = scripts_of("src/app/app.tsx").filter((file) => !chunks.includes(file));
+  return { colouring, chat };
 }
 
 /**
  * Builds the service worker with its cache lists: the app's files except the PNG icons, the files of `/live`, and those
  * that are only downloaded on demand.
  */
-async function build_worker(on_demand) {
+async function build_worker(on_demand, chat) {
   const files = readdirSync(to)
     .filter((file) => !file.endsWith(".png"))
     .sort();
@@ -158,6 +182,7 @@ async function build_worker(on_demand) {
       FILES: paths.filter((path) => !is_of_live(path) && !on_demand.includes(path)),
       LIVE: paths.filter(is_of_live),
       ON_DEMAND: Object.fromEntries(on_demand.map((path) => [path, integrity(path)])),
+      PRELOADS: chat.map((file) => `</${file}>; rel=modulepreload`).join(", "),
       ENGLISH: english("push-"),
     }),
   });
@@ -175,10 +200,10 @@ function compress() {
       write(`${file}.br`, bytes);
     }
     console.log(`${String(bytes.length).padStart(8)}  ${file}`);
-    // The app starts without the others.
+    // The login screen is shown without the others.
     if (file === "index.html" || page.includes(file)) first_load += bytes.length;
   }
-  console.log(`${String(first_load).padStart(8)}  bytes in the first load`);
+  console.log(`${String(first_load).padStart(8)}  bytes before the login screen`);
 }
 
 if (!options.page) build_machine();
@@ -198,12 +223,12 @@ for (const code of languages()) {
   emoji[code] = write_hashed(`emoji-${code}.json`, emojiData(code));
   if (code !== "en") translations[code] = write_hashed(`locale-${code}.txt`, messages(code));
 }
-const colouring = await build_page("index", {
+const { colouring, chat } = await build_page("index", {
   MACHINE: name,
   EMOJI: emoji,
   ENGLISH: messages("en"),
   LANGUAGES: translations,
 });
 await build_page("live", { ENGLISH: english("time-") });
-await build_worker([...Object.values(emoji), ...Object.values(translations), ...colouring]);
+await build_worker([...Object.values(emoji), ...Object.values(translations), ...colouring], chat);
 compress();

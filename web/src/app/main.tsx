@@ -4,8 +4,9 @@ import "./app.css";
 import { t } from "../i18n";
 import { register_service_worker } from "../service-worker/register";
 import { load_machine, prepare_connection } from "../session/browser-env";
-import { type SignIn, Session } from "../session/session";
-import { App } from "./app";
+import { type OnEarly, type SignIn, Session } from "../session/session";
+import type { ConversationId } from "../types";
+import type { App } from "./app";
 import { EmailLinkScreen, emailLinkOf } from "./email/email-screens";
 import { guardComposition } from "./input/ime-guard";
 import { LoginScreen } from "./auth/login-screen";
@@ -14,7 +15,9 @@ import { startLanguage } from "./language";
 import { UNSTORED, redraw, showScreen } from "./screen";
 import { loadGuestPolicy } from "./auth/guest-policy";
 import { InvitationScreen } from "./auth/invitation-screen";
+import { deepEqual } from "./util/deep-equal";
 import { type Link, isInvitation, linkOf } from "./util/links";
+import { localTimeZone } from "./util/time-zone";
 import { onLogout, localSettings } from "./local-settings";
 import { parseRoute } from "./routing/route";
 import { router } from "./routing/router";
@@ -50,6 +53,8 @@ if (wasScanned) history.replaceState(null, "", location.pathname + location.hash
 /** The link from an email whose screen is shown. It needs no session. */
 const emailLink = emailLinkOf(location.hash);
 
+/** The chat's components. The login screens don't wait for them. */
+let chat: { App: typeof App } | undefined;
 let currentSession: Session | undefined;
 /** Whether the login or invitation screen is shown. */
 let isAtLogin = false;
@@ -68,7 +73,18 @@ let resetLink = resetLinkOf(location.hash);
 /** Whether the latest attempt to join ended because the name belongs to an account. */
 let isNameTaken = false;
 
-async function begin(signInOptions: SignIn): Promise<Session> {
+async function loadChat(): Promise<void> {
+  chat = await import("./app");
+  // The first use of `Intl` is slow, and the session is still waiting for storage or the network.
+  localTimeZone();
+}
+
+/** Downloads what the chat needs. The service worker then finds it in the HTTP cache, instead of competing for it. */
+function download(): void {
+  register_service_worker(Promise.all([loadChat(), load_machine()]));
+}
+
+async function begin(signInOptions: SignIn, onEarly?: OnEarly): Promise<Session> {
   const options = {
     ...signInOptions,
     device: localSettings.device,
@@ -81,7 +97,7 @@ async function begin(signInOptions: SignIn): Promise<Session> {
     await currentSession.signIn(options);
     return currentSession;
   }
-  currentSession = await Session.open(options);
+  currentSession = await Session.open(options, undefined, onEarly);
   localSettings.servers = currentSession.origins();
   if (currentStep) redraw();
   currentSession.onLoginRequired((reason, code) => {
@@ -103,7 +119,20 @@ async function begin(signInOptions: SignIn): Promise<Session> {
 
 /** Resumes the session of a returning user. */
 async function open(): Promise<void> {
-  show(await begin({ name: localSettings.name }));
+  const early = { isShown: false };
+  const session = await begin({ name: localSettings.name }, async (session) => {
+    currentSession = session;
+    await loadChat();
+    early.isShown = leadsTo(session.show({ count: 0, last: null }).active?.id);
+    if (early.isShown) show(session);
+  });
+  if (!early.isShown) show(session);
+}
+
+/** Whether the address leads to this conversation, or names none. */
+function leadsTo(conversation: ConversationId | undefined): boolean {
+  const named = parseRoute(location.hash)?.conversation;
+  return named ? deepEqual(named, conversation) : linkOf(location.hash) === null;
 }
 
 /** Joins as a guest, or logs in if there is a password. */
@@ -247,7 +276,10 @@ function show(session: Session): void {
 
 function renderApp(session: Session, link: Link | null): void {
   const isNewOwner = link !== null && "own" in link;
-  showScreen(() => <App session={session} leave={() => void leave(session)} isNewOwner={isNewOwner} />);
+  if (!chat) loadChat().then(redraw, fail);
+  showScreen(
+    () => chat && <chat.App session={session} leave={() => void leave(session)} isNewOwner={isNewOwner} />,
+  );
 }
 
 /** Logs out and deletes the account's data from this browser. */
@@ -330,8 +362,8 @@ function fail(error: unknown): void {
 }
 
 guardComposition();
-// The service worker then finds the wasm module in the HTTP cache, instead of competing with its download.
-register_service_worker(load_machine());
+const isReturning = localSettings.name !== "";
+if (isReturning) download();
 void startLanguage((isChosen) => {
   redraw();
   // The session has already put some texts into words.
@@ -344,6 +376,8 @@ void startLanguage((isChosen) => {
   else if (localSettings.name) open().catch(fail);
   else if (wasScanned) showStep({ kind: "approval" });
   else void showLogin(localSettings.logoutReason);
+  // The first screen has its files and its language, and has sent its requests.
+  if (!isReturning) download();
 });
 // Connect while the user types their name or password.
 addEventListener("input", () => {

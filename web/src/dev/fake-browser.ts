@@ -64,6 +64,8 @@ export class Page implements BrowserEnv {
   /** The origins that the cached app may connect to. */
   allowed: string[] = [];
   reloads = 0;
+  build = "first";
+  load_machine = (): Promise<void> => Promise.resolve();
   readonly #servers: FakeServers;
   readonly #databases: IDBDatabase[] = [];
   #is_open = true;

@@ -17,6 +17,8 @@ declare const FILES: string[];
 declare const LIVE: string[];
 /** Emoji data, languages and syntax colouring, which are also cached on first use, with their integrity hashes. */
 declare const ON_DEMAND: Record<string, string>;
+/** A `Link` header for the scripts that the login screen does without. */
+declare const PRELOADS: string;
 declare const self: ServiceWorkerGlobalScope;
 
 const NAME = "page ";
@@ -101,7 +103,10 @@ async function serve_page(event: FetchEvent, page: string): Promise<Response> {
         (await self.clients.get(event.resultingClientId))?.postMessage("redirected");
     };
     event.waitUntil(fetching.then(report_redirect).catch(() => undefined));
-    return cached;
+    // They are cached too, so they compete for no bandwidth.
+    const headers = new Headers(cached.headers);
+    headers.append("link", PRELOADS);
+    return new Response(cached.body, { headers });
   }
   const timeout = new Promise<Response>((resolve) => {
     setTimeout(resolve, TIMEOUT_MS, cached);

@@ -23,6 +23,10 @@ export interface PageListener {
 export interface BrowserEnv extends Network, StorageEnv {
   /** The app's origin, such as `https://chat.example.org`. */
   origin: string;
+  /** Identifies the wasm module's build. */
+  build: string;
+  /** Resolves when the wasm module can be used. */
+  load_machine(): Promise<void>;
   /** 64 random bits. */
   seed(): bigint;
   watch(watch: PageListener): void;
@@ -85,7 +89,7 @@ export function load_machine(): Promise<void> {
   return loading;
 }
 
-/** Loads the wasm module and returns this tab's environment. */
+/** Returns this tab's environment. */
 export async function browser(): Promise<BrowserEnv> {
   // Chrome grants no locks to a prerendered page until it is opened. Without locks the user would get a new account.
   if ((document as Document & { prerendering?: boolean }).prerendering) {
@@ -94,9 +98,10 @@ export async function browser(): Promise<BrowserEnv> {
     });
   }
   const network = prepare_connection();
-  await load_machine();
   return {
     origin: location.origin,
+    build: MACHINE,
+    load_machine,
     // A getter, because the access throws if storage is blocked. The app then runs without storage.
     get database() {
       return indexedDB;

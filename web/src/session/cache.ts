@@ -4,6 +4,9 @@
  * Each account has its own database, and only that of the stored account is kept. The main database can't hold them,
  * because a new version of it would not open in a cached copy of an older app. Tabs take turns under one lock, so that
  * none can write after another has logged out.
+ *
+ * One more record holds the snapshot of `snapshot.ts`. Each write computes it again in the same transaction, and it
+ * expires with the first of its sources. An older app's write deletes it, like any key that it doesn't know.
  */
 
 import { Database } from "./database.js";
@@ -18,6 +21,14 @@ interface CacheRecord {
   expires_ms: number;
 }
 
+/** Computes the snapshot. */
+export interface SnapshotSource {
+  /** Selects the records that it is computed from. */
+  keys(all: string[]): string[];
+  compute(records: Bytes[]): Bytes | undefined;
+}
+
+const SNAPSHOT_KEY = "snapshot";
 const PREFIX = "chatty cache ";
 const LOCK = "chatty cache";
 const DAY_MS = 86_400_000;
@@ -26,7 +37,12 @@ const DAY_MS = 86_400_000;
 const name_of = (token: Bytes) =>
   PREFIX + Array.from(token.subarray(0, 32), (byte) => byte.toString(16).padStart(2, "0")).join("");
 
+/** Setting the clock back doesn't extend a record's life by more than a day. */
+const is_current = ({ written_ms, expires_ms }: CacheRecord, now = Date.now()) =>
+  written_ms - DAY_MS < now && now < expires_ms;
+
 export class OfflineCache {
+  snapshot_source: SnapshotSource | undefined;
   readonly #env: StorageEnv;
   readonly #stored_token: () => Promise<Bytes | undefined>;
   /** The database that the waiting changes are for. */
@@ -48,17 +64,16 @@ export class OfflineCache {
     const records: Bytes[] = [];
     await this.#exclusively(async () => {
       if (!(await this.#delete_all_but(name_of(token)))) return;
-      const now = Date.now();
       await this.#transact(name_of(token), (store) => {
-        const walking = store.openCursor();
-        walking.onsuccess = () => {
-          const cursor = walking.result;
-          if (cursor === null) return;
-          const { bytes, written_ms, expires_ms } = cursor.value as CacheRecord;
-          // Setting the clock back doesn't extend a record's life by more than a day.
-          if (written_ms - DAY_MS < now && now < expires_ms) records.push(bytes);
-          else cursor.delete();
-          cursor.continue();
+        const keys = store.getAllKeys();
+        const values = store.getAll() as IDBRequest<CacheRecord[]>;
+        values.onsuccess = () => {
+          const now = Date.now();
+          keys.result.forEach((key, nth) => {
+            const record = values.result[nth];
+            if (record && is_current(record, now)) records.push(record.bytes);
+            else store.delete(key);
+          });
         };
       });
     });
@@ -77,6 +92,11 @@ export class OfflineCache {
     const retained = new Set(keys);
     for (const key of this.#puts.keys()) if (!retained.has(key)) this.#puts.delete(key);
     this.#retained = new Set(keys.filter((key) => this.#retained?.has(key) ?? true));
+  }
+
+  /** Computes the snapshot again, because something else that it depends on has changed. */
+  refresh_snapshot(token: Bytes): void {
+    if (token.length > 0) this.#schedule(token);
   }
 
   /** Deletes the caches of all accounts. */
@@ -103,7 +123,8 @@ export class OfflineCache {
     const token = await this.#stored_token().catch(() => undefined);
     this.#is_scheduled = false;
     const { name, puts, retained } = this.#take_changes();
-    if (puts.size === 0 && retained === undefined) return;
+    // The snapshot alone must not create a database.
+    if (puts.size === 0 && retained === undefined && !(await this.#names()).includes(name)) return;
     const is_emptied = puts.size === 0 && retained?.size === 0;
     if (is_emptied || token === undefined || name_of(token) !== name) return this.#delete(name);
     try {
@@ -112,12 +133,31 @@ export class OfflineCache {
         listing.onsuccess = () => {
           for (const key of listing.result) if (retained?.has(key as string) === false) store.delete(key);
           for (const [key, record] of puts) store.put(record, key);
+          this.#replace_snapshot(store);
         };
       });
     } catch {
       // The disk may be full. What this write would have removed must not stay.
       await this.#delete(name);
     }
+  }
+
+  #replace_snapshot(store: IDBObjectStore): void {
+    store.delete(SNAPSHOT_KEY);
+    const source = this.snapshot_source;
+    if (source === undefined) return;
+    const listing = store.getAllKeys();
+    listing.onsuccess = () => {
+      const reads = source.keys(listing.result as string[]).map((key) => store.get(key));
+      reads.at(-1)?.addEventListener("success", () => {
+        const records = reads.map(({ result }) => result as CacheRecord).filter((it) => is_current(it));
+        const bytes = records.length > 0 && source.compute(records.map((record) => record.bytes));
+        if (!bytes) return;
+        const written_ms = Math.max(...records.map((record) => record.written_ms));
+        const expires_ms = Math.min(...records.map((record) => record.expires_ms));
+        store.put({ bytes, written_ms, expires_ms } satisfies CacheRecord, SNAPSHOT_KEY);
+      });
+    };
   }
 
   /** Runs a transaction on a connection of its own, because an open one would block the database's deletion. */
@@ -130,9 +170,13 @@ export class OfflineCache {
     }
   }
 
+  async #names(): Promise<string[]> {
+    return (await this.#env.database.databases()).map(({ name }) => name ?? "");
+  }
+
   /** Returns whether the cache to keep exists. */
   async #delete_all_but(kept: string | undefined): Promise<boolean> {
-    const names = (await this.#env.database.databases()).map(({ name }) => name ?? "");
+    const names = await this.#names();
     for (const name of names) if (name.startsWith(PREFIX) && name !== kept) await this.#delete(name);
     return kept !== undefined && names.includes(kept);
   }

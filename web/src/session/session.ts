@@ -5,9 +5,12 @@
  */
 
 import { Machine, type Step, hash_file, hash_piece } from "../../machine/chatty_page.js";
+import { locale } from "../i18n/index.js";
 import { browser, type BrowserEnv } from "./browser-env.js";
 import { Connections } from "./connections.js";
 import { Database, UPLOADS_DATABASE } from "./database.js";
+import { find_snapshot, is_needed, take_snapshot } from "./snapshot.js";
+import { StandIn, replay } from "./stand-in.js";
 import { SessionStore } from "./storage.js";
 import type {
   AccountAction,
@@ -35,6 +38,9 @@ export interface SignIn extends Partial<Visitor> {
   servers?: string[];
 }
 
+/** Renders a session that shows its stored snapshot. The state machine starts after that. */
+export type OnEarly = (session: Session) => Promise<void>;
+
 /**
  * Why the user has to log in: their token was revoked, their account was deleted, they can't be a guest, or the name that
  * they chose is taken. After the last two reasons, their token is kept.
@@ -55,6 +61,8 @@ const RELOAD_MS = 5000;
 const STORAGE_MS = 10_000;
 /** How long the start waits for the offline cache. Another tab may have been frozen while it was writing. */
 const CACHE_MS = 3000;
+/** How long after a change to the drafts or the outbox the stored snapshot is computed again. */
+const SNAPSHOT_MS = 1000;
 /** How long one server has to deliver a file that is loaded on demand. */
 const FILE_MS = 15_000;
 
@@ -73,6 +81,9 @@ export class Session {
   readonly #pick_listeners = new Set<() => void>();
   #store: SessionStore | undefined;
   #machine!: Machine;
+  /** Takes the state machine's place until that has started. */
+  #stand_in: StandIn | undefined;
+  #snapshot_timer: ReturnType<typeof setTimeout> | undefined;
   #people!: PeopleState;
   #token: Uint8Array<ArrayBuffer> = new Uint8Array();
   #pages: string[] = [];
@@ -125,10 +136,10 @@ export class Session {
   }
 
   /** Resumes the stored account, or else signs in with `options`. Stored data is available without a server. */
-  static async open(options: SignIn = {}, tab?: BrowserEnv): Promise<Session> {
+  static async open(options: SignIn = {}, tab?: BrowserEnv, on_early?: OnEarly): Promise<Session> {
     const session = new Session(tab ?? (await browser()));
     session.#sign_in = options;
-    await session.#start();
+    await session.#start(on_early);
     return session;
   }
 
@@ -174,6 +185,7 @@ export class Session {
 
   /** Performs a user action. */
   act(act: Action): void {
+    this.#stand_in?.act(act);
     this.#drive((machine, now) => {
       machine.act(now, to_json(act));
     });
@@ -181,16 +193,17 @@ export class Session {
 
   /** Returns a snapshot to render. */
   show(viewport: Viewport): Snapshot {
-    return JSON.parse(this.#machine.show(to_json(viewport))) as Snapshot;
+    return this.#stand_in?.show() ?? (JSON.parse(this.#machine.show(to_json(viewport))) as Snapshot);
   }
 
   /** Returns the results of account and admin requests. */
   accountState(): AccountState {
-    return JSON.parse(this.#machine.affairs()) as AccountState;
+    return this.#stand_in?.stored.account ?? (JSON.parse(this.#machine.affairs()) as AccountState);
   }
 
   /** Returns the profiles on screen and the custom emoji: the same object for as long as they don't change. */
   people(): PeopleState {
+    if (this.#stand_in) return this.#stand_in.stored.people;
     const changed = this.#machine.people();
     if (changed !== undefined) this.#people = JSON.parse(changed) as PeopleState;
     return this.#people;
@@ -203,7 +216,7 @@ export class Session {
 
   /** Returns completions for the word before the cursor. */
   complete(before: string): string[] {
-    return this.#machine.complete(before);
+    return this.#stand_in ? [] : this.#machine.complete(before);
   }
 
   /** Whether one of this chat's servers has this web address. */
@@ -261,7 +274,7 @@ export class Session {
     return () => this.#login_listeners.delete(callback);
   }
 
-  async #start(): Promise<void> {
+  async #start(on_early?: OnEarly): Promise<void> {
     this.#store = await this.#open_storage();
     const fetched = this.#fetch_pages(this.#env.origin);
     const known = this.#store?.pages ?? [];
@@ -272,7 +285,11 @@ export class Session {
       this.#store?.cache.read(this.#token),
       new Promise<undefined>((resolve) => setTimeout(resolve, CACHE_MS)),
     ]);
-    this.#start_with([this.#env.origin, ...others.filter((page) => page !== this.#env.origin)], cached);
+    this.#pages = [this.#env.origin, ...others.filter((page) => page !== this.#env.origin)];
+    if (on_early && cached) await this.#show_snapshot(cached, on_early);
+    await this.#env.load_machine();
+    this.#start_machine(cached);
+    if (this.#store) this.#keep_snapshot(this.#store);
     void fetched.then((pages) => this.#note_new_pages(pages));
     this.#env.watch({
       seen: () => {
@@ -287,6 +304,7 @@ export class Session {
           machine.hidden(now);
         });
         this.#save();
+        if (this.#snapshot_timer !== undefined) this.#refresh_snapshot();
       },
       woke: () => {
         this.#drive((machine, now) => {
@@ -299,24 +317,57 @@ export class Session {
     });
   }
 
-  #start_with(pages: string[], cached: Uint8Array[] = []): void {
+  /** Lets the stored snapshot stand in for the state machine, and waits until it is painted. */
+  async #show_snapshot(cached: Uint8Array[], on_early: OnEarly): Promise<void> {
+    const stored = this.#store?.can_save_typed && find_snapshot(cached, this.#snapshot_inputs());
+    if (!stored) return;
+    this.#stand_in = new StandIn(stored, (typed) => this.#store?.save_typed(typed));
+    await on_early(this);
+    await new Promise((painted) => this.#env.next_frame(() => setTimeout(painted)));
+  }
+
+  #keep_snapshot({ cache }: SessionStore): void {
+    cache.snapshot_source = {
+      keys: (all) => {
+        const { active } = this.show({ count: 0, last: null });
+        return all.filter((key) => is_needed(key, active?.id));
+      },
+      compute: (records) => take_snapshot(this.#new_machine(records), this.#snapshot_inputs()),
+    };
+    // The app may be a new build.
+    this.#refresh_snapshot_soon();
+  }
+
+  /** Everything besides the cache that decides what a new state machine shows. */
+  #snapshot_inputs(): string {
+    const { unsent = [], changes = [] } = this.#store ?? {};
+    return [this.#env.build, locale(), this.#store?.drafts_of(this.#token), ...unsent, ...changes].join(" ");
+  }
+
+  #refresh_snapshot_soon(): void {
+    this.#snapshot_timer ??= setTimeout(() => this.#refresh_snapshot(), SNAPSHOT_MS);
+  }
+
+  #refresh_snapshot(): void {
+    clearTimeout(this.#snapshot_timer);
+    this.#snapshot_timer = undefined;
+    this.#store?.cache.refresh_snapshot(this.#token);
+  }
+
+  #new_machine(cached: Uint8Array[]): Machine {
     const drafts = this.#store?.drafts_of(this.#token) ?? new Uint8Array();
     const { unsent, changes = [] } = this.#store ?? {};
+    const visitor = to_json(this.#sign_in);
+    return new Machine(this.#pages, this.#env.seed(), this.#token, drafts, unsent, changes, cached, visitor);
+  }
+
+  #start_machine(cached: Uint8Array[] = []): void {
     const { name = "", link = "", device = "", checks_name = false, password, reset, login } = this.#sign_in;
     // The password is used only once. The link is kept until a server has accepted the user.
     this.#sign_in = { name, link, device, checks_name };
-    const visitor = to_json(this.#sign_in);
-    this.#machine = new Machine(
-      pages,
-      this.#env.seed(),
-      this.#token,
-      drafts,
-      unsent,
-      changes,
-      cached,
-      visitor,
-    );
-    this.#pages = pages;
+    this.#machine = this.#new_machine(cached);
+    const stand_in = this.#stand_in;
+    this.#stand_in = undefined;
     this.#drive((machine, now) => {
       if (this.#is_hidden) machine.hidden(now);
       if (password !== undefined) {
@@ -327,12 +378,18 @@ export class Session {
       if (login) machine.act(now, to_json({ account: { security: login } } satisfies Action));
       machine.timeout(now);
     });
+    const saved = this.#store?.take_typed();
+    const typed = stand_in?.typed ?? saved;
+    const is_draft_unchanged = !typed || replay(typed, this);
+    for (const action of stand_in?.actions ?? []) this.act(action);
+    // Before the next frame, a keystroke would overwrite the new draft.
+    if (!is_draft_unchanged) for (const callback of this.#change_listeners) callback();
   }
 
   async #restart(): Promise<void> {
     this.#connections.hang_up_all();
     await this.#store?.read();
-    this.#start_with(this.#pages);
+    this.#start_machine();
   }
 
   async #open_storage(): Promise<SessionStore | undefined> {
@@ -401,6 +458,7 @@ export class Session {
 
   /** Feeds an event to the state machine and executes its output. If the wasm code traps, the app is reloaded. */
   #drive(handle: (machine: Machine, now: number) => void): void {
+    if (this.#stand_in) return;
     try {
       this.#step(handle);
     } catch (error) {
@@ -440,9 +498,11 @@ export class Session {
         break;
       case "keep_drafts":
         this.#store?.save_drafts(step[1]);
+        this.#refresh_snapshot_soon();
         break;
       case "keep_outbox":
         this.#store?.save_outbox(step[1], step[2], step[3]);
+        this.#refresh_snapshot_soon();
         break;
       case "cache_put":
         this.#store?.cache.put(this.#token, step[1], step[2], step[3]);
@@ -487,7 +547,7 @@ export class Session {
     if (refused.length === 0) return;
     this.#store?.forget_outbox();
     this.#token = (await this.#store?.token(refused)) ?? new Uint8Array();
-    this.#start_with(this.#pages);
+    this.#start_machine();
   }
 
   async #renew_token(reason: string, code: LoginReason): Promise<void> {

@@ -6,12 +6,15 @@
  *
  * An outbox has two keys, which are written together: `outbox N` for messages, and `changes N` for edits, deletions and
  * reactions. Version 0.2.0 knows only the first, and leaves the second for a newer app.
+ *
+ * `typed` is what the user wrote before the state machine had started. Only slot 0 has it, which the next tab takes first.
  */
 
 import { t } from "../i18n";
 import { OfflineCache } from "./cache.js";
 import { Database } from "./database.js";
 import { acquire_lock } from "./locks.js";
+import type { Typed } from "./stand-in.js";
 
 /** The browser's storage APIs. */
 export interface StorageEnv {
@@ -29,7 +32,7 @@ export interface OutboxListener {
 }
 
 type Bytes = Uint8Array<ArrayBuffer>;
-type Value = Bytes | string[] | Drafts;
+type Value = Bytes | string[] | Drafts | [string, Typed];
 /** The account that wrote the drafts, and the drafts. */
 type Drafts = [string, Bytes];
 
@@ -45,7 +48,7 @@ const RENEWAL_MS = 2000;
 const POLL_MS = 50;
 
 export class SessionStore {
-  /** The outboxes found in this slot and in free slots. */
+  /** The outboxes that a state machine starts with: this slot's, and at first those of free slots. */
   unsent: Bytes[] = [];
   /** The queued changes of those outboxes. */
   changes: Bytes[] = [];
@@ -59,6 +62,8 @@ export class SessionStore {
   readonly #slot: number;
   /** The drafts that were last read or saved. */
   #drafts: Drafts = ["", NONE];
+  /** The account that typed before the state machine had started, and the text. */
+  #typed: [string, Typed] | undefined;
   /** The newest token of this tab's account. */
   #token = NONE;
   /** The newest value of each key that this tab has set. `undefined` deletes. */
@@ -88,8 +93,11 @@ export class SessionStore {
   static async open(env: StorageEnv, callbacks: OutboxListener): Promise<SessionStore> {
     const slot = await take_slot(env.locks, env.page);
     const stored = new SessionStore(await Database.open(env.database), env, callbacks, slot);
-    stored.pages = (await stored.#get<string[]>("pages")) ?? [];
-    await stored.read();
+    [stored.pages = [], stored.#typed] = await Promise.all([
+      stored.#get<string[]>("pages"),
+      slot === 0 ? stored.#get<[string, Typed]>("typed") : undefined,
+      stored.read(),
+    ]);
     await stored.#take_over();
     return stored;
   }
@@ -97,9 +105,12 @@ export class SessionStore {
   /** Reads this slot's drafts and outbox, for a new or restarted session. */
   async read(): Promise<void> {
     this.write();
-    this.#drafts = (await this.#get<Drafts>(`drafts ${String(this.#slot)}`)) ?? ["", NONE];
-    this.unsent = [(await this.#get<Bytes>(`outbox ${String(this.#slot)}`)) ?? NONE];
-    this.changes = [(await this.#get<Bytes>(`changes ${String(this.#slot)}`)) ?? NONE];
+    const [drafts, outbox = NONE, changes = NONE] = await Promise.all([
+      this.#get<Drafts>(`drafts ${String(this.#slot)}`),
+      this.#get<Bytes>(`outbox ${String(this.#slot)}`),
+      this.#get<Bytes>(`changes ${String(this.#slot)}`),
+    ]);
+    [this.#drafts, this.unsent, this.changes] = [drafts ?? ["", NONE], [outbox], [changes]];
   }
 
   /**
@@ -191,8 +202,31 @@ export class SessionStore {
 
   save_outbox(batch: number, outbox: Bytes, changes = NONE): void {
     this.#batch = batch;
+    [this.unsent, this.changes] = [[outbox], [changes]];
     this.#stage(`changes ${String(this.#slot)}`, changes);
     this.#put(`outbox ${String(this.#slot)}`, outbox);
+  }
+
+  /** Whether `save_typed` may be used. Text that an earlier start has left must be taken first. */
+  get can_save_typed(): boolean {
+    return this.#slot === 0 && this.#typed === undefined;
+  }
+
+  save_typed(typed: Typed): void {
+    this.#typed = [account_of(this.#token), typed];
+    this.#stage("typed", this.#typed);
+    this.write();
+  }
+
+  /** Returns this account's typed text. The write that puts its messages into the outbox deletes it. */
+  take_typed(): Typed | undefined {
+    if (this.#typed === undefined) return undefined;
+    const [who, typed] = this.#typed;
+    // Its user may be about to log in again.
+    if (this.#token.length === 0) return undefined;
+    this.#typed = undefined;
+    this.#stage("typed", undefined);
+    return who === account_of(this.#token) ? typed : undefined;
   }
 
   save_pages(pages: string[]): void {
@@ -265,7 +299,10 @@ export class SessionStore {
    */
   #give_up(error: unknown): void {
     this.#database
-      .transact("readwrite", (store) => delete_outbox(store, String(this.#slot)))
+      .transact("readwrite", (store) => {
+        delete_outbox(store, String(this.#slot));
+        if (this.#slot === 0) store.delete("typed");
+      })
       // If this fails too, the database is closed and the old outbox remains.
       .catch(() => undefined);
     const reason = error instanceof Error ? error.message : t("browser-no-storage");

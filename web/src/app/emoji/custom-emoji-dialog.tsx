@@ -9,6 +9,7 @@ import { Dialog } from "../components/dialog";
 import { Field } from "../components/request-form";
 import { reasonOf } from "../files/failover";
 import { LocalImage } from "../files/media";
+import { shrinkEmoji } from "../people/shrink-image";
 import { changePeople } from "../people/store";
 import { usePeople } from "../people/use-people";
 import { loadEmoji } from "./emoji";
@@ -55,7 +56,6 @@ export function CustomEmojiDialog({
   };
   const choose = async (file: File): Promise<void> => {
     setImage(null);
-    const { shrinkEmoji } = await import("../people/shrink-image").catch(failOffline);
     const bytes = await shrinkEmoji(file);
     // Browsers detect an image's format, and never run anything of this type.
     setImage({ bytes, preview: new Blob([new Uint8Array(bytes)], { type: "image/png" }) });

@@ -122,6 +122,11 @@ export function usePeopleSession(
 ): void {
   store.navigation = navigation;
   store.conversations = conversations;
+  // The first render already has the stored names.
+  if (!store.session) {
+    store.session = session;
+    store.refresh();
+  }
   useLayoutEffect(() => store.connect(session), [session]);
   // A profile starts with this device's time zone. Users who gave no name don't get one unasked.
   const me = usePeople().me();

@@ -35,6 +35,7 @@ beforeAll(async () => {
   vi.stubGlobal("FILES", ["/index.html", "/index-11111111.js"]);
   vi.stubGlobal("LIVE", ["/live-11111111.js", "/live.html"]);
   vi.stubGlobal("ON_DEMAND", { "/emoji-11111111.json": "sha256-e", "/part-rust-AAAAAAAA.js": "sha256-r" });
+  vi.stubGlobal("PRELOADS", "</part-app-11111111.js>; rel=modulepreload");
   vi.stubGlobal("caches", caches);
   vi.stubGlobal("fetch", () =>
     served ? Promise.resolve(served.clone()) : Promise.reject(new TypeError("Failed to fetch")),
@@ -89,6 +90,13 @@ test("a visit gets the cached page, and a reload the server's", async () => {
   served = new Response("newer");
   expect(await (await load("/", "navigate", "default"))?.text()).toBe("page");
   expect(await (await load("/"))?.text()).toBe("newer");
+});
+
+test("only the cached page preloads the chat's scripts", async () => {
+  await install("page");
+  const link = async (cache: string) => (await load("/", "navigate", cache))?.headers.get("link");
+  expect(await link("default")).toBe("</part-app-11111111.js>; rel=modulepreload");
+  expect(await link("no-cache")).toBeNull();
 });
 
 test("a chunk comes from another server if this one is down, and must have its hash", async () => {

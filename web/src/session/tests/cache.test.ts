@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from "vitest";
 
+import type { OfflineCache } from "../cache.js";
 import { Database } from "../database.js";
 import { SessionStore } from "../storage.js";
 import { Browser } from "../../dev/fake-browser.js";
@@ -100,4 +101,69 @@ test("changes are stored apart from the outbox that version 0.2.0 reads, and a n
     await Database.open(reloaded.database)
   ).transact("readonly", (kept) => kept.getAllKeys());
   expect(keys.result).toEqual(["changes 0", "outbox 0", "token"]);
+});
+
+/** Makes the snapshot a 9, followed by the first byte of each record except "unneeded". */
+function with_snapshot(cache: OfflineCache): void {
+  cache.snapshot_source = {
+    keys: (all) => all.filter((key) => key !== "unneeded"),
+    compute: (records) => new Uint8Array([9, ...records.map(([first = 0]) => first)]),
+  };
+}
+
+const snapshot_in = async (cache: OfflineCache, token = ANN) =>
+  (await cache.read(token)).filter(([first]) => first === 9).flatMap((record) => [...record.subarray(1)]);
+
+test("the snapshot loses a message or a room in the write in which the cache does", async () => {
+  const { cache } = await logged_in();
+  with_snapshot(cache);
+  for (const [key, byte] of Object.entries({ a: 1, b: 2, unneeded: 3 })) cache.put(ANN, key, bytes(byte), 1);
+  expect(await snapshot_in(cache)).toEqual([1, 2]);
+  cache.put(ANN, "b", bytes(4), 1);
+  expect(await snapshot_in(cache)).toEqual([1, 4]);
+  cache.retain(ANN, ["b"]);
+  expect(await snapshot_in(cache)).toEqual([4]);
+});
+
+test("the snapshot expires with the first of its records, also if it is computed again", async () => {
+  const { cache } = await logged_in();
+  with_snapshot(cache);
+  cache.put(ANN, "a", bytes(1), 2);
+  cache.put(ANN, "b", bytes(2), 4);
+  await cache.read(ANN);
+  const start = Date.now();
+  const now = vi.spyOn(Date, "now").mockReturnValue(start + DAY_MS);
+  cache.refresh_snapshot(ANN);
+  expect(await snapshot_in(cache)).toEqual([1, 2]);
+  now.mockReturnValue(start + 3 * DAY_MS);
+  expect(await cache.read(ANN)).toEqual([bytes(2)]);
+  now.mockReturnValue(start + 5 * DAY_MS);
+  cache.refresh_snapshot(ANN);
+  expect(await cache.read(ANN)).toEqual([]);
+});
+
+test("a tab that knows no snapshot deletes it when it writes", async () => {
+  const { browser, cache } = await logged_in();
+  with_snapshot(cache);
+  cache.put(ANN, "a", bytes(1), 1);
+  expect(await snapshot_in(cache)).toEqual([1]);
+  const other = await SessionStore.open(browser.open(ORIGIN), callbacks);
+  other.cache.retain(ANN, ["a"]);
+  expect(await cache.read(ANN)).toEqual([bytes(1)]);
+});
+
+test.each<[string, (store: SessionStore) => unknown]>([
+  ["a logout", (store) => store.forget()],
+  ["a revocation, or the setting that forbids a cache", (store) => store.cache.retain(ANN, [])],
+  ["a login to another account", (store) => store.save_token(BOB)],
+])("after %s there is no snapshot, and computing it again brings nothing back", async (_, end) => {
+  const { store, cache, databases } = await logged_in();
+  with_snapshot(cache);
+  cache.put(ANN, "a", bytes(1), 1);
+  expect(await snapshot_in(cache)).toEqual([1]);
+  await end(store);
+  for (let attempt = 0; attempt < 2; attempt++) {
+    cache.refresh_snapshot(ANN);
+    expect([await cache.read(ANN), await databases()]).toEqual([[], ["chatty"]]);
+  }
 });
