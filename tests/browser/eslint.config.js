@@ -13,6 +13,7 @@ export default [
   ),
   globals("apps.js", "document MutationObserver performance"),
   globals("external.js", "indexedDB TextDecoder"),
+  globals("snapshot.js", "indexedDB TextDecoder WebAssembly window"),
   globals("bench-page.js", "MutationObserver document navigator performance requestAnimationFrame window"),
   // Parts of the driver run in a page or a service worker.
   globals("driver.js", "clearInterval clearTimeout crypto location navigator self setInterval setTimeout"),

@@ -245,3 +245,20 @@ fn cache_is_deleted_by_logout_revocation_suspension_and_account_deletion() {
     owner.ok(&["delete-account", "ann", "--yes"]);
     wait_for_erasure(&phone, "Your name");
 }
+
+/// The steps are in `tests/browser/snapshot.js`.
+#[test]
+fn returning_user_reads_and_writes_before_the_wasm_module_has_loaded() {
+    if !Browser::is_available() {
+        return;
+    }
+    let cluster = TestCluster::up(1);
+    let status = std::process::Command::new("node")
+        .arg(chatty_tests::repository().join("tests/browser/snapshot.js"))
+        .arg(cluster.web_address("s1"))
+        .status()
+        .expect("scripts/check installs node");
+    assert!(status.success(), "the output says what failed");
+    let history = cluster.user("bob").history(ROOM);
+    assert_eq!(history, ["We sail at nine", "Bring soup", "and bread"]);
+}
