@@ -171,6 +171,7 @@ async function forget_the_password() {
   await click("reset-set-password");
   await bob.fill(t("factor-code"), recovery_code);
   await click("app-log-in");
+  await bob.find(".app");
   await bob.open("general");
   await send("I am back.");
   await ann.read(/Bob Okafor.*I am back/);
@@ -211,7 +212,7 @@ async function invite_a_guest_from_slack() {
   await ann.check("imported");
   const dana = await new_user("Dana", 1366, "en-GB");
   await dana.visit(await receive("join", email));
-  await dana.click("Join");
+  await dana.click("Join", "Use this account");
   await dana.is_in("design");
   await dana.find(".external-note");
   assert.deepEqual(await dana.page.locator(".rooms li bdi").allInnerTexts(), ["design"]);

@@ -10,7 +10,7 @@ PATH=$CHATTY_BUILT:$PATH
 step() { printf '%4d s  %s\n' "$SECONDS" "$1" | tee -a samples; }
 fail() { echo "failed: $*" >&2 && exit 1; }
 eventually() {
-  local until=$((SECONDS + 240))
+  local until=$((SECONDS + 120))
   until "$@" &>last; do
     ((SECONDS < until)) || fail "never: $*: $(<last)"
     sleep 1
@@ -18,7 +18,7 @@ eventually() {
 }
 show_state() {
   kubectl get pods,jobs,pvc
-  for pod in $(kubectl get pods -o name); do echo "── $pod" && kubectl logs --tail 25 "$pod"; done
+  for pod in $(kubectl get pods -o name); do echo "── $pod" && kubectl logs --tail 12 "$pod"; done
 }
 trap '(($? == 0)) || show_state >&2' EXIT
 
@@ -78,7 +78,7 @@ publish() { # SERVERS
   for ((n = 0; n < $1; n++)); do
     eventually kubectl get service "chat-$n-udp" -o jsonpath='{.spec.clusterIP}'
     address=$(<last)
-    kubectl patch service "chat-$n-udp" --subresource status -p "{status: {loadBalancer: {ingress: [{ip: $address}]}}}" >/dev/null
+    kubectl patch service "chat-$n-udp" --subresource status -p "status: {loadBalancer: {ingress: [{ip: $address}]}}" >/dev/null
     echo "$address chat-$n.udp.example.org" >>new-hosts
   done
   dd if=new-hosts of=hosts conv=notrunc status=none
@@ -114,7 +114,7 @@ for n in {1..10}; do
   node -e 'let sent = 0;
     const timer = setInterval(() => {
       if (fs.existsSync("stop") || sent == 18000) clearInterval(timer);
-      else console.log(`${process.argv[1]}-${++sent}`);
+      else console.log(process.argv[1] + "-" + ++sent);
     }, 100);' "$n" | tee "sent-$n" | chatty --nick "sender$n" send load --stdin --json >"receipts-$n" 2>"errors-$n" &
   senders+=($!)
 done
@@ -122,7 +122,7 @@ done
 while [[ ! -e stop ]]; do
   find /var/lib/cni/networks/pods -name '10.*' -printf 'http://%f:9740/metrics\n' |
     { xargs curl -s --parallel --connect-timeout 0.5 --max-time 5 2>/dev/null || true; } |
-    awk '/^chatty_quorum / { linked += $2 } /^chatty_voters / && $2 > voters { voters = $2 } END { print linked + 0, voters + 0 }'
+    awk '/^chatty_quorum[{]/ { linked += $2 } /^chatty_voters[{]/ && $2 > voters { voters = $2 } END { print linked + 0, voters + 0 }'
   sleep 0.5
 done >>samples &
 senders+=($!)
@@ -175,13 +175,13 @@ chat_until is_settled 5
 step 'a rollback to three'
 helm rollback chat >/dev/null
 chat_until is_settled 3
-post done
+post finished
 
 step 'nothing is lost or doubled'
 touch stop
 for sender in "${senders[@]}"; do wait "$sender" || fail "a sender failed: $(cat errors-*)"; done
-eventually on 0 chatty verify
-texts() { on "$1" chatty --server "chat-$1" history "$2" --last 200000 --json | jq -r 'select(.text).text'; }
+eventually chatty verify
+texts() { chatty --server "chat-$1" --nick reader history "$2" --last 200000 --json | jq -r 'select(.text).text'; }
 for n in 0 1 2; do
   diff <(sort sent-*) <(texts "$n" load | sort) >differences || fail "chat-$n: $(head differences)"
   [[ $(texts "$n" lobby | xargs) == "${posted[*]}" ]] || fail "chat-$n: $(texts "$n" lobby | xargs)"
@@ -199,6 +199,7 @@ on 0 chatty-server remove "$(chatty-server status --dir site | cut -d ' ' -f 1 |
 
 step 'all volumes are lost'
 recipe backup
+eventually has_logged 0 'saved .* in /backups/'
 kubectl delete pvc/{data,backups}-chat-{0,1,2} pod/chat-{0,1,2} >/dev/null
 # Once they have found each other, they would be able to create a chat.
 are_all_empty() { has_logged "$1" 'If all servers have lost their data' && on "$1" chatty-server scale-down --limit 0 "chat-$1.chat-peers.default.svc" 2>&1 | grep -c 'it is empty' | grep -x 2; }

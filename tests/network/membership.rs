@@ -230,7 +230,7 @@ names 1 2 3 && names 2 2 7 && names 3 7 3
 shared="CHATTY_PEERS=one CHATTY_SECRET=$(openssl rand -hex 32) CHATTY_MONITORING=9740"
 serve() { on "$1" "$shared CHATTY_ADDRESS=$2 CHATTY_CREATE=$3 chatty-server serve >/var/log/chatty 2>&1 &"; }
 serve 1 one yes && serve 2 two no && serve 3 three no
-links() { curl -s --noproxy '*' "http://10.0.0.$1:9740/metrics" | grep -c '^chatty_link_up.* 1$'; }
+links() { curl -s --noproxy '*' "http://10.0.0.$1:9740/metrics" | grep -c '^chatty_link_up.*} 1'; }
 has_both() { [[ $(links "$1") == 2 ]]; }
 for i in 1 2 3; do eventually has_both $i; done
 echo '=== result'

@@ -189,8 +189,16 @@ impl RecordedQuery {
 
 /// Newer versions may add keys, but not change them.
 fn has_recorded_keys(object: &Value, recorded: &Value) -> bool {
-    let recorded = recorded.as_object().expect("an object");
-    recorded.iter().all(|(key, value)| object.get(key) == Some(value))
+    match (object, recorded) {
+        (Value::Object(now), Value::Object(then)) => then
+            .iter()
+            .all(|(key, then)| now.get(key).is_some_and(|now| has_recorded_keys(now, then))),
+        (Value::Array(now), Value::Array(then)) => {
+            now.len() == then.len()
+                && now.iter().zip(then).all(|(now, then)| has_recorded_keys(now, then))
+        }
+        _ => object == recorded,
+    }
 }
 
 /// Gives an edited roster file the checksum of its first line.

@@ -71,6 +71,7 @@ fn external_member_sees_one_public_room_in_every_interface() {
     );
 
     ann.ok(&["add", "staff", "xan"]);
+    xan.ok(&["join", "staff"]);
     assert_eq!(xan.history("staff"), ["salaries"]);
 }
 

@@ -31,7 +31,7 @@ pub enum Topic {
 }
 
 impl Topic {
-    const ALL: [Self; 5] = [
+    pub const ALL: [Self; 5] = [
         Self::WebOrigins,
         Self::WebCertificate,
         Self::Purge,

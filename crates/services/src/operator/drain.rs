@@ -80,10 +80,12 @@ pub(crate) async fn stop_after_drain(inbox: InboxSender, limit: Duration) {
         inbox.send(InboxEvent::Request(ReplicaRequest::Drain));
         while let Some(state) = inbox.request(|replica, _| replica.drain()).await {
             if state.is_done() {
-                break tracing::info!("drained: {}", describe_done(&state));
+                tracing::info!("drained: {}", describe_done(&state));
+                break;
             }
             if began.elapsed() >= limit {
-                break tracing::warn!("not drained: {}; stopping anyway", describe_pending(&state));
+                tracing::warn!("not drained: {}; stopping anyway", describe_pending(&state));
+                break;
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }

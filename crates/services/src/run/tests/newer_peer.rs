@@ -72,8 +72,8 @@ impl NewerPeer {
             let came = came.clone();
             tokio::spawn(async move {
                 while let Ok(Some(raw)) = reader.next().await {
-                    // This announcement is not a frame of the replica.
-                    if raw.kind == chatty_runtime::links::Topic::Purge as u8 {
+                    // Announcements are not frames of the replica.
+                    if chatty_runtime::links::Topic::ALL.iter().any(|it| *it as u8 == raw.kind) {
                         continue;
                     }
                     let frame = Frame::decode(raw.kind, &raw.body).expect("what this version says");

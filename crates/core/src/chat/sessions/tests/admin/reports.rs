@@ -118,9 +118,8 @@ fn report_reaches_those_whom_the_reporter_was_told_of_and_never_the_author() {
 fn report_needs_a_reader_a_reason_and_someone_to_receive_it() {
     let (mut cluster, [olga, ada, _, cid, dee]) = school();
     let message = cluster.post_to_report(&cid, &room("den"), "rude words");
-    assert!(
-        cluster.submit(&ada, &report(message, Moderators, "unkind")).contains("den is private")
-    );
+    let refusal = cluster.submit(&ada, &report(message, Moderators, "unkind"));
+    assert_eq!(refusal, "Unknown: there is no such room");
     assert!(
         cluster.submit(&cid, &report(message, Moderators, "unkind")).contains("your own message")
     );
