@@ -4,9 +4,11 @@
 //! retention are checked when it is read.
 //!
 //! - `write.rs`: deriving the records from messages and flags, and erasing them
+//! - `lists.rs`: their order by time
 //! - `read.rs`: turning a user's records into items
 //! - `threads.rs`: a thread's unread replies and its summary
 
+mod lists;
 mod read;
 mod threads;
 pub(super) mod write;
@@ -20,6 +22,7 @@ use chatty_protocol::types::time::Key;
 use serde::{Deserialize, Serialize};
 
 pub use chatty_protocol::types::activity::{ActivityFilter, ActivityKind};
+pub use lists::ActivityList;
 pub(super) use read::answer;
 pub use read::{ActivityQuery, Detail, FoundActivity, FoundItem, Membership};
 pub use threads::FoundThread;

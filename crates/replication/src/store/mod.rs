@@ -44,7 +44,7 @@ use chatty_protocol::types::roster::StoredRoster;
 use chatty_protocol::types::time::{Hlc, Key};
 use chatty_protocol::types::vector::Vector;
 
-use activity::ActivityRecord;
+use activity::{ActivityList, ActivityRecord};
 use annotations::AnnotationRecord;
 use files::FileRow;
 use register::{Register, RegisterKey};
@@ -432,6 +432,19 @@ pub trait View {
         limit: usize,
     ) -> Result<Vec<(Identity, ActivityRecord)>, Self::Error>;
 
+    /// Up to `limit` entries of a list before a key, newest first. By default, this scans the records.
+    ///
+    /// # Errors
+    /// The read failed.
+    fn activity_list(
+        &self,
+        list: ActivityList,
+        before: Key,
+        limit: usize,
+    ) -> Result<Vec<(Key, Identity)>, Self::Error> {
+        list.scan(self, before, limit)
+    }
+
     /// The users who have a record of a message, and whether each follows its thread.
     ///
     /// # Errors
@@ -567,6 +580,9 @@ pub trait Store {
     fn check_space(&self) -> Result<(), String> {
         Ok(())
     }
+
+    /// Frees the memory that only speeds up heavy writing. It is called while little is written.
+    fn release_memory(&self) {}
 
     /// Returns a read handle.
     fn reader(&self) -> Self::Reader;

@@ -12,7 +12,7 @@ use chatty_core::store::activity::ActivityRecord;
 
 use super::encoding::{identity_key, read_identity};
 
-const RECORD: u8 = b'r';
+pub(super) const RECORD: u8 = b'r';
 const LINK: u8 = b'm';
 
 fn damaged() -> StoreError {

@@ -9,7 +9,7 @@
 use std::thread;
 use std::time::Duration;
 
-use fjall::{AbstractTree as _, PersistMode};
+use fjall::{AbstractTree as _, Keyspace, PersistMode};
 
 use super::Table;
 use super::tables::{Tables, memtable_bytes};
@@ -17,6 +17,8 @@ use super::tables::{Tables, memtable_bytes};
 /// The most memtables of one keyspace that wait to be flushed. With more, fjall pauses the writer
 /// itself, and does not resume it if the worker fails.
 const SEALED_MEMTABLES: usize = 3;
+/// The size of a memtable that is left in memory while little is written.
+const CALM_MEMTABLE_BYTES: u64 = 1 << 20;
 /// How often a paused writer checks whether it can continue.
 const POLL: Duration = Duration::from_millis(1);
 
@@ -37,6 +39,18 @@ impl Tables {
             }
         }
         Ok(())
+    }
+
+    /// Starts to flush the memtables that a peak has left behind.
+    pub(super) fn flush_large(&self) -> fjall::Result<()> {
+        if self.is_worker_busy() {
+            return Ok(());
+        }
+        let is_large = |it: &&Keyspace| it.tree.active_memtable().size() > CALM_MEMTABLE_BYTES;
+        self.keyspaces()
+            .into_iter()
+            .filter(is_large)
+            .try_for_each(|it| it.rotate_memtable().map(drop))
     }
 
     fn is_worker_busy(&self) -> bool {

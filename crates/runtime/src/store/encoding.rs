@@ -44,6 +44,10 @@ pub(super) mod tag {
     pub(crate) const FILE: u8 = b'a';
     /// A room's sum.
     pub(crate) const SUM: u8 = b'r';
+    /// An entry of a list of Activity. Older releases ignore it.
+    pub(crate) const LISTED: u8 = b'i';
+    /// A copy of [`RUN`], from the last run that kept those lists current.
+    pub(crate) const LISTED_BY: &[u8] = b"j";
     /// The health of this disk.
     pub(crate) const HEALTH: &[u8] = b"h";
     /// The cluster time at the last write. Older releases ignore it.

@@ -17,6 +17,7 @@
 pub(crate) mod repair;
 #[doc(hidden)]
 pub mod purge;
+mod activity_lists;
 mod activity_rows;
 mod backpressure;
 mod change_log;
@@ -246,6 +247,9 @@ impl FjallStore {
             if held.is_some() && version < Some(PURGES_SINCE) {
                 assume_unpurged(tables)?;
             }
+            if held.is_none() || held != tables.meta.get(tag::LISTED_BY).map_err(store_error)? {
+                activity_lists::rebuild(tables)?;
+            }
             // A run that wrote nothing is not a predecessor, because no other server knows of it.
             let prev = before.and_then(|(run, prev)| match heads.get(&Log::of(run)) {
                 Some(held) => Some((run, held.upto)),
@@ -457,6 +461,13 @@ impl Store for FjallStore {
         self.check_free(self.reserve)
     }
 
+    fn release_memory(&self) {
+        if matches!(self.write_state, WriteState::Healthy) && self.check_space().is_ok() {
+            // The next write meets the same failure, and reports it.
+            let _ = with_tables(&self.shared, |tables| tables.flush_large().map_err(store_error));
+        }
+    }
+
     fn reader(&self) -> FjallReader {
         FjallReader { shared: self.shared.clone(), durable: self.durable.subscribe() }
     }
@@ -552,6 +563,7 @@ fn put_run(tables: &Tables, row: &[u8]) -> Result<(), StoreError> {
     let format = tables.meta.get(tag::FORMAT).map_err(store_error)?;
     let mut batch = tables.db.batch().durability(Some(PersistMode::SyncData));
     batch.insert(&tables.meta, tag::RUN, row);
+    batch.insert(&tables.meta, tag::LISTED_BY, row);
     if format.as_deref() < Some(&FORMAT.to_be_bytes()[..]) {
         // From here on, rows are written that the previous version cannot read.
         batch.insert(&tables.meta, tag::FORMAT, FORMAT.to_be_bytes());

@@ -9,10 +9,12 @@ use chatty_core::id::{AccountId, Mid, RoomId, ServerId, Slot};
 use chatty_core::io::Standing;
 use chatty_core::kit::Disk;
 use chatty_core::session::Line;
+use chatty_core::store::activity::ActivityList;
 use chatty_core::store::register::{Register, RegisterKey};
 use chatty_core::store::{Compaction, NameHolder, Rows, SavedTime, View};
 use chatty_core::time::{Hlc, Key};
 use chatty_core::types::annotation::{Annotation, AnnotationKind, ERASED_ACCOUNT};
+use chatty_core::types::flag::Flag;
 use chatty_core::vector::Vector;
 use proptest::prelude::*;
 use tempfile::TempDir;
@@ -38,8 +40,8 @@ struct DraftBatch {
     slot: Option<(u8, u128)>,
 }
 
-/// Six kinds of plain events, five of annotations, an erased account and a retention cutoff.
-const KINDS: u8 = 13;
+/// Six kinds of plain events, five of annotations, an erased account, a retention cutoff and two flags.
+const KINDS: u8 = 15;
 
 fn draft() -> impl Strategy<Value = Draft> {
     (1u128..4, 1u64..5, 0u128..3, 0u128..3, 0u128..8, 0u8..KINDS).prop_map(
@@ -80,7 +82,14 @@ fn contents(draft: &Draft, stamp: u64) -> (RoomId, u16, Vec<u8>) {
         let change = annotation.to_change("ann".into(), mid(u128::from(stamp % 8)));
         (room, Change::KIND, change.encode())
     };
+    let flag = |flag: Flag| {
+        let author = AccountId::new(u128::from(stamp % 3));
+        let message = Identity { room, account: author, mid: mid(draft.mid) };
+        (room, Change::KIND, flag.to_change(message.into()).encode())
+    };
     match draft.kind {
+        13 => flag(Flag::Saved(mid(stamp.into()), !stamp.is_multiple_of(3))),
+        14 => flag(Flag::Unread(mid(stamp.into()), !stamp.is_multiple_of(3))),
         0 => plain(Join { nick }.into()),
         1 => plain(Topic { nick, text }.into()),
         6 | 7 => annotation(AnnotationKind::Edit { text, salt: [0; 16] }),
@@ -223,6 +232,12 @@ fn assert_same(store: &mut FjallStore, memory: &Disk) {
         for (message, _) in identities {
             assert_eq!(view.annotations(&message)?, View::annotations(memory, &message).unwrap());
         }
+        for account in (1..3).map(AccountId::new) {
+            for list in [ActivityList::Saved(account), ActivityList::MarkedUnread(account)] {
+                let expected = View::activity_list(memory, list, Key::MAX, usize::MAX).unwrap();
+                assert_eq!(view.activity_list(list, Key::MAX, usize::MAX)?, expected);
+            }
+        }
         assert_eq!(
             view.superseded(None, usize::MAX)?,
             View::superseded(memory, None, usize::MAX).unwrap()
@@ -230,6 +245,30 @@ fn assert_same(store: &mut FjallStore, memory: &Disk) {
         Ok(())
     };
     with_tables(&store.shared, compare).unwrap();
+}
+
+#[test]
+fn lists_of_activity_are_rebuilt_after_an_older_release_has_run() {
+    let folder = TempDir::new().unwrap();
+    let mut store = FjallStore::open(&folder.path().join("db")).unwrap();
+    let mut memory = Disk::default();
+    store.begin_run(Origin::new(8)).unwrap();
+    let save = |mid| Draft { log: 1, stamp_gap: 1, room: 1, actor: 1, mid, kind: 13 };
+    let events = (4..8).map(save).collect();
+    for batch in batches(&[DraftBatch { events, disks: Vec::new(), slot: None }]) {
+        assert_eq!(store.commit(&batch).unwrap(), memory.commit(&batch));
+    }
+    let list = ActivityList::Saved(AccountId::new(1));
+    let (key, _) = View::activity_list(&memory, list, Key::MAX, 1).unwrap()[0];
+    let run_older_release = |tables: &Tables| {
+        tables.meta.remove(activity_lists::row_key(list, key)).unwrap();
+        tables.meta.insert(activity_lists::row_key(list, Key::MIN), [0; 48]).unwrap();
+        let run = (Origin::new(9), None::<(Origin, u64)>, 5_u16);
+        tables.meta.insert(tag::RUN, chatty_core::types::to_bytes(&run)).map_err(store_error)
+    };
+    with_tables(&store.shared, run_older_release).unwrap();
+    store.begin_run(Origin::new(10)).unwrap();
+    assert_same(&mut store, &memory);
 }
 
 proptest! {

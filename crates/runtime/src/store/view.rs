@@ -7,14 +7,13 @@ use std::ops::Bound;
 
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Log, RoomId, Slot};
-use chatty_core::store::activity::ActivityRecord;
+use chatty_core::store::activity::{ActivityList, ActivityRecord};
 use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::register::{Register, RegisterKey};
 use chatty_core::store::{Entry, NameHolder, RoomChecksum, StoreError, Successor, View};
 use chatty_core::time::Key;
 use fjall::{Guard, Keyspace, Readable, Snapshot, UserValue};
 
-use super::activity_rows;
 use super::encoding::{
     CHUNK_EVENTS, KEY_BYTES, event_key, event_seq, identity_key, key_bytes, position_key,
     read_annotations, read_chunk, read_identity, read_key, read_position, read_register,
@@ -22,6 +21,7 @@ use super::encoding::{
 };
 use super::recent_ids::RecentIds;
 use super::tables::{Tables, store_error};
+use super::{activity_lists, activity_rows};
 
 /// The database as it was at one moment.
 #[doc(hidden)]
@@ -210,6 +210,22 @@ impl View for SnapshotView<'_> {
             activity_rows::read_record(&key, &value).map(|(_, message, record)| (message, record))
         };
         rows.take(limit).map(read).collect()
+    }
+
+    fn activity_list(
+        &self,
+        list: ActivityList,
+        before: Key,
+        limit: usize,
+    ) -> Result<Vec<(Key, Identity)>, StoreError> {
+        let [from, to] = [Key::MIN, before].map(|key| activity_lists::row_key(list, key));
+        let read = |row: Guard| {
+            let (key, message) = row.into_inner().map_err(store_error)?;
+            let key = key.last_chunk::<KEY_BYTES>().and_then(|bytes| read_key(bytes));
+            let bad = || StoreError::Corrupt("a row of a list of Activity does not parse".into());
+            Ok((key.ok_or_else(bad)?, read_identity(&message)?))
+        };
+        self.at.range(&self.tables.meta, from..to).rev().take(limit).map(read).collect()
     }
 
     fn activity_accounts(&self, message: &Identity) -> Result<Vec<(AccountId, bool)>, StoreError> {

@@ -22,7 +22,7 @@ use super::encoding::{
 };
 use super::tables::{Tables, store_error};
 use super::view::SnapshotView;
-use super::{Table, activity_rows};
+use super::{Table, activity_lists, activity_rows};
 use crate::system::wall_clock::unix_ms;
 
 /// What is to be written. Each key is in it only once.
@@ -103,6 +103,10 @@ impl<'a> Writes<'a> {
             Row::Activity(account, message, record) => {
                 let key = activity_rows::record_key(*account, message);
                 let link = activity_rows::link_key(message, *account);
+                let stored = self.tables.activity.get(&key).map_err(store_error)?;
+                let stored = stored.map(|it| activity_rows::read_record(&key, &it)).transpose()?;
+                let records = [stored.as_ref().map(|(.., it)| it), record.as_ref()];
+                self.meta.extend(activity_lists::changes((*account, message), records));
                 if let Some(record) = record {
                     self.once.insert(Table::Activity, key, to_bytes(record));
                     self.once.insert(Table::Activity, link, [u8::from(record.follows())]);

@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::event::Identity;
-use chatty_protocol::types::flag::Flag;
 use chatty_protocol::types::id::{AccountId, Log, RoomId};
 use chatty_protocol::types::message::MessageRef;
 use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::session::Line;
 
+use super::lists::{ActivityList, Listed, Merged};
 use super::threads::FoundThread;
 use super::{ActivityFilter, ActivityKind, ActivityRecord, EVERYONE};
 use crate::store::annotations::AnnotationReader;
@@ -20,8 +20,8 @@ use crate::store::execute_query::{cutoff_ms, entry_at};
 use crate::store::timeline::{Timeline, just_before};
 use crate::store::{Successor, View, is_before_cutoff};
 
-/// The most records that are read of one user, or of one room's mentions of everyone: years of heavy use.
-const RECORDS_MAX: usize = 200_000;
+/// The most saved messages, or marks, that are read of one user.
+const FLAGGED_MAX: usize = 200_000;
 /// The most items of one conversation that are marked as read in one step.
 const CLEARED_MAX: usize = 1000;
 /// Counts of messages end at this number.
@@ -127,8 +127,6 @@ pub(super) struct Reading<'a, V> {
     pub(super) view: &'a V,
     pub(super) query: &'a ActivityQuery,
     pub(super) annotations: AnnotationReader<'a, V>,
-    /// The user's records.
-    pub(super) records: &'a BTreeMap<Identity, ActivityRecord>,
     cutoffs: BTreeMap<RoomId, u64>,
     /// From which key each room or thread is marked as unread.
     pub(super) marks: BTreeMap<(RoomId, Option<MessageRef>), Key>,
@@ -138,16 +136,9 @@ pub(in crate::store) fn answer<V: View>(
     view: &V,
     query: &ActivityQuery,
 ) -> Result<FoundActivity, V::Error> {
-    let records = &BTreeMap::from_iter(view.activity_of(query.account, query.room, RECORDS_MAX)?);
     let annotations = AnnotationReader::new(view);
-    let mut reading = Reading {
-        view,
-        query,
-        annotations,
-        records,
-        cutoffs: BTreeMap::new(),
-        marks: BTreeMap::new(),
-    };
+    let mut reading =
+        Reading { view, query, annotations, cutoffs: BTreeMap::new(), marks: BTreeMap::new() };
     let mut found = FoundActivity::default();
     reading.read_marks(&mut found)?;
     match &query.detail {
@@ -206,12 +197,17 @@ impl<V: View> Reading<'_, V> {
             && self.query.memberships.get(&room).is_none_or(|it| it.has_read(key))
     }
 
-    pub(super) fn is_seen(&self, message: &Identity) -> bool {
-        self.records.get(message).is_some_and(ActivityRecord::is_seen)
+    /// The user's record of a message.
+    pub(super) fn record(&self, message: &Identity) -> Result<ActivityRecord, V::Error> {
+        Ok(self.view.activity(self.query.account, message)?.unwrap_or_default())
+    }
+
+    fn is_in_scope(&self, message: &Identity) -> bool {
+        self.query.room.is_none_or(|room| room == message.room)
     }
 
     fn read_marks(&mut self, found: &mut FoundActivity) -> Result<(), V::Error> {
-        for (message, key) in self.flagged(|flag| matches!(flag, Flag::Unread(_, true)))? {
+        for (message, key) in self.flagged(ActivityList::MarkedUnread(self.query.account))? {
             let details =
                 entry_at(self.view, key)?.map(|it| it.event.details()).unwrap_or_default();
             let root = details.reply.filter(|_| details.attention.is_thread_only).map(|it| it.root);
@@ -232,51 +228,61 @@ impl<V: View> Reading<'_, V> {
 
     /// Whether a reply is an item by itself, so that its thread doesn't count it too.
     fn is_unread_mention(&self, reply: &Identity) -> Result<bool, V::Error> {
-        let own = self.records.get(reply).and_then(|record| record.mention);
-        let mention = own.or(self.view.activity(EVERYONE, reply)?.and_then(|it| it.mention));
-        Ok(mention.is_some() && !self.is_seen(reply))
+        let own = self.record(reply)?;
+        let mention =
+            own.mention.or(self.view.activity(EVERYONE, reply)?.and_then(|it| it.mention));
+        Ok(mention.is_some() && !own.is_seen())
     }
 
-    /// All mentions and followed threads, newest first. A thread counts as unread here if it may be.
-    fn candidates(&self) -> Result<Vec<FoundItem>, V::Error> {
-        let (query, mut items) = (self.query, Vec::new());
-        let mention = |message: &Identity, (key, kind): (Key, ActivityKind), is_seen: bool| {
-            let is_marked = self.marks.get(&(message.room, None)).is_some_and(|from| *from <= key);
-            let is_unread = is_marked || (!is_seen && !self.was_read_before(message.room, key));
-            query.within.covers(key.event()).then(|| item(kind, *message, key, is_unread))
+    /// The lists that have all items of a filter before a key.
+    fn lists(&self, filter: ActivityFilter, before: Key) -> Merged {
+        let (account, mut lists) = (self.query.account, Merged::default());
+        let (mentions, threads) = (ActivityList::Mentions(account), ActivityList::Threads(account));
+        let wanted = match filter {
+            ActivityFilter::Unread => {
+                vec![ActivityList::UnseenMentions(account), ActivityList::UnreadThreads(account)]
+            }
+            ActivityFilter::Mentions => vec![mentions],
+            ActivityFilter::Threads => vec![threads],
+            _ => vec![mentions, threads],
         };
-        for (message, record) in self.records {
-            items.extend(record.mention.and_then(|it| mention(message, it, record.is_seen())));
-            if let Some(newest) = record.newest_replies.values().max()
-                && query.memberships.contains_key(&message.room)
-            {
-                let newest_replies = self.unread_logs(message.room, record);
-                let is_marked = self.marks.contains_key(&(message.room, Some((*message).into())));
-                let thread = item(
-                    ActivityKind::Thread,
-                    *message,
-                    *newest,
-                    is_marked || !newest_replies.is_empty(),
-                );
-                items.push(FoundItem { newest_replies, ..thread });
+        wanted.into_iter().for_each(|list| lists.add(list, Key::MIN, before));
+        if filter == ActivityFilter::Unread {
+            for ((_, root), from) in &self.marks {
+                lists.add(if root.is_some() { threads } else { mentions }, *from, before);
             }
         }
-        for (room, membership) in &query.memberships {
-            for (message, record) in self.view.activity_of(EVERYONE, Some(*room), RECORDS_MAX)? {
-                let is_named = self.records.get(&message).is_some_and(|own| own.mention.is_some());
-                let concerns = |(key, _): &(Key, _)| {
-                    *key > membership.joined && message.account != query.account && !is_named
-                };
-                items.extend(
-                    record
-                        .mention
-                        .filter(concerns)
-                        .and_then(|it| mention(&message, it, self.is_seen(&message))),
-                );
+        if filter != ActivityFilter::Threads {
+            for (room, membership) in &self.query.memberships {
+                lists.add(ActivityList::RoomMentions(*room), membership.joined, before);
             }
         }
-        items.sort_unstable_by_key(|item| Reverse((item.key, item.kind)));
-        Ok(items)
+        lists
+    }
+
+    /// The item for an entry of a list, if it concerns the user. A thread counts as unread here if it may be.
+    fn candidate(&self, listed: Listed) -> Result<Option<FoundItem>, V::Error> {
+        let (query, Listed { key, is_thread, message }) = (self.query, listed);
+        let membership = query.memberships.get(&message.room);
+        if !self.is_in_scope(&message) || is_thread && membership.is_none() {
+            return Ok(None);
+        }
+        let record = self.record(&message)?;
+        if is_thread {
+            let newest_replies = self.unread_logs(message.room, &record);
+            let is_unread = !newest_replies.is_empty()
+                || self.marks.contains_key(&(message.room, Some(message.into())));
+            let thread = item(ActivityKind::Thread, message, key, is_unread);
+            return Ok(Some(FoundItem { newest_replies, ..thread }));
+        }
+        let is_addressed =
+            membership.is_some_and(|it| key > it.joined) && message.account != query.account;
+        let kind = record.mention.map(|(_, kind)| kind);
+        let kind = kind.or(is_addressed.then_some(ActivityKind::RoomMention));
+        let is_unread = self.marks.get(&(message.room, None)).is_some_and(|from| *from <= key)
+            || !record.is_seen() && !self.was_read_before(message.room, key);
+        let kind = kind.filter(|_| query.within.covers(key.event()));
+        Ok(kind.map(|kind| item(kind, message, key, is_unread)))
     }
 
     /// Checks a candidate against the disk. Returns whether the user can see it.
@@ -294,23 +300,36 @@ impl<V: View> Reading<'_, V> {
 
     fn unread(&mut self, limit: usize, found: &mut FoundActivity) -> Result<(), V::Error> {
         let mut counts: BTreeMap<RoomId, usize> = BTreeMap::new();
-        for mut item in self.candidates()?.into_iter().filter(|item| item.is_unread) {
-            let count = counts.entry(item.message.room).or_default();
-            if *count >= limit {
-                found.next = found.next.or(Some(item.key));
-            } else if self.confirm(&mut item)? && item.is_unread {
-                *count += 1;
-                found.items.push(item);
+        let mut lists = self.lists(ActivityFilter::Unread, Key::MAX);
+        while let newest @ [_, ..] = &lists.take_newest(self.view)?[..] {
+            for listed in newest {
+                let count = counts.entry(listed.message.room).or_default();
+                if *count >= limit && found.next.is_some() {
+                    continue;
+                }
+                let Some(mut item) = self.candidate(*listed)?.filter(|it| it.is_unread) else {
+                    continue;
+                };
+                if *count >= limit {
+                    found.next = Some(item.key);
+                } else if self.confirm(&mut item)? && item.is_unread {
+                    *count += 1;
+                    found.items.push(item);
+                }
+            }
+            if self.query.room.is_some() && found.next.is_some() {
+                break;
             }
         }
         Ok(())
     }
 
-    /// The messages that are here and have a certain flag, with their positions.
-    fn flagged(&mut self, is_wanted: fn(Flag) -> bool) -> Result<Vec<(Identity, Key)>, V::Error> {
+    /// The messages that are here and in a list of flags, with their positions.
+    fn flagged(&mut self, list: ActivityList) -> Result<Vec<(Identity, Key)>, V::Error> {
         let mut found = Vec::new();
-        for (message, _) in self.records.iter().filter(|(_, record)| record.flags().any(is_wanted))
-        {
+        let mut flagged = self.view.activity_list(list, Key::MAX, FLAGGED_MAX)?;
+        flagged.retain(|(_, message)| self.is_in_scope(message));
+        for (_, message) in &flagged {
             let key = self
                 .view
                 .keys(message)?
@@ -325,7 +344,7 @@ impl<V: View> Reading<'_, V> {
     }
 
     fn saved(&mut self) -> Result<Vec<FoundItem>, V::Error> {
-        let saved = self.flagged(|flag| matches!(flag, Flag::Saved(_, true)))?.into_iter();
+        let saved = self.flagged(ActivityList::Saved(self.query.account))?.into_iter();
         Ok(saved.map(|(message, key)| item(ActivityKind::Saved, message, key, false)).collect())
     }
 
@@ -336,41 +355,45 @@ impl<V: View> Reading<'_, V> {
         limit: usize,
         found: &mut FoundActivity,
     ) -> Result<(), V::Error> {
-        let passes = |item: &FoundItem| match filter {
-            ActivityFilter::Unread => item.is_unread,
-            ActivityFilter::Mentions => item.kind != ActivityKind::Thread,
-            ActivityFilter::Threads => item.kind == ActivityKind::Thread,
-            _ => true,
+        let passes = |item: &FoundItem| item.is_unread || filter != ActivityFilter::Unread;
+        let (mut saved, mut lists) = match filter {
+            ActivityFilter::Saved => (self.saved()?.into_iter(), Merged::default()),
+            _ => (Vec::new().into_iter(), self.lists(filter, before)),
         };
-        let candidates =
-            if filter == ActivityFilter::Saved { self.saved()? } else { self.candidates()? };
-        let is_mention =
-            |item: &&FoundItem| item.kind != ActivityKind::Thread && filter == ActivityFilter::All;
-        let mentions = BTreeSet::from_iter(candidates.iter().filter(is_mention).map(|it| it.key));
         let mut roots = Vec::new();
-        for mut item in candidates.into_iter().filter(|item| item.key < before && passes(item)) {
+        loop {
             // A mention and its thread can have the same key, and must not be on different pages.
-            if let Some(last) =
-                found.items.last().filter(|last| found.items.len() >= limit && last.key != item.key)
-            {
-                found.next = Some(last.key);
+            let newest = lists.take_newest(self.view)?;
+            let mut items = Vec::from_iter(saved.find(|it| it.key < before));
+            if newest.is_empty() && items.is_empty() {
                 break;
             }
-            if !self.confirm(&mut item)? || !passes(&item) {
-                continue;
+            for listed in newest {
+                items.extend(self.candidate(listed)?.filter(passes));
             }
-            let entry = match item.kind {
-                // The mention in its newest reply stands for it.
-                ActivityKind::Thread if !item.is_unread && mentions.contains(&item.key) => None,
-                ActivityKind::Thread => {
-                    roots.extend(self.root(&item.message)?);
-                    self.newest_reply(&item)?
+            if found.items.len() >= limit && !items.is_empty() {
+                found.next = found.items.last().map(|last| last.key);
+                break;
+            }
+            let has_mention = filter == ActivityFilter::All
+                && items.iter().any(|item| item.kind != ActivityKind::Thread);
+            for mut item in items {
+                if !self.confirm(&mut item)? || !passes(&item) {
+                    continue;
                 }
-                _ => entry_at(self.view, item.key)?,
-            };
-            if let Some(entry) = entry {
-                found.lines.push(self.annotations.current(entry)?);
-                found.items.push(item);
+                let entry = match item.kind {
+                    // The mention in its newest reply stands for it.
+                    ActivityKind::Thread if !item.is_unread && has_mention => None,
+                    ActivityKind::Thread => {
+                        roots.extend(self.root(&item.message)?);
+                        self.newest_reply(&item)?
+                    }
+                    _ => entry_at(self.view, item.key)?,
+                };
+                if let Some(entry) = entry {
+                    found.lines.push(self.annotations.current(entry)?);
+                    found.items.push(item);
+                }
             }
         }
         found.lines.extend(roots);

@@ -70,7 +70,7 @@ impl<V: View> Reading<'_, V> {
             }
         }
         for (log, newest) in logs {
-            let position = self.records.get(root).map_or(Key::MIN, |record| record.position(*log));
+            let position = self.record(root)?.position(*log);
             let mut below = just_after(*newest);
             'scan: for _ in 0..SCANNED_MAX / KEYS_STEP {
                 let keys = timeline.before(self.view, below, KEYS_STEP)?;
@@ -83,7 +83,7 @@ impl<V: View> Reading<'_, V> {
                         && !self.was_read_before(root.room, *key)
                         && let Some(reply) = self.reply_at(*key)?.and_then(|entry| entry.identity())
                         && reply.account != self.query.account
-                        && !self.is_seen(&reply)
+                        && !self.record(&reply)?.is_seen()
                     {
                         unread.insert(*key, reply);
                     }
@@ -134,7 +134,7 @@ impl<V: View> Reading<'_, V> {
         }
         // An expired message has no record that counts its replies.
         let replies = self.annotations.reply_count(&root)?.max(shown);
-        let mut record = self.records.get(&root).cloned().unwrap_or_default();
+        let mut record = self.record(&root)?;
         record.is_party |= root.account == self.query.account;
         record.newest_replies =
             self.view.activity(super::THREADS, &root)?.unwrap_or_default().newest_replies;

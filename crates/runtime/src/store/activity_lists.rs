@@ -1,0 +1,69 @@
+//! The rows of the [lists](ActivityList) of Activity: a list and a key, with the message as the value.
+//!
+//! They are in `meta`, where older releases leave them alone. So they are built again after such a release has run.
+
+use chatty_core::event::Identity;
+use chatty_core::id::AccountId;
+use chatty_core::store::StoreError;
+use chatty_core::store::activity::{ActivityList, ActivityRecord};
+use chatty_core::time::Key;
+use chatty_core::types::to_bytes;
+use fjall::Readable as _;
+
+use super::activity_rows::{RECORD, read_record};
+use super::encoding::{identity_key, key_bytes, tag};
+use super::tables::{Tables, store_error};
+
+/// How many rows are rebuilt in one batch.
+const BATCH_ROWS: usize = 4096;
+
+/// A row's key, and its value unless it is deleted.
+type RowChange = (Vec<u8>, Option<Vec<u8>>);
+
+pub(super) fn row_key(list: ActivityList, key: Key) -> Vec<u8> {
+    [&[tag::LISTED][..], &to_bytes(&list), &key_bytes(key)].concat()
+}
+
+/// What follows from a change of a record.
+pub(super) fn changes(
+    (account, message): (AccountId, &Identity),
+    records: [Option<&ActivityRecord>; 2],
+) -> Vec<RowChange> {
+    let [before, after] =
+        records.map(|it| it.map(|it| it.listings(account, message.room)).unwrap_or_default());
+    let change = |listing: &(ActivityList, Key)| {
+        let value = after.contains(listing).then(|| identity_key(message).to_vec());
+        (row_key(listing.0, listing.1), value)
+    };
+    before.symmetric_difference(&after).map(change).collect()
+}
+
+/// Replaces all rows. The caller's next synced write makes that durable.
+pub(super) fn rebuild(tables: &Tables) -> Result<(), StoreError> {
+    let (before, mut rows) = (tables.db.snapshot(), Vec::new());
+    let write = |rows: &mut Vec<RowChange>, at_least: usize| {
+        if rows.len() < at_least {
+            return Ok(());
+        }
+        let mut batch = tables.db.batch();
+        for (key, value) in rows.drain(..) {
+            match value {
+                Some(value) => batch.insert(&tables.meta, key, value),
+                None => batch.remove(&tables.meta, key),
+            }
+        }
+        tables.make_room().and_then(|()| batch.commit()).map_err(store_error)
+    };
+    for row in before.prefix(&tables.meta, [tag::LISTED]) {
+        rows.push((row.key().map_err(store_error)?.to_vec(), None));
+        write(&mut rows, BATCH_ROWS)?;
+    }
+    write(&mut rows, 1)?;
+    for row in before.prefix(&tables.activity, [RECORD]) {
+        let (key, value) = row.into_inner().map_err(store_error)?;
+        let (account, message, record) = read_record(&key, &value)?;
+        rows.extend(changes((account, &message), [None, Some(&record)]));
+        write(&mut rows, BATCH_ROWS)?;
+    }
+    write(&mut rows, 1)
+}
