@@ -265,8 +265,8 @@ pub struct Limits {
     /// A client that missed more events than this, or more bytes than fit in its queue, refetches
     /// its rooms.
     pub since_scan: usize,
-    /// How many recent message ids are cached to detect duplicates. Older ones are looked up on
-    /// disk.
+    /// How many recent message ids are cached to detect duplicates. Older ones may have to be looked
+    /// up on disk.
     pub recent_mids: usize,
     /// A server that lacks more events than this attaches no clients.
     pub attach_lag: usize,
@@ -315,6 +315,36 @@ pub struct Limits {
     pub password_chars: usize,
 }
 
+/// The memory that the default limits assume, in bytes.
+const FULL_MEMORY: u64 = 2 << 30;
+
+impl Limits {
+    /// Lowers the limits on queues and caches to their share of this much memory.
+    #[must_use]
+    pub fn within_memory(mut self, bytes: u64) -> Self {
+        if bytes >= FULL_MEMORY {
+            return self;
+        }
+        let usual = Self::default();
+        // Each keeps room for the largest thing that passes through it.
+        let least = usual.range_window_bytes * 2;
+        for (limit, usual) in [
+            (&mut self.buffer_bytes, usual.buffer_bytes),
+            (&mut self.buffers_bytes, usual.buffers_bytes),
+            (&mut self.tails_bytes, usual.tails_bytes),
+            (&mut self.live_queue_bytes, usual.live_queue_bytes),
+            (&mut self.requests_bytes, usual.requests_bytes),
+            (&mut self.answers_bytes, usual.answers_bytes),
+            (&mut self.lines_bytes, usual.lines_bytes),
+            (&mut self.unsaved_bytes, usual.unsaved_bytes),
+        ] {
+            let share = usize::try_from(usual as u64 * bytes / FULL_MEMORY);
+            *limit = share.unwrap_or(usual).max(least).min(*limit);
+        }
+        self
+    }
+}
+
 impl Default for Limits {
     fn default() -> Self {
         const MIB: usize = 1024 * 1024;
@@ -335,7 +365,7 @@ impl Default for Limits {
             range_window_bytes: MIB,
             recent_lines: 16_384,
             since_scan: 10_000,
-            recent_mids: 262_144,
+            recent_mids: 16_384,
             attach_lag: 10_000,
             session_rate: 1000,
             guest_rate: 100,
@@ -375,6 +405,22 @@ mod tests {
             })
             .collect();
         assert_eq!(majorities, [1, 2, 2, 3, 3, 4, 4, 4, 4]);
+    }
+
+    #[test]
+    fn queues_shrink_with_the_memory_and_together_leave_room_for_the_rest() {
+        let total = |it: Limits| {
+            it.buffers_bytes
+                + it.tails_bytes
+                + it.requests_bytes
+                + it.answers_bytes
+                + it.lines_bytes
+                + it.unsaved_bytes
+        };
+        assert_eq!(total(Limits::default().within_memory(192 << 20)), 111 << 20);
+        assert_eq!(Limits::default().within_memory(u64::MAX), Limits::default());
+        let own = Limits { unsaved_bytes: 4096, ..Limits::default() };
+        assert_eq!(own.within_memory(192 << 20).unsaved_bytes, 4096);
     }
 
     #[test]

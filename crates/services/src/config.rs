@@ -289,6 +289,7 @@ fn parse_with(
     let authority = path("authority", "authority.pem")?;
     let token_key = path("token_key", "token.key")?;
     let feeds = feeds(&mut top)?;
+    let memory = sizes::memory(&mut top)?;
     let guests = web::guests(&mut top, GuestPolicy::Allowed)?;
     // With a fixed list, an unreadable data folder is reported by whatever opens it.
     let (servers, listed) = match roster(&data) {
@@ -344,7 +345,8 @@ fn parse_with(
         live_queue_bytes: queue(&mut given, "live_queue_kib", defaults.live_queue_bytes)?,
         unsaved_bytes: queue(&mut given, "unsaved_kib", defaults.unsaved_bytes)?,
         ..defaults
-    };
+    }
+    .within_memory(memory);
     let address_sessions = given.number("address_sessions", 1, ADDRESS_SESSIONS)?;
     let disk_reserve = given.number("disk_reserve_mib", 0, DISK_RESERVE_MIB)?;
     // With a shorter limit the watchdog would fire immediately.

@@ -235,6 +235,10 @@ impl<S: Store> Store for RosterStore<S> {
         self.database.check_space()
     }
 
+    fn release_memory(&self) {
+        self.database.release_memory();
+    }
+
     fn reader(&self) -> Self::Reader {
         self.database.reader()
     }

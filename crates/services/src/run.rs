@@ -59,7 +59,7 @@ use crate::runtime::stored_settings;
 use crate::runtime::threads;
 use crate::runtime::watchdog::{self, Heartbeat, Watchdog};
 use crate::search::{IndexSettings, SearchIndex};
-use crate::system::systemd;
+use crate::system::{memory, systemd};
 
 /// On shutdown, how long peers and clients have to receive the close.
 const CLOSE_LIMIT: Duration = Duration::from_millis(300);
@@ -563,7 +563,7 @@ fn core_config(
         // All servers of the configuration link to each other.
         mesh: Mesh { start: InitialPush::Pruned, ..Mesh::default() },
         timing: Timing { floor_period: config.retention_period, settled: config.settled, ..timing },
-        limits: config.limits.clone(),
+        limits: config.limits.clone().within_memory(memory::budget()),
         retention: config.retention,
     }
 }

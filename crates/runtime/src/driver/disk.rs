@@ -31,6 +31,10 @@ const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The shortest time between those checks. One after each write would compete with its delivery.
 const SPACE_CHECK_GAP: Duration = Duration::from_millis(50);
 
+/// The store releases memory after an interval with fewer events than this.
+const CALM_EVENTS: usize = 500;
+const CALM_INTERVAL: Duration = Duration::from_secs(5);
+
 type Write = (PersistToken, Arc<Batch>);
 type Read = (ReadToken, Query);
 
@@ -149,7 +153,14 @@ impl FreeSpace {
 fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, inbox: &InboxSender) {
     let mut room = FreeSpace(true);
     let mut check_from = Instant::now();
+    let (mut counted_from, mut events) = (Instant::now(), 0);
     loop {
+        if counted_from.elapsed() >= CALM_INTERVAL {
+            if events < CALM_EVENTS {
+                store.release_memory();
+            }
+            (counted_from, events) = (Instant::now(), 0);
+        }
         if Instant::now() >= check_from {
             room.check(&store, inbox);
             check_from = Instant::now() + SPACE_CHECK_GAP;
@@ -159,6 +170,7 @@ fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, inb
             Err(RecvTimeoutError::Timeout) => continue,
             Err(RecvTimeoutError::Disconnected) => return,
         };
+        events += batch.entries.len();
         let mut last_error = String::new();
         let mut wait = RETRY_MIN;
         loop {

@@ -39,6 +39,9 @@ keys! {
         /// How many links push each new message to this server, or `"all"`.
         /// - Default: 2
         feeds,
+        /// A size such as `"192 MiB"`, to which [queues and caches](../operate/manual.md#memory) are fitted.
+        /// - Default: The container's limit, or half of the machine's memory
+        memory,
         guests, web, irc, limits, retention, search, push, log, monitoring, servers,
     }
     SERVERS = "servers." {

@@ -7,6 +7,8 @@ use toml::de::DeValue;
 use super::ConfigError;
 use super::reader::{Section, describe_value};
 
+const MEMORY_MIN: u64 = 128 << 20;
+
 /// Reads a size of at most `most` bytes: a string with a unit, or a number of bytes.
 pub(super) fn size(
     section: &mut Section<'_>,
@@ -30,6 +32,16 @@ pub(super) fn size(
             format_size(default)
         ))),
     }
+}
+
+/// Reads the key `memory`.
+pub(super) fn memory(top: &mut Section<'_>) -> Result<u64, ConfigError> {
+    let Some((at, value)) = top.take("memory") else { return Ok(u64::MAX) };
+    let bytes = if let DeValue::String(text) = &value { parse(text) } else { None };
+    bytes.filter(|bytes| *bytes >= MEMORY_MIN).ok_or_else(|| {
+        let given = describe_value(&value);
+        at.error(format!("{given} is not valid; use a size of at least \"128 MiB\", in quotes"))
+    })
 }
 
 /// Reads a size on the command line.

@@ -114,6 +114,9 @@ token_key = "{keys}token.key"
 # link, and "all" uses every link.
 # feeds = 2
 
+# Queues and caches fit the container's memory limit, or half of the machine's memory. To give them
+# less, add a line such as: memory = "192 MiB"
+
 # Whether people without an account can join with a native client. With "no" they need an invitation
 # (`chatty invite`). The web app has its own setting in [web].
 # guests = "yes"

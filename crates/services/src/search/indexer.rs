@@ -42,9 +42,13 @@ const COMMIT_BYTES: usize = 8 * 1024 * 1024;
 /// Larger segments are not merged, which bounds the time and the space that a merge takes.
 const MERGED_DOCUMENTS_MAX: usize = 200_000;
 
-/// Above this many new events per second, the indexer pauses after each step.
+/// Above this many new events per second, the next commit waits, which leaves its CPU time and its
+/// 20 MiB to the peak.
 const BUSY_RATE: f64 = 2000.0;
-const BUSY_PAUSE: Duration = Duration::from_millis(500);
+/// The longest such wait.
+const BUSY_WAIT_MAX: Duration = Duration::from_mins(2);
+/// How long the rate must have been lower.
+const CALM_SPAN: Duration = Duration::from_secs(3);
 /// The delay after a failure.
 const RETRY_DELAY: Duration = Duration::from_secs(30);
 
@@ -186,10 +190,19 @@ impl Indexer {
         }
     }
 
+    async fn wait_for_calm(&mut self) {
+        let since = Instant::now();
+        while self.load.is_busy() && since.elapsed() < BUSY_WAIT_MAX {
+            sleep(POLL_INTERVAL).await;
+            self.load.update(&self.durable.borrow());
+        }
+    }
+
     /// Indexes the events that are durable now.
     async fn catch_up(&mut self) -> Result<(), IndexError> {
         let target = self.durable.borrow().clone();
         while !self.committed().vector().covers_all(&target) {
+            self.wait_for_calm().await;
             self.check_space()?;
             let (index, cursor) = match &self.open {
                 Some(open) => open.clone(),
@@ -228,11 +241,7 @@ impl Indexer {
             bytes += entries.iter().map(|entry| entry.event.cost()).sum::<usize>();
             self.add(writer, &entries)?;
             self.load.update(&self.durable.borrow());
-            if self.load.is_busy {
-                sleep(BUSY_PAUSE).await;
-            } else {
-                tokio::task::yield_now().await;
-            }
+            tokio::task::yield_now().await;
         }
         Ok(follower.cursor().clone())
     }
@@ -303,12 +312,17 @@ struct Load {
     since: Instant,
     /// The number of durable events at that time.
     events: u64,
-    is_busy: bool,
+    /// When the rate was last above [`BUSY_RATE`].
+    busy_at: Option<Instant>,
 }
 
 impl Load {
     fn new(durable: &Vector) -> Self {
-        Self { since: Instant::now(), events: durable.ahead_of(&Vector::new()), is_busy: false }
+        Self { since: Instant::now(), events: durable.ahead_of(&Vector::new()), busy_at: None }
+    }
+
+    fn is_busy(&self) -> bool {
+        self.busy_at.is_some_and(|at| at.elapsed() < CALM_SPAN)
     }
 
     fn update(&mut self, durable: &Vector) {
@@ -316,7 +330,8 @@ impl Load {
         if elapsed >= POLL_INTERVAL {
             let now = Self::new(durable);
             let rate = now.events.saturating_sub(self.events) as f64 / elapsed.as_secs_f64();
-            *self = Self { is_busy: rate > BUSY_RATE, ..now };
+            let busy_at = if rate > BUSY_RATE { Some(now.since) } else { self.busy_at };
+            *self = Self { busy_at, ..now };
         }
     }
 }

@@ -3,4 +3,5 @@
 pub mod console;
 pub mod hosts;
 pub mod http_client;
+pub(crate) mod memory;
 pub mod systemd;

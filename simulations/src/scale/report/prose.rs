@@ -105,7 +105,7 @@ this process counts for both. Allocator overhead and the disk are excluded.
 pub(super) const AFTER_MEMORY: &str = "
 ![Memory used by one server](scale-memory.svg)
 
-Memory stops growing once the caches are full (4,096 events per log, the newest 16,384 messages and 262,144
-message IDs). It depends on these bounds and on the number of servers, not on the number of messages.
+Memory stops growing once the caches are full (4,096 events per log, the newest 16,384 messages and
+their IDs). It depends on these bounds and on the number of servers, not on the number of messages.
 `scripts/test` checks this for 3 servers, and `scripts/release-check` for 12.
 ";

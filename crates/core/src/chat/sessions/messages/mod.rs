@@ -4,6 +4,7 @@ pub(crate) mod salts;
 pub(crate) mod acks;
 mod annotate;
 pub(crate) mod attention;
+mod evicted;
 pub(crate) mod mark_shown;
 pub(crate) mod mentions;
 pub(crate) mod recent;

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, VecDeque, btree_map};
 
+use super::evicted::EvictedIds;
 use crate::chat::sessions::delivery::change_dedup::RecentChanges;
 use crate::config::Limits;
 use crate::store::indexes_change_id;
@@ -14,6 +15,9 @@ use crate::types::message::Annotations;
 use crate::types::time::Key;
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
+
+/// The smallest limit on the cached entries' bytes. A read from disk starts again if it is overtaken by that much.
+const ENTRIES_BYTES_MIN: usize = 2 << 20;
 
 /// The caches of what was delivered and written most recently.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -28,7 +32,10 @@ impl RecentCaches {
     /// `mids_floor_ms`.
     pub(crate) fn new(limits: &Limits, durable: Vector, mids_floor_ms: u64) -> Self {
         Self {
-            entries: RecentEntries::new(limits.recent_lines, durable),
+            entries: RecentEntries {
+                bytes_max: limits.tails_bytes.max(ENTRIES_BYTES_MIN),
+                ..RecentEntries::new(limits.recent_lines, durable)
+            },
             mids: RecentMids::new(limits.recent_mids, mids_floor_ms),
             changes: RecentChanges::default(),
         }
@@ -61,6 +68,8 @@ pub(crate) struct CachedEntry {
     pub(crate) from: Option<Key>,
     /// Other keys under which a client may have seen it.
     aliases: Vec<Key>,
+    /// Its size when it was cached.
+    bytes: usize,
 }
 
 impl CachedEntry {
@@ -79,6 +88,8 @@ pub(crate) struct RecentEntries {
     /// The number of entries evicted so far.
     base: u64,
     max: usize,
+    bytes: usize,
+    bytes_max: usize,
     /// What a cursor must cover for the cache to hold everything that it misses.
     min_cursor: Vector,
     /// The position after the newest update.
@@ -87,7 +98,15 @@ pub(crate) struct RecentEntries {
 
 impl RecentEntries {
     pub(crate) const fn new(max: usize, durable: Vector) -> Self {
-        Self { entries: VecDeque::new(), base: 0, max, min_cursor: durable, updates_end: 0 }
+        Self {
+            entries: VecDeque::new(),
+            base: 0,
+            max,
+            bytes: 0,
+            bytes_max: usize::MAX,
+            min_cursor: durable,
+            updates_end: 0,
+        }
     }
 
     pub(crate) fn push(&mut self, timeline_entry: Line, audience: Audience, from: Option<Key>) {
@@ -99,7 +118,15 @@ impl RecentEntries {
             aliases.extend(previous.from.iter().chain(&previous.aliases));
             self.alias(from, timeline_entry.key());
         }
-        self.entries.push_back(CachedEntry { entry: timeline_entry, audience, from, aliases });
+        let bytes = timeline_entry.event.cost();
+        self.bytes += bytes;
+        self.entries.push_back(CachedEntry {
+            entry: timeline_entry,
+            audience,
+            from,
+            aliases,
+            bytes,
+        });
         if audience == Audience::Updates {
             self.updates_end = self.end();
         }
@@ -107,9 +134,10 @@ impl RecentEntries {
     }
 
     fn evict_beyond(&mut self, max: usize) {
-        while self.entries.len() > max
+        while (self.entries.len() > max || self.bytes > self.bytes_max)
             && let Some(dropped) = self.entries.pop_front()
         {
+            self.bytes -= dropped.bytes;
             self.base += 1;
             let event = dropped.entry.key().event();
             self.min_cursor.raise(event.log, event.seq);
@@ -188,6 +216,7 @@ const fn by_mid(identity: &Identity) -> ByMid {
 pub(crate) struct RecentMids {
     known: BTreeMap<ByMid, KnownMessage>,
     order: VecDeque<Identity>,
+    evicted: EvictedIds,
     max: usize,
     cutoff_ms: u64,
     /// The same bound for change IDs. It is separate because they can hold any time, which must not
@@ -218,8 +247,10 @@ pub(crate) enum MidLookup {
 }
 
 impl RecentMids {
-    pub(crate) const fn new(max: usize, cutoff_ms: u64) -> Self {
+    pub(crate) fn new(max: usize, cutoff_ms: u64) -> Self {
         Self {
+            // Sixteen times as many, and none for a tiny cache.
+            evicted: EvictedIds::new(max / 8 * 128),
             known: BTreeMap::new(),
             order: VecDeque::new(),
             max,
@@ -234,7 +265,7 @@ impl RecentMids {
             // An ID without a time is never stored on disk: see `indexes_change_id`.
             (1..self.changes_cutoff_ms).contains(&ms)
         } else {
-            ms < self.cutoff_ms || identity.mid.is_scheduled()
+            ms < self.cutoff_ms || identity.mid.is_scheduled() || self.evicted.may_contain(identity)
         };
         match self.known.get(&by_mid(identity)) {
             Some(known) if known.content == KnownMessage::DELETED => MidLookup::TooOld,
@@ -278,9 +309,11 @@ impl RecentMids {
             if !is_of_change && oldest.mid.is_scheduled() {
                 return; // it may be a year ahead
             }
-            let cutoff_ms =
-                if is_of_change { &mut self.changes_cutoff_ms } else { &mut self.cutoff_ms };
-            *cutoff_ms = (*cutoff_ms).max(oldest.mid.unix_ms().saturating_add(1));
+            let (cutoff_ms, forgotten_ms) = match is_of_change {
+                true => (&mut self.changes_cutoff_ms, Some(oldest.mid.unix_ms())),
+                false => (&mut self.cutoff_ms, self.evicted.insert(&oldest)),
+            };
+            *cutoff_ms = (*cutoff_ms).max(forgotten_ms.map_or(0, |ms| ms.saturating_add(1)));
         }
     }
 
@@ -383,6 +416,14 @@ mod tests {
         newest.entries.push(timeline_entry(1), Audience::Room, None);
         newest.entries.max = 0;
         newest.assert_invariants();
+    }
+
+    #[test]
+    fn long_messages_are_evicted_by_their_size() {
+        let mut recent = RecentEntries::new(100, Vector::new());
+        recent.bytes_max = 2 * timeline_entry(1).event.cost();
+        (1..=3).for_each(|seq| recent.push(timeline_entry(seq), Audience::Room, None));
+        assert_eq!((seqs(&recent, 0), seqs(&recent, 1)), (None, Some(vec![2, 3])));
     }
 
     #[test]
