@@ -195,6 +195,7 @@ impl Replica {
             chat.release(node, now);
         }
         chat.check_acks(node, now);
+        chat.resume_senders(node, now);
         handover::advance(chat, node, now.time);
         chat.shed_slow_clients(node);
         health::notify_administrators(chat);

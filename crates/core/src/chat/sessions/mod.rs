@@ -49,6 +49,7 @@ use delivery::subscriptions::Subscriptions;
 use gateway::GatewaySession;
 use messages::acks::PendingAcks;
 use messages::recent::RecentCaches;
+use request::backpressure::Backpressure;
 use request::disk_reads::PendingReads;
 use request::inbox::RequestState;
 use request::rate_limit::{RateLimits, TokenBucket};
@@ -136,6 +137,7 @@ pub(crate) struct Sessions {
     change_acks: PendingAcks,
     pub(super) uncommitted: Uncommitted,
     rates: RateLimits,
+    backpressure: Backpressure,
     schedule: SessionSchedule,
 }
 
@@ -160,6 +162,7 @@ impl Sessions {
             change_acks: PendingAcks::default(),
             uncommitted: Uncommitted::default(),
             rates: RateLimits::new(&config.limits),
+            backpressure: Backpressure::new(now.time),
             schedule: SessionSchedule::default(),
         }
     }

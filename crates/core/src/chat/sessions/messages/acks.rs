@@ -81,6 +81,11 @@ impl PendingAcks {
         self.of.contains_key(&session)
     }
 
+    /// How many sessions wait.
+    pub(crate) fn sessions(&self) -> usize {
+        self.of.len()
+    }
+
     /// How many events a session waits for.
     pub(crate) fn count_of(&self, session: SessionId) -> usize {
         self.of.get(&session).map_or(0, BTreeSet::len)

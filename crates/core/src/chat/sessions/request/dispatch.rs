@@ -156,6 +156,13 @@ impl Chat {
                 }
                 return;
             }
+            let next = session.requests.inbox.front();
+            if next.is_some_and(|queued| message_id(&queued.request).is_some())
+                && self.sessions.holds_message(node, id)
+            {
+                self.sessions.schedule.blocked.insert(id);
+                return;
+            }
             let Some(Queued { request, cost, .. }) = self.sessions.take_request(id) else { return };
             self.dispatch(node, now, id, request, cost);
         }

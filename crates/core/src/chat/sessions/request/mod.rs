@@ -1,5 +1,6 @@
 //! Request handling: queueing, rate limits, dispatch, writes and responses.
 
+pub(crate) mod backpressure;
 pub(crate) mod cluster;
 pub(crate) mod change_acks;
 pub(crate) mod commit_context;

@@ -1,5 +1,6 @@
 //! Tests of request handling: limits, retries, refusals and writes.
 
+pub(crate) mod backpressure;
 pub(crate) mod bounds;
 pub(crate) mod costs;
 pub(crate) mod duplicate_changes;
