@@ -19,7 +19,8 @@ use crate::Trouble;
 
 /// How many timeline entries per room a client remembers beyond its cursor.
 const REMEMBERED: usize = 256;
-/// How long to wait for messages in flight after sending stops.
+/// After sending stops, a delivery that takes longer than this is late. The rest is lost once nothing has arrived for
+/// this long.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
 /// How often a client then checks whether it has everything.
 const DRAIN_POLL: Duration = Duration::from_millis(500);
@@ -27,6 +28,7 @@ const DRAIN_POLL: Duration = Duration::from_millis(500);
 /// runtime's timers are only accurate to a millisecond or two.
 const LATE: Duration = Duration::from_millis(5);
 const TIMEOUT: Duration = Duration::from_secs(60);
+const QUIET_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The measurements of one client.
 #[derive(Debug, Default)]
@@ -36,6 +38,10 @@ pub struct ClientReport {
     pub replicated: Histogram,
     pub same: Histogram,
     pub other: Histogram,
+    /// The quiet senders' messages on other servers.
+    pub quiet: Histogram,
+    /// The deliveries that came more than [`DRAIN_TIMEOUT`] after sending had stopped.
+    pub late: u64,
     /// Acknowledgements and deliveries within the measured interval.
     pub acknowledged: u64,
     pub delivered: u64,
@@ -70,6 +76,15 @@ pub struct LoadClient {
     /// The measured interval, in microseconds since the run started.
     measured: std::ops::Range<u64>,
     flow: Flow,
+}
+
+/// When a client sends.
+#[derive(Clone, Copy)]
+enum Pace {
+    /// Whenever fewer than this many messages are unacknowledged.
+    Window(usize),
+    /// At this interval, after this delay.
+    Every(Duration, Duration),
 }
 
 /// Whether an acknowledgement triggers a closed-loop sender's next message.
@@ -151,9 +166,21 @@ impl LoadClient {
         let from = start.duration_since(self.shared.started) + plan.warmup;
         let micros = |span: Duration| u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
         self.measured = micros(from)..micros(from + plan.seconds);
-        if let Some(index) = plan.sender_index(self.n) {
+        let senders = f64::from(u32::try_from(plan.senders()).unwrap_or(u32::MAX));
+        let every = Duration::from_secs_f64(senders / plan.rate);
+        // Stagger the senders over the first interval, so that they don't all send at once.
+        let offset =
+            |index: usize| every.mul_f64(f64::from(u32::try_from(index).unwrap_or(0)) / senders);
+        let pace = match (plan.sender_index(self.n), plan.window) {
+            (Some(_), Some(window)) => Some(Pace::Window(window)),
+            (Some(index), None) => Some(Pace::Every(every, offset(index))),
+            (None, _) => {
+                plan.is_quiet_sender(self.n).then_some(Pace::Every(QUIET_INTERVAL, Duration::ZERO))
+            }
+        };
+        if let Some(pace) = pace {
             if !self.rooms.is_empty() {
-                self.send(index, start).await?;
+                self.send(pace, start).await?;
             }
             self.shared.finished.fetch_add(1, Ordering::AcqRel);
         }
@@ -191,24 +218,19 @@ impl LoadClient {
     }
 
     /// Sends until the time is up.
-    async fn send(&mut self, index: usize, start: Instant) -> Result<(), String> {
+    async fn send(&mut self, pace: Pace, start: Instant) -> Result<(), String> {
         let plan = self.shared.plan.clone();
         let end = start + plan.warmup + plan.seconds;
-        self.flow = Flow::Sending;
-        match plan.window {
-            Some(window) => {
+        match pace {
+            Pace::Window(window) => {
+                self.flow = Flow::Sending;
                 self.until(start).await?;
                 for _ in 0..window {
                     self.send_message(Duration::ZERO);
                 }
                 self.until(end).await?;
             }
-            None => {
-                let senders = u32::try_from(plan.senders()).unwrap_or(u32::MAX);
-                let every = Duration::from_secs_f64(f64::from(senders) / plan.rate);
-                // Stagger the senders over the first interval, so that they don't all send at once.
-                let offset = every
-                    .mul_f64(f64::from(u32::try_from(index).unwrap_or(0)) / f64::from(senders));
+            Pace::Every(every, offset) => {
                 let mut next = start + offset;
                 while next < end {
                     self.until(next).await?;
@@ -307,6 +329,7 @@ impl LoadClient {
         let wanted = Level::from(self.shared.plan.level);
         let Some((_, _, late)) = self.pending.get(&ticket).copied() else { return };
         let now = self.shared.micros();
+        self.note_progress(now);
         let latency = elapsed.saturating_add(late);
         if self.measured.contains(&now.saturating_sub(latency)) {
             match level {
@@ -320,7 +343,7 @@ impl LoadClient {
             if self.measured.contains(&now) {
                 self.report.acknowledged += 1;
             }
-            if self.flow == Flow::Sending && self.shared.plan.window.is_some() {
+            if self.flow == Flow::Sending {
                 self.send_message(Duration::ZERO);
             }
         }
@@ -342,24 +365,40 @@ impl LoadClient {
         if self.measured.contains(&now) {
             self.report.delivered += 1;
         }
+        self.note_progress(now);
+        let overdue = Duration::from_micros(now.saturating_sub(self.measured.end));
+        self.report.late += u64::from(self.measured.end > 0 && overdue > DRAIN_TIMEOUT);
         if self.measured.contains(&at) {
             let latency = now.saturating_sub(at);
             if server == self.server.as_bytes() {
                 self.report.same.add(latency);
+            } else if self.shared.plan.is_quiet_sender(sender) {
+                self.report.quiet.add(latency);
             } else {
                 self.report.other.add(latency);
             }
         }
     }
 
+    fn note_progress(&self, now: u64) {
+        if now > self.measured.end {
+            self.shared.progress_at.fetch_max(now, Ordering::Relaxed);
+        }
+    }
+
+    fn has_given_up(&self) -> bool {
+        let last = self.shared.progress_at.load(Ordering::Relaxed).max(self.measured.end);
+        Duration::from_micros(self.shared.micros().saturating_sub(last)) >= DRAIN_TIMEOUT
+    }
+
     /// Waits for all acknowledgements and all other clients' messages.
     async fn drain(&mut self, start: Instant) -> Result<(), String> {
         let plan = &self.shared.plan;
         let end = start + plan.warmup + plan.seconds;
-        let senders = plan.senders();
+        let senders = plan.all_senders();
         // Polling in thousands of clients would take CPU time from the measurement.
         self.until(end).await?;
-        while Instant::now() < end + DRAIN_TIMEOUT {
+        while !self.has_given_up() {
             let all_sent = self.shared.finished.load(Ordering::Acquire) >= senders;
             let has_all = self.received.iter().all(|(room, received)| {
                 let count = self.shared.sent.get(*room);

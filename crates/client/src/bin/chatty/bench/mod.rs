@@ -63,6 +63,9 @@ pub struct Plan {
     /// How many clients send, spread over the rooms [default: all].
     #[arg(long, value_name = "N")]
     senders: Option<usize>,
+    /// How many of the other clients send one message a second. Their delay is reported separately.
+    #[arg(long, value_name = "N", default_value_t = 0, requires = "senders")]
+    quiet_senders: usize,
     /// Open loop: messages per second, across all senders.
     #[arg(long, value_name = "R", default_value_t = 200.0, conflicts_with = "window")]
     rate: f64,
@@ -154,13 +157,25 @@ impl Plan {
         self.senders.unwrap_or(self.clients).min(self.clients)
     }
 
-    /// A client's position among the senders, if it sends. The first member of each room is chosen
-    /// first, then the second, so that the senders are spread over all rooms.
     fn sender_index(&self, client: usize) -> Option<usize> {
+        Some(self.rank(client)).filter(|index| *index < self.senders())
+    }
+
+    fn is_quiet_sender(&self, client: usize) -> bool {
+        self.quiet_senders > 0 && (self.senders()..self.all_senders()).contains(&self.rank(client))
+    }
+
+    fn all_senders(&self) -> usize {
+        self.senders().saturating_add(self.quiet_senders).min(self.clients)
+    }
+
+    /// A client's position in the order in which senders are chosen. The first member of each room is chosen
+    /// first, then the second, so that the senders are spread over all rooms.
+    fn rank(&self, client: usize) -> usize {
         let members = self.members();
         let (group, member) = (client / members, client % members);
         let before = member * (self.clients / members) + member.min(self.clients % members);
-        Some(before + group).filter(|index| *index < self.senders())
+        before + group
     }
 
     /// The rooms of a client. Neighbours on a ring share rooms, so that every client has the same
@@ -188,6 +203,8 @@ struct Shared {
     finished: AtomicUsize,
     /// Messages sent to each room.
     sent: Vec<AtomicU64>,
+    /// When the latest message or acknowledgement arrived after sending had ended, in microseconds.
+    progress_at: AtomicU64,
 }
 
 impl Shared {
@@ -250,6 +267,7 @@ pub async fn run(
         ready: AtomicUsize::new(0),
         start: watch::Sender::new(None),
         finished: AtomicUsize::new(0),
+        progress_at: AtomicU64::new(0),
         sent: (0..plan.rooms).map(|_| AtomicU64::new(0)).collect(),
     });
     let threads: Vec<_> = (0..plan.threads())

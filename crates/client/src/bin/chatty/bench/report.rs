@@ -53,10 +53,12 @@ struct BenchReport {
     replicated: Latency,
     same_server: Latency,
     other_server: Latency,
+    quiet_senders: Latency,
     failovers: u64,
     /// The failovers, by reason.
     failovers_by_reason: BTreeMap<String, u64>,
     unanswered: usize,
+    late: u64,
     lost: u64,
     repeated: u64,
     own_cpu_s: f64,
@@ -96,9 +98,11 @@ pub fn print(
         replicated: merged(|report| &report.replicated),
         same_server: merged(|report| &report.same),
         other_server: merged(|report| &report.other),
+        quiet_senders: merged(|report| &report.quiet),
         failovers: reasons.values().sum(),
         failovers_by_reason: reasons,
         unanswered: reports.iter().map(|report| report.unanswered.len()).sum(),
+        late: sum(|report| report.late),
         lost: lost(plan, reports),
         repeated: sum(|report| report.repeated),
         own_cpu_s: used.own_cpu_s,
@@ -162,12 +166,14 @@ fn format_report(paint: Paint, plan: &Plan, found: &BenchReport) -> String {
         found.acknowledged_per_s, found.delivered_per_s
     );
     text += &paint.dim("latency, ms             p50      p90      p99      max      count\n");
-    for (name, latency) in [
+    let quiet = Some(("quiet senders", &found.quiet_senders)).filter(|_| plan.quiet_senders > 0);
+    let rows = [
         ("stored", &found.stored),
         ("replicated", &found.replicated),
         ("same server", &found.same_server),
         ("other server", &found.other_server),
-    ] {
+    ];
+    for (name, latency) in rows.into_iter().chain(quiet) {
         let Latency { count, p50_ms, p90_ms, p99_ms, max_ms } = latency;
         text += &format!(
             "{name:<18} {p50_ms:>8.2} {p90_ms:>8.2} {p99_ms:>8.2} {max_ms:>8.2} {count:>10}\n"
@@ -181,6 +187,9 @@ fn format_report(paint: Paint, plan: &Plan, found: &BenchReport) -> String {
         "{} said, {} unanswered, {} lost, {} repeated, {} fail-overs",
         found.said, found.unanswered, found.lost, found.repeated, found.failovers
     );
+    if found.late > 0 {
+        text += &format!("\n{:>12} deliveries were late", found.late);
+    }
     for (reason, count) in &found.failovers_by_reason {
         text += &format!("\n{count:>12} because: {reason}");
     }
