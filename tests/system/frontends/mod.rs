@@ -4,6 +4,7 @@ mod api;
 mod apps;
 mod browser;
 pub mod file_urls;
+mod http2;
 mod irc_clients;
 mod irc_listener;
 mod irc_commands;

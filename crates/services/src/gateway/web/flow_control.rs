@@ -90,8 +90,11 @@ impl SendWindow {
     pub(super) fn next_ping(&self) -> Option<Instant> {
         let pinged_at = self.pinged_at?;
         let is_enough = self.sent - self.pinged >= (self.size / 4).min(UNPINGED_MAX);
-        (!is_enough)
-            .then(|| pinged_at + if self.is_hidden { HIDDEN_PING_EVERY } else { PING_EVERY })
+        (!is_enough).then(|| match self.is_hidden {
+            // Its own pings show that it is alive.
+            true => self.requested_at.map_or(pinged_at, |at| at.max(pinged_at)) + HIDDEN_PING_EVERY,
+            false => pinged_at + PING_EVERY,
+        })
     }
 
     /// Records a request.

@@ -19,6 +19,8 @@ const SEND_BYTES: usize = 64 << 10;
 const UNSENT_BYTES: u32 = 16 << 10;
 /// The TCP keepalive interval.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
+/// The silence before a WebSocket's first TCP keepalive. It has pings of its own.
+const WEBSOCKET_KEEPALIVE_AFTER: Duration = Duration::from_secs(60);
 /// The kernel drops a client that accepts no data for this long. A slow client may need a minute to
 /// open its window.
 const USER_TIMEOUT: Duration = Duration::from_secs(90);
@@ -137,6 +139,12 @@ pub(in crate::gateway) fn tune(stream: &TcpStream) -> io::Result<()> {
 pub(in crate::gateway) fn limit_send_buffer(socket: &Socket) {
     // The connection may be closed.
     let _ = socket.set_send_buffer_size(SEND_BYTES);
+}
+
+/// Spares a WebSocket the keepalives between its pings.
+pub(super) fn relax_keepalive(socket: &Socket) {
+    // The connection may be closed.
+    let _ = socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(WEBSOCKET_KEEPALIVE_AFTER));
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ mod email;
 mod files;
 mod file_limit;
 mod hooks;
+mod http2;
 mod idempotency;
 mod invitation;
 mod listen;
@@ -311,6 +312,10 @@ impl WebGateway {
             Ok(Ok(TlsClient::Browser(stream))) => {
                 let caller = Caller { from, local, exposure: Exposure::Encrypted };
                 self.serve_http(stream, socket, caller, by).await;
+            }
+            Ok(Ok(TlsClient::Http2(stream))) => {
+                let caller = Caller { from, local, exposure: Exposure::Encrypted };
+                self.serve_http2(stream, caller, by).await;
             }
             Ok(Ok(TlsClient::Native(stream))) => {
                 listen::limit_send_buffer(&socket);

@@ -30,7 +30,7 @@ use crate::config::{GuestPolicy, Web};
 use crate::sso::CALLBACK_PATH;
 
 /// The largest head of a request, in bytes.
-const HEAD_BYTES_MAX: usize = 16 << 10;
+pub(super) const HEAD_BYTES_MAX: usize = 16 << 10;
 /// How long a connection may be idle between requests. A proxy must close it first, or it may send a request
 /// just as it closes. Caddy waits two minutes.
 const IDLE_LIMIT: Duration = Duration::from_secs(130);
@@ -147,9 +147,10 @@ impl WebGateway {
         deadline.run(answered, self.0.transfers.files().runtime()).await;
         // If the connection is still open, it has been upgraded to a WebSocket.
         listen::limit_send_buffer(&socket);
+        listen::relax_keepalive(&socket);
     }
 
-    async fn respond(
+    pub(super) async fn respond(
         &self,
         mut request: Request<Incoming>,
         caller: Caller,

@@ -29,7 +29,8 @@ use crate::identity::credentials::ServerCredentials;
 const ALPN_NATIVE: &[u8] = b"chatty-c/1";
 /// The ALPN protocol of their file transfers.
 const ALPN_TRANSFER: &[u8] = b"chatty-f/1";
-/// The ALPN protocol of browsers.
+/// The ALPN protocols of browsers. They open a WebSocket with the second.
+const ALPN_HTTP2: &[u8] = b"h2";
 const ALPN_HTTP: &[u8] = b"http/1.1";
 /// The ALPN protocol of an ACME authority that validates a challenge (RFC 8737).
 const ALPN_ACME: &[u8] = b"acme-tls/1";
@@ -83,6 +84,8 @@ struct WebConfigs {
 pub(super) enum TlsClient {
     /// A browser or another HTTP client.
     Browser(Box<TlsStream<TcpStream>>),
+    /// The same, over HTTP/2.
+    Http2(Box<TlsStream<TcpStream>>),
     /// A native chatty client.
     Native(Box<TlsStream<TcpStream>>),
     /// A native client that transfers a file.
@@ -248,6 +251,8 @@ impl Certificates {
             (shown.native, TlsClient::Transfer)
         } else if offers(ALPN_ACME) {
             (shown.challenge, TlsClient::Validator)
+        } else if offers(ALPN_HTTP2) {
+            (shown.web.map(|web| web.browser), TlsClient::Http2)
         } else {
             (shown.web.map(|web| web.browser), TlsClient::Browser)
         };
@@ -321,7 +326,7 @@ fn for_browsers(pem: &str, key: &str) -> Result<WebConfigs, String> {
     let key = certified(chain, key)?;
     let clients = Arc::new(AnyCertificate(provider().signature_verification_algorithms));
     let irc = config_with(key.clone(), &[], clients)?;
-    Ok(WebConfigs { browser: config(key, &[ALPN_HTTP])?, irc, validity })
+    Ok(WebConfigs { browser: config(key, &[ALPN_HTTP2, ALPN_HTTP])?, irc, validity })
 }
 
 fn config(key: CertifiedKey, protocols: &[&[u8]]) -> Result<Arc<ServerConfig>, String> {

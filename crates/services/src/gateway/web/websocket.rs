@@ -2,7 +2,7 @@
 //! client's stream; message boundaries have no meaning.
 
 use std::io;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
@@ -185,18 +185,23 @@ where
     S: AsyncRead + AsyncWrite + Unpin,
 {
     let mut pieces = Chunker::of(session);
+    // One timer for all chunks, because setting one takes the runtime's lock.
+    let mut ping_due = pin!(tokio::time::sleep_until(Instant::now()));
     loop {
         let (now, next_ping) = (Instant::now(), state.window().next_ping());
-        if next_ping.is_none_or(|at| at <= now) {
+        let Some(next_ping) = next_ping.filter(|at| *at > now) else {
             let payload = state.window().ping(now);
             to.send(Message::Ping(payload)).await?;
             continue;
+        };
+        if ping_due.deadline() != next_ping {
+            ping_due.as_mut().reset(next_ping);
         }
         let has_room = state.window().has_room();
         let piece = tokio::select! { biased;
             piece = pieces.next(), if has_room => piece,
             () = state.answered.notified() => continue,
-            () = tokio::time::sleep_until(next_ping.unwrap_or(now)) => continue,
+            () = &mut ping_due => continue,
         };
         let Some(Chunk { bytes, cost }) = piece else { return Ok(()) };
         state.window().on_sent(bytes.len());
