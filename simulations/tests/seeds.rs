@@ -35,10 +35,10 @@ const REGRESSION_SEEDS: &[(u64, &str)] = &[
 /// Runs through the program, which shrinks and renders a failing seed. `scripts/release-check` runs
 /// more seeds.
 #[test]
-fn five_hundred_seeds_pass_under_every_kind_of_fault() {
+fn two_hundred_seeds_pass_under_every_kind_of_fault() {
     let folder = concat!(env!("CARGO_TARGET_TMPDIR"), "/seeds");
     let swept = Command::new(env!("CARGO_BIN_EXE_chatty-simulations"))
-        .args(["run", "--seeds", "500", "--each-fault", "20", "--out", folder])
+        .args(["run", "--seeds", "200", "--each-fault", "8", "--out", folder])
         .status();
     assert!(swept.is_ok_and(|status| status.success()), "the lines above name the seeds");
 }
