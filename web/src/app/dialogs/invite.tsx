@@ -119,7 +119,7 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
                 <span>{t("external-invite")}</span>
               </label>
               <small id="external-meaning">
-                {t("external-meaning")} {session.allowsGuests() && t("external-needs-closed-chat")}
+                {t("external-meaning")} {session.allowsGuests() && t("external-link-needs-closed-chat")}
               </small>
             </div>
           )}
