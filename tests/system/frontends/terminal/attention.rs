@@ -81,7 +81,9 @@ fn items_are_dismissed_and_messages_are_saved_or_marked_as_unread() {
     select(&bob, 0);
     bob.press("u");
     bob.press("M-2");
-    bob.wait_for_unread("lobby", "1");
+    // A mention that is marked as unread counts as a mention again.
+    bob.wait_for_unread("lobby", "@1");
+    bob.wait_for_unread("Activity", "1");
     bob.send("/saved");
     bob.wait_for_text("ann: @bob bread?");
     bob.press("x");

@@ -4,6 +4,7 @@
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use chatty_core::id::{ClusterId, ServerId, Slot};
 use chatty_net::endpoint::is_enrolment;
@@ -12,15 +13,23 @@ use chatty_net::{Accepted, Authority, Connection, Endpoint, Identity, ServerEndp
 use chatty_runtime::system::random;
 use chatty_services::enrolment::discovery::{Caller, PeerState, Peers};
 use chatty_services::enrolment::{Request, respond};
+use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinSet;
 
 use super::super::Outcome;
 
 /// The most requests at the same time.
 const CALLERS_MAX: usize = 64;
+/// How long callers have to receive the close.
+const CLOSE_LIMIT: Duration = Duration::from_millis(500);
 
-/// Answers on the server's port until it is dropped.
-pub(super) struct EmptyListener(Endpoint, Arc<Responder>);
+/// Answers on the server's port until it is dropped, which frees the port.
+pub(super) struct EmptyListener {
+    endpoint: Endpoint,
+    responder: Arc<Responder>,
+    /// Its own, because a closed connection's task would hold the port for seconds.
+    _runtime: Runtime,
+}
 
 struct Responder {
     peers: Peers,
@@ -30,8 +39,10 @@ struct Responder {
 }
 
 impl EmptyListener {
-    /// Must be called inside a tokio runtime. The certificate is made up, since only the secret counts.
+    /// The certificate is made up, since only the secret counts.
     pub(super) fn start(listen: SocketAddr, name: Slot, peers: Peers) -> Outcome<Self> {
+        let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
+        let entered = runtime.enter();
         let (cluster, server) =
             (ClusterId::new(random::uuid_v4()?), ServerId::new(random::uuid_v4()?));
         let authority = Authority::generate(cluster)?;
@@ -49,17 +60,19 @@ impl EmptyListener {
             is_creation_requested: AtomicBool::new(false),
         });
         tokio::spawn(responder.clone().accept(endpoint.clone()));
-        Ok(Self(endpoint, responder))
+        drop(entered);
+        Ok(Self { endpoint, responder, _runtime: runtime })
     }
 
     pub(super) fn is_creation_requested(&self) -> bool {
-        self.1.is_creation_requested.load(Ordering::Relaxed)
+        self.responder.is_creation_requested.load(Ordering::Relaxed)
     }
 }
 
 impl Drop for EmptyListener {
     fn drop(&mut self) {
-        self.0.close("it is joining the cluster");
+        self.endpoint.close("it is joining the cluster");
+        std::thread::sleep(CLOSE_LIMIT);
     }
 }
 

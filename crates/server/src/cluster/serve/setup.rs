@@ -64,16 +64,14 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
         // Once a cluster was seen, this server helps to create no other.
         is_new &= members(&answers).is_empty();
         if !is_new || may_create {
-            // Its port takes a moment to become free.
-            if listener.take().is_some() {
-                std::thread::sleep(RETRY_INTERVAL);
-            }
+            listener = None;
         } else if listener.is_none() {
-            let start = async {
-                EmptyListener::start(serve.address.listen(), serve.preferred_name()?, peers.clone())
-            };
-            listener =
-                Some(runtime.block_on(start).map_err(|error| format!("CHATTY_ADDRESS: {error}"))?);
+            let start = EmptyListener::start(
+                serve.address.listen(),
+                serve.preferred_name()?,
+                peers.clone(),
+            );
+            listener = Some(start.map_err(|error| format!("CHATTY_ADDRESS: {error}"))?);
         }
         let candidate = Candidate {
             address: &peers.address,
@@ -112,9 +110,6 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
         }
         std::thread::sleep(RETRY_INTERVAL);
     }
-    // The command that has asked needs the port.
-    drop(listener);
-    drop(runtime);
     Ok(())
 }
 
