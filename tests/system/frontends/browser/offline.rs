@@ -87,6 +87,9 @@ fn works_in_flight_mode(browser: &Browser) {
     assert_eq!(page.evaluate("document.querySelector('.banner.offline')"), Value::Null);
     page.reload();
     page.wait_for_selector("[aria-label='👍 1: ann'][aria-pressed=true]");
+    // The edit that was not saved is now her draft.
+    page.wait_for_storage(&["Bring bread"], &["Bring soup"]);
+    page.fill("Message to lobby", "");
     page.wait_for_storage(&["We sail at nine"], &["nien", "Wrong room", "Bring"]);
     assert_eq!(bob.history(ROOM), ["We sail at nine", "Who steers, ann?", "I do"]);
     // Neither fetching nor reading offline has marked it as read.
