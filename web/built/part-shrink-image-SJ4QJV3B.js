@@ -1,1 +1,0 @@
-import{p as a,q as b,r as c,s as d}from"./part-chunk-TSJXM7RK.js";import"./part-chunk-AHF6CXZP.js";import"./part-chunk-K4ES4AZB.js";export{d as drawRegion,a as readImage,c as shrinkEmoji,b as shrinkPhoto};
