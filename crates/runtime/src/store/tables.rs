@@ -1,9 +1,7 @@
 //! The database: eight keyspaces, their memory bounds, and the mapping of its errors.
 
-use std::panic::resume_unwind;
 use std::path::Path;
 use std::sync::Arc;
-use std::thread;
 
 use chatty_core::store::StoreError;
 use chatty_core::wire::frame::SERVER_MINOR;
@@ -20,9 +18,8 @@ const CACHE_BYTES: u64 = 8 * MIB;
 /// The most bytes of all journals together. A start after a crash replays them.
 const JOURNAL_BYTES: u64 = 128 * MIB;
 /// Threads for flushing and compaction. There is one, because with two, one spins while the other compacts.
+/// It has normal priority, because under overload the writer waits for it.
 const WORKERS: usize = 1;
-/// The `nice` value of that thread, so that compaction does not delay messages.
-const WORKERS_NICE: i32 = 10;
 /// The target table size. A compaction rewrites the part of a level that the new rows overlap. Our
 /// rows arrive in order, or at a few points, so with small tables most data is never rewritten.
 /// (With the default of 64 MiB, a store of a million messages was rewritten on every fourth
@@ -150,23 +147,17 @@ pub(super) const fn memtable_bytes(table: Table) -> u64 {
     }
 }
 
-/// Opens the database on a separate thread, because its workers inherit that thread's priority.
 fn open_database(folder: &Path) -> Result<Database, StoreError> {
-    let open = || {
-        // If this fails, compaction just runs at normal priority.
-        let _ = rustix::process::nice(WORKERS_NICE);
-        Database::builder(folder)
-            .cache_size(CACHE_BYTES)
-            .max_journaling_size(JOURNAL_BYTES)
-            .worker_threads(WORKERS)
-            .manual_journal_persist(true)
-            // The database verifies a compressed row by compressing it again, so another compressor
-            // version would make healthy data look damaged.
-            .journal_compression(CompressionType::None)
-            .open()
-            .map_err(store_error)
-    };
-    thread::scope(|scope| scope.spawn(open).join()).unwrap_or_else(|panic| resume_unwind(panic))
+    Database::builder(folder)
+        .cache_size(CACHE_BYTES)
+        .max_journaling_size(JOURNAL_BYTES)
+        .worker_threads(WORKERS)
+        .manual_journal_persist(true)
+        // The database verifies a compressed row by compressing it again, so another compressor
+        // version would make healthy data look damaged.
+        .journal_compression(CompressionType::None)
+        .open()
+        .map_err(store_error)
 }
 
 /// Classifies a database error as an I/O failure or as damage.

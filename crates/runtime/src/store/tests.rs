@@ -581,30 +581,6 @@ fn replicas_flush_their_memtables_at_different_times() {
     assert_eq!(tables(&second), 0);
 }
 
-#[cfg(target_os = "linux")]
-#[test]
-fn compaction_runs_at_a_lower_priority() {
-    let own = rustix::process::getpriority_process(None).unwrap();
-    let folder = TempDir::new().unwrap();
-    let _store = FjallStore::open(&folder.path().join("db")).unwrap();
-    let mut found = Vec::new();
-    // A thread gives itself its name once it runs.
-    while found.is_empty() {
-        for task in std::fs::read_dir("/proc/self/task").unwrap() {
-            // Threads of other tests come and go.
-            let stat = std::fs::read_to_string(task.unwrap().path().join("stat"));
-            let Ok(stat) = stat else { continue };
-            let (name, rest) = stat.split_once('(').unwrap().1.rsplit_once(')').unwrap();
-            let nice: i32 = rest.split_whitespace().nth(16).unwrap().parse().unwrap();
-            if name.starts_with("fjall") {
-                found.push(nice);
-            }
-        }
-    }
-    assert!(found.iter().all(|nice| *nice == (own + 10).min(19)), "{found:?}");
-    assert_eq!(rustix::process::getpriority_process(None).unwrap(), own, "the rest is as it was");
-}
-
 /// An empty failed write.
 fn pending_write() -> PendingWrite {
     let done = Committed::default();
