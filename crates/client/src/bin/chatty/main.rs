@@ -1,4 +1,4 @@
-//! The `chatty` program: interactive chat in a terminal, and commands for scripts. See `docs/use/user-guide.md`.
+//! The `chatty` program: interactive chat in a terminal, and commands for scripts. See `docs/use/terminal.md`.
 
 mod commands;
 mod args;

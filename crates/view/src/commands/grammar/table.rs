@@ -94,7 +94,7 @@ commands! {
     /// Opens a link to a message, or search result or Activity item N, at its place in the history. Without either,
     /// returns to the newest messages.
     row(MESSAGES, "/goto [LINK|N]", "open a link, hit N, or the newest", "/goto 2", &[]),
-    /// [Sends the file](../use/user-guide.md#files-in-the-terminal) with the text as its caption. `--original`
+    /// [Sends the file](../use/terminal.md#files-in-the-terminal) with the text as its caption. `--original`
     /// keeps a photo's location. In the web app, `/upload` opens the file picker.
     row(MESSAGES, "/upload [--original] PATH [TEXT]", "send a photo or a file", "/upload ~/deck.jpg at dawn",
         &[("attach", "upload")]),
