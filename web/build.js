@@ -20,6 +20,7 @@ import { brotliCompressSync } from "node:zlib";
 import { build } from "esbuild";
 
 import { emojiData } from "./emoji-data.js";
+import { help_page } from "./help.js";
 import { languages, messages } from "./locales.js";
 
 const here = dirname(fileURLToPath(import.meta.url));
@@ -158,12 +159,12 @@ async function build_page(name, constants) {
 }
 
 /**
- * Builds the service worker with its cache lists: the app's files except the PNG icons, the files of `/live`, and those
- * that are only downloaded on demand.
+ * Builds the service worker with its cache lists: the app's files except pictures and the help, the files of `/live`, and
+ * those that are only downloaded on demand.
  */
 async function build_worker(on_demand, chat) {
   const files = readdirSync(to)
-    .filter((file) => !file.endsWith(".png"))
+    .filter((file) => !file.endsWith(".png") && !file.startsWith("help."))
     .sort();
   const all = createHash("sha256");
   for (const file of files) all.update(file).update(readFileSync(join(to, file)));
@@ -229,6 +230,7 @@ const { colouring, chat } = await build_page("index", {
   ENGLISH: messages("en"),
   LANGUAGES: translations,
 });
+write("help.html", help_page(write_hashed));
 await build_page("live", { ENGLISH: english("time-") });
 await build_worker([...Object.values(emoji), ...Object.values(translations), ...colouring], chat);
 compress();

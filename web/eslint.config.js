@@ -41,5 +41,5 @@ export default defineConfig(
     },
   },
   globals("static/*.js", "addEventListener document localStorage matchMedia"),
-  globals("*.js", "console process"),
+  globals("*.js", "console process URL"),
 );

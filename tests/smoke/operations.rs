@@ -61,3 +61,19 @@ fn data_of_the_last_release_opens() {
     cluster.start_all();
     cluster.assert_recorded_queries(sample, "s1");
 }
+
+#[test]
+fn server_has_the_user_guide_with_its_pictures() {
+    let cluster = TestCluster::up(1);
+    let get = |path: &str| {
+        chatty_tests::http_request("GET", &(cluster.web_address("s1") + path), &[], b"")
+    };
+    let page = get("/help.html").text();
+    assert!(page.contains("<h1>User guide</h1>"), "{page}");
+    let pictures = Vec::from_iter(page.split("<img src=\"").skip(1));
+    assert!(!pictures.is_empty());
+    for picture in pictures {
+        let path = picture.split('"').next().unwrap();
+        assert_eq!(get(path).header("content-type"), Some("image/png"), "{path}");
+    }
+}

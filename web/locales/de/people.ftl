@@ -99,6 +99,7 @@ people-menu-away = Als abwesend anzeigen
 people-menu-account = Mein Konto
 people-menu-notifications = „Nicht stören“ und mehr…
 people-menu-sound = Ton abspielen
+people-menu-help = Hilfe (auf Englisch)
 people-menu-shortcuts = Tastenkürzel
 people-menu-theme = Design
 people-menu-theme-system = System

@@ -125,6 +125,7 @@ people-menu-away = Set yourself as away
 people-menu-account = My account
 people-menu-notifications = Do not disturb and more…
 people-menu-sound = Play a sound
+people-menu-help = Help
 people-menu-shortcuts = Keyboard shortcuts
 people-menu-theme = Theme
 people-menu-theme-system = System

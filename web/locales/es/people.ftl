@@ -102,6 +102,7 @@ people-menu-away = Mostrarme como ausente
 people-menu-account = Mi cuenta
 people-menu-notifications = No molestar y más…
 people-menu-sound = Reproducir un sonido
+people-menu-help = Ayuda (en inglés)
 people-menu-shortcuts = Atajos de teclado
 people-menu-theme = Tema
 people-menu-theme-system = Sistema

@@ -99,6 +99,7 @@ people-menu-away = M’afficher indisponible
 people-menu-account = Mon compte
 people-menu-notifications = « Ne pas déranger » et plus…
 people-menu-sound = Émettre un son
+people-menu-help = Aide (en anglais)
 people-menu-shortcuts = Raccourcis clavier
 people-menu-theme = Thème
 people-menu-theme-system = Système

@@ -98,6 +98,7 @@ people-menu-away = 離席中に設定
 people-menu-account = マイアカウント
 people-menu-notifications = おやすみモードなど…
 people-menu-sound = 通知音を再生
+people-menu-help = ヘルプ（英語）
 people-menu-shortcuts = キーボードショートカット
 people-menu-theme = テーマ
 people-menu-theme-system = システム

@@ -97,6 +97,9 @@ export function ProfileMenu(props: ProfileMenuProps) {
       <LanguageSelect />
       <div class="menu">
         <button onClick={() => open("shortcuts")}>{t("people-menu-shortcuts")}</button>
+        <a href="/help.html" target="_blank" hreflang="en">
+          {t("people-menu-help")}
+        </a>
       </div>
     </Dialog>
   );
