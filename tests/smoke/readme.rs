@@ -1,4 +1,4 @@
-//! The commands in the README work.
+//! The commands in the README and in the trial that follows it work.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
@@ -46,8 +46,8 @@ impl Drop for Checkout {
 
 #[test]
 fn readme_commands_run_in_order() {
-    let blocks =
-        code_blocks(&fs::read_to_string(repository().join("README.md")).expect("a README"));
+    let read = |page| fs::read_to_string(repository().join(page)).expect("a page");
+    let blocks = code_blocks(&["README.md", "docs/operate/trial.md"].map(read).concat());
     // The multi-user commands are covered by `readme_walkthrough.rs`.
     let blocks = blocks.iter().filter(|block| block.info != "sh evening");
     let (test, typed): (Vec<&CodeBlock>, Vec<&CodeBlock>) =

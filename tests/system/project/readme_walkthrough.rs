@@ -1,4 +1,4 @@
-//! A club's first evening, by a user who has only the README. Every command appears there verbatim.
+//! A club's first evening, by a user who has only the README and its trial. Every command appears there verbatim.
 
 use std::fs;
 
@@ -12,7 +12,7 @@ const PASSWORD: &str = "correct horse";
 /// Returns the arguments that the README gives for `command`.
 #[track_caller]
 fn readme(command: &str) -> Vec<String> {
-    let page = fs::read_to_string(repository().join("README.md")).expect("it is there");
+    let page = fs::read_to_string(repository().join("docs/operate/trial.md")).expect("it is there");
     let blocks = code_blocks(&page);
     let evening = blocks.iter().find(|block| block.info == "sh evening").expect("an evening");
     let typed = evening.code.lines().filter_map(|line| line.strip_prefix("scripts/chat "));
