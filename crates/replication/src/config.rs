@@ -309,7 +309,7 @@ pub struct Limits {
     pub file_bytes: u64,
     /// The maximum total size of one account's files.
     pub account_file_bytes: u64,
-    /// The maximum total size of all files. Every server stores all of them.
+    /// The maximum total size of all files in the chat.
     pub cluster_file_bytes: u64,
     /// The minimum number of characters in a new password.
     pub password_chars: usize,

@@ -66,7 +66,7 @@ settings! {
     ACCOUNT_FILES_SIZE = "limits.account_files_size", Size(u64::MAX), "", Some("File storage per person"),
         "The maximum size of all files of one account.";
     CLUSTER_FILES_SIZE = "limits.cluster_files_size", Size(u64::MAX), "", Some("Total file storage"),
-        "The maximum size of all files. Every server stores all of them.";
+        "The maximum size of all files in the chat.";
     FILES = "limits.files", Number(1, FILES_LIMIT_MAX), "250000", Some("Number of files"),
         "The maximum number of files, of which one account can have a fifth. Each takes about 500 bytes of every server's memory.";
     PASSWORD_LENGTH = "limits.password_length", Number(1, 64), "", Some("Shortest password"),

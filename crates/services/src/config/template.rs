@@ -182,7 +182,7 @@ token_key = "{keys}token.key"
 # List entries (rooms, who, status) scanned per second, for all clients together.
 # list_rate = {list_rate}
 # Maximum size of one attachment (at most "8 GiB"; 0 turns attachments off), of all attachments of one
-# account, and of all attachments. Every server stores all of them. Use the same values on all servers.
+# account, and of all attachments. Use the same values on all servers.
 # file_size = "{file_size}"
 # account_files_size = "{account_files_size}"
 # cluster_files_size = "{cluster_files_size}"
