@@ -409,6 +409,51 @@ scenario_format_5() {
   stop_all
 }
 
+# What format 6 added: group conversations, scheduled messages, reminders, polls, user groups, apps and external members.
+scenario_format_6() {
+  local messages=/api/v1/rooms/lobby/messages poll
+  at=(--server s1)
+  {
+    "$work/programs/chatty-server" owner --dir cluster | as ann own
+    for nick in ann bob carl; do
+      on desk "$nick" register <<<'correct horse'
+      as "$nick" join lobby
+    done
+    as ann user-group set on-call bob carl
+    as ann user-group editors on-call bob
+    as ann send lobby '@on-call the pump has stopped'
+    as ann app create deploy --command /deploy
+    as ann app add deploy lobby
+    server config set guests no --dir cluster
+    wait_converged
+    as dora accept "$(as ann invite lobby --external | grep -o 'chatty://[^"]*')"
+    on desk dora register <<<'correct horse'
+    as ann join attic
+    type_lines lobby '/group bob carl' 'bob, carl' 'between the three of us' three /quit
+
+    token=$(as ann token create 'tea bot' | jq -r .token)
+    poll=$(http POST /api/v1/rooms/lobby/polls '{"question":"Tea?","options":["Green","Black"]}' | jq -r '.response.body | fromjson.mid')
+    http PUT "$messages/$poll/votes" '{"options":[2]}'
+    http PUT "$messages/$poll/reminder" "{\"at\":\"$(date -d '30 days' -Iseconds)\"}"
+    # Only a test with an earlier clock looks at what is still waiting.
+    as ann send attic 'mind the step' --at 30d
+    as bob send lobby 'on time' --at 2s
+    until as bob history lobby | grep -q 'on time'; do sleep 0.1; done
+  } >/dev/null
+  wait_converged
+  back_up
+  {
+    query ann history lobby
+    query ann user-group list
+    query carl activity
+    query bob search three
+    query dora rooms
+    query ann app list
+    query bob scheduled
+  } >"$work/queries.jsonl"
+  stop_all
+}
+
 # A small cluster with a roster. Its users have passwords, so that their names never expire.
 scenario_roster() {
   at=(--server s1)

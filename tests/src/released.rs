@@ -94,6 +94,8 @@ pub enum ReleaseFixture {
     Format4,
     /// What format 5 added, written when that format was introduced.
     Format5,
+    /// What format 6 added, written by 0.4.0.
+    Format6,
     /// The same as [`Self::Release`], written by 0.2.0.
     ThirdRelease,
     /// What format 3 added, written by 0.2.0.
@@ -124,6 +126,7 @@ impl ReleaseFixture {
             Self::SecondReleaseFormat3 => "bc1c0b14/format-3",
             Self::Format4 => "format-4",
             Self::Format5 => "format-5",
+            Self::Format6 => "format-6",
             Self::ThirdRelease => "6059e71f/data",
             Self::ThirdReleaseFormat3 => "6059e71f/format-3",
             Self::ThirdReleaseFormat4 => "6059e71f/format-4",

@@ -10,7 +10,7 @@
 //! - `report.rs`: the results
 //! - `command.rs`: the command line
 //!
-//! `docs/internals/testing.md` explains how to run Maelstrom's own workload, and has the results.
+//! `docs/internals/testing.md` has the results.
 
 pub mod clients;
 pub mod command;

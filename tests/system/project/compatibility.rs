@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use chatty_tests::{
-    FakeClock, RecordedQuery, Release, ReleaseFixture, StreamSender, Terminal, TestCluster,
-    TestUser, programs, roster, system, text,
+    FakeClock, RecordedQuery, Release, ReleaseFixture, Server, StreamSender, Terminal, TestCluster,
+    TestUser, http_request, programs, roster, system, text,
 };
 use serde_json::Value;
 
@@ -101,19 +101,44 @@ fn format_5_data_from_last_release_opens_complete() {
 }
 
 #[test]
+fn format_6_data_opens_complete() {
+    let cluster = TestCluster::from_fixture(ReleaseFixture::Format6);
+    let _servers = start_a_minute_after_the_recording(&cluster);
+    cluster.assert_recorded_queries(ReleaseFixture::Format6, "s3");
+
+    let ann = cluster.user("ann").on("s3");
+    assert_eq!(Vec::from_iter(ann.ok(&["scheduled"]).iter().map(text)), ["mind the step"]);
+    let token = ann.ok(&["token", "create", "reader"]).remove(0);
+    let header = format!("Authorization: Bearer {}", token["token"].as_str().expect("a token"));
+    let get = |path: &str| -> Value {
+        let url = format!("{}/api/v1{path}", cluster.web_address("s3"));
+        serde_json::from_str(&http_request("GET", &url, &[&header], b"").text()).expect("JSON")
+    };
+    let reminders = get("/reminders");
+    let poll = reminders["reminders"][0]["message"]["mid"].as_str().expect("a reminder");
+    let votes = get(&format!("/rooms/lobby/messages/{poll}/votes"));
+    assert_eq!([0, 1].map(|option| votes["options"][option]["votes"].clone()), [0, 1], "{votes}");
+    assert_backup_restores(ReleaseFixture::Format6);
+}
+
+fn start_a_minute_after_the_recording(cluster: &TestCluster) -> [Server; 3] {
+    let recorded = cluster.folder().join("backup").metadata().and_then(|it| it.modified());
+    let age = recorded.expect("a backup").elapsed().unwrap_or_default().as_secs();
+    let clock = FakeClock::new(cluster.folder().join("clock"), 60 - age.cast_signed());
+    let environment = clock.expect("a clock").environment();
+    let servers = ["s1", "s2", "s3"].map(|name| cluster.server(name).started(&environment));
+    cluster.wait_linked();
+    servers
+}
+
+#[test]
 fn recorded_invitations_stay_revoked_until_they_expire() {
     assert_invitations_stay_revoked(ReleaseFixture::FourthReleaseFormat4);
 }
 
 fn assert_invitations_stay_revoked(sample: ReleaseFixture) {
     let cluster = TestCluster::from_fixture(sample);
-    // The servers' clocks start a minute after the recording.
-    let recorded = cluster.folder().join("backup").metadata().and_then(|it| it.modified());
-    let age = recorded.expect("a backup").elapsed().unwrap_or_default().as_secs();
-    let clock = FakeClock::new(cluster.folder().join("clock"), 60 - age.cast_signed());
-    let environment = clock.expect("a clock").environment();
-    let _servers = ["s1", "s2", "s3"].map(|name| cluster.server(name).started(&environment));
-    cluster.wait_linked();
+    let _servers = start_a_minute_after_the_recording(&cluster);
 
     let mut queries = RecordedQuery::of(sample);
     queries.retain(|query| query.arguments[0] == "accept");
