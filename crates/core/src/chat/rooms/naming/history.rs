@@ -7,7 +7,7 @@
 use super::{Claim, ClaimState, NOW};
 use crate::chat::rooms::Rooms;
 use crate::store::register::RegisterKey;
-use crate::types::id::RoomId;
+use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
 
 /// What a name referred to at some time.
@@ -60,6 +60,28 @@ impl Rooms {
             Some(room) if self.is_deleted(room) => NameResolution::Deleted,
             Some(room) => NameResolution::Room(room),
             None => NameResolution::Nothing,
+        }
+    }
+
+    /// Like [`Self::resolve_historic`], without the rooms that are hidden from the viewer.
+    pub(crate) fn resolve_historic_for(
+        &self,
+        viewer: AccountId,
+        name: &str,
+        at_ms: u64,
+    ) -> NameResolution {
+        let knows_a_deleted_one = || {
+            let claims = self.claims(&fold(name), NOW);
+            claims
+                .iter()
+                .any(|claim| self.is_deleted(claim.room) && !self.hides_room(viewer, claim.room))
+        };
+        match self.resolve_historic(name, at_ms) {
+            NameResolution::Room(room) if self.hides_room(viewer, room) => NameResolution::Nothing,
+            NameResolution::Deleted if self.is_external(viewer) && !knows_a_deleted_one() => {
+                NameResolution::Nothing
+            }
+            found => found,
         }
     }
 }

@@ -177,14 +177,15 @@ impl Chat {
         if ms.saturating_add(skew) >= session.causal.welcomed_ms && node.are_timestamps_ahead() {
             ms = node.clock.last().ms();
         }
-        let meant = self.rooms.resolve_historic(name, ms);
+        let meant_at = |ms| self.rooms.resolve_historic_for(session.account, name, ms);
+        let meant = meant_at(ms);
         if meant == NameResolution::Deleted && !bug!(DeadNameReturns) {
             return None;
         }
         // With clock skew it could be the name's previous or next room, so prefer the one that the
         // session has open. For a client that does not follow renames, this also applies later.
         let [early, late] = [ms.saturating_sub(skew), ms.saturating_add(skew)];
-        let near = [early, late].map(|ms| self.rooms.resolve_historic(name, ms));
+        let near = [early, late].map(meant_at);
         let may_be = |(room, since_ms): &&(RoomId, u64)| {
             let is_near = near.contains(&NameResolution::Room(*room));
             session.rooms.contains_key(room) && (is_near || (!session.follows && *since_ms <= late))
@@ -233,12 +234,13 @@ impl Chat {
             let is_it = |other: &Opened| self.rooms.find(&other.room) == Some(room);
             all.iter().any(|other| is_it(other) && fold(&other.room) != fold(name))
         };
+        let account = self.sessions.account(id);
         if let Ok(found) = self.id_for_name(node, id, name)
             && self.rooms.shares_a_name(found)
-            && let NameResolution::Room(room) = self.rooms.resolve_historic(name, since.ms())
+            && let NameResolution::Room(room) =
+                self.rooms.resolve_historic_for(account, name, since.ms())
             && !is_named_otherwise(room)
         {
-            let account = self.sessions.account(id);
             // Alternatively, the room was renamed to a name that another room had at that time.
             if self.rooms.is_member(room, account) || !self.rooms.is_member(found, account) {
                 self.record_alias(id, room, name);

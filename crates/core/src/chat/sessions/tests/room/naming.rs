@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
+use chatty_protocol::features::admin::external::External;
+
 use crate::chat::features::room::group::CreateGroup;
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Close, Feature, History, ListRooms, Mark, Open, Topic, Who};
-use crate::chat::registers::ROOM;
+use crate::chat::registers::{self, ROOM};
 use crate::chat::rooms::rules::DELETED;
 use crate::chat::sessions::rooms::legacy_ids::RoomAddressing;
 use crate::chat::sessions::tests::delivery::follow::follow;
@@ -15,9 +17,10 @@ use crate::chat::sessions::tests::delivery::withheld::RemoteWriter;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
+use crate::store::register::Register;
 use crate::types::event::{Body, Change, Merge, RoomCreate};
 use crate::types::id::{LinkId, Mid, RequestId, RoomId, SessionId};
-use crate::types::time::Hlc;
+use crate::types::time::{Hlc, Key};
 use crate::wire::session::{
     Attach, CLIENT_MINOR, CloseMode, ClosedWhy, Code, Item, Level, Mode, Opened, Request, Send,
     by_id,
@@ -70,6 +73,33 @@ fn seen(items: &[Arc<Item>]) -> Vec<RoomId> {
 fn gives_the_name_on(world: &mut World, ann: SessionId) {
     assert_eq!(rename(world, ann, "tea", "soup"), "done");
     assert_eq!(outcome_of(world, ann, &MakeRoom { name: "tea".into() }), "done");
+}
+
+#[test]
+fn history_of_a_name_is_hidden_from_an_external_member() {
+    let (mut world, ann, _) = tea(1);
+    let (_, eve) = world.guest("eve");
+    let value = postcard::to_allocvec(&Some(External::default())).unwrap();
+    let external = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: eve.account };
+    world.replica.chat.rooms.write_for_tests(registers::external(eve.account).raw(), external);
+    gives_the_name_on(&mut world, ann);
+    world.open(ann, "gone", Mode::Join);
+    world.pass_ms(1000);
+    let before_deletion = world.now.wall_ms;
+    world.pass_ms(1000);
+    assert_eq!(outcome_of(&mut world, ann, &DeleteRoom { room: RoomId::public("gone") }), "done");
+    world.pass_ms(1000);
+
+    let since = Hlc::at_ms(world.now.wall_ms);
+    let id = world.again(&eve, vec![Opened { room: "tea".into(), since }]);
+    assert_eq!(world.welcome(id).closed[0].room, RoomId::public("tea"));
+    let [gone, never] = [("gone", 1), ("never", 2)].map(|(name, n)| {
+        let (to, mid, text) = (room(name), Mid::at(before_deletion, n), "hello".into());
+        let send =
+            |n| Request::Send(Send { request: RequestId(n), to, mid, text, level: Level::Stored });
+        answer(&world.exchange(id, send)).replace(name, "it")
+    });
+    assert!(gone == never && !never.is_empty(), "{gone}, {never}");
 }
 
 /// Sends a message to `tea` that was written at this Unix millisecond.
