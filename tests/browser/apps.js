@@ -96,7 +96,12 @@ async function click_across_a_partition() {
   await ann.send("echo healed");
   await ann.read(/echo healed.*1 reply/);
   assert.equal(await ann.page.getByText("approved cut off").count(), 0);
-  await ann.click("Approve");
+  // Messages also come through the third server, but a click is refused until the direct link is back.
+  const approve = ann.role("button", "Approve");
+  for (let tries = 0; tries < 30 && (await approve.count()) > 0; tries++) {
+    await approve.click();
+    await approve.waitFor({ state: "detached", timeout: 2000 }).catch(() => {});
+  }
   await ann.read("approved cut off");
 }
 

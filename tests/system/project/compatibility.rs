@@ -115,7 +115,7 @@ fn format_6_data_opens_complete() {
         serde_json::from_str(&http_request("GET", &url, &[&header], b"").text()).expect("JSON")
     };
     let reminders = get("/reminders");
-    let poll = reminders["reminders"][0]["message"]["mid"].as_str().expect("a reminder");
+    let poll = reminders[0]["message"]["mid"].as_str().expect("a reminder");
     let votes = get(&format!("/rooms/lobby/messages/{poll}/votes"));
     assert_eq!([0, 1].map(|option| votes["options"][option]["votes"].clone()), [0, 1], "{votes}");
     assert_backup_restores(ReleaseFixture::Format6);

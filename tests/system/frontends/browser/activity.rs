@@ -79,9 +79,9 @@ fn user_returns_to_five_thousand_unread_messages_and_finds_all_five_mentions() {
         let (page, user) = (browser.open(nick, &address), cluster.user(nick));
         wait_until_on_screen(&page, ".unread-marker + .message", "The first unread message");
         page.wait_for_selector("button:text-is('Mark as read')");
-        // The thread is an item too, because a mention makes them follow it.
-        wait_for_unread_items(&user, 6);
-        for (batch, unread) in [(1, 6), (2, 5), (3, 4), (4, 2), (5, 1)] {
+        // They follow the thread, but the mention in its only reply stands for it.
+        wait_for_unread_items(&user, 5);
+        for (batch, unread) in (1..=5).zip((1..=5).rev()) {
             if is_phone {
                 page.click_selector(".open-sidebar");
             }

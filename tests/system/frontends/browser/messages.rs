@@ -80,8 +80,7 @@ fn messages_are_changed_found_and_linked_while_a_server_is_killed() {
     let target = format!("{}.target", message("winch"));
 
     // The link names another server's address, but opens in the same tab.
-    ann.wait_for_text(&link);
-    ann.click_selector(&format!("a[href='{link}']"));
+    ann.click_selector(".quotation:has-text('The winch slips') a");
     ann.wait_for_selector(&target);
 
     let new_tab = browser.open("cid", &link);

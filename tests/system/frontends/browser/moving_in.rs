@@ -109,7 +109,7 @@ fn member_of_a_team_of_sixty_opens_their_link_and_finds_only_their_own_history()
 
     let open = |name: &str| page.click_selector(&format!(".sidebar li button:has-text('{name}')"));
     open("general");
-    page.wait_for_text("Person 12 imported Welcome aboard");
+    page.wait_for_text("Person 12 Welcome aboard");
     page.wait_for_selector(".nickname[title='p12 · Sailor · Asia/Tokyo']");
     open("squad-1");
     assert_eq!(fs::read(page.download("Download plan.txt")).unwrap(), b"plan 1");
