@@ -188,11 +188,13 @@ mod long {
 
     use super::*;
 
-    /// No schema can say what a valid image or name is, or that an upload needs a name in either its query or its form.
+    /// No schema can say what a valid image, name, poll or future time is, whether a message is a poll, or that an upload
+    /// needs a name in either its query or its form.
     /// As for other operations, an `Idempotency-Key` that is reused for other content gives 409.
     const OPERATIONS: &str = r#"
 [[operations]]
-include-operation-id = ["setPhoto", "updateProfile", "uploadFile"]
+include-operation-id = ["setPhoto", "updateProfile", "uploadFile", "createPoll", "listVoters", "vote", "closePoll",
+  "scheduleMessage", "setReminder"]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "400", "404", "409", "429"]
 "#;
 

@@ -48,7 +48,10 @@ fn document() -> Value {
         paths[route.path][route.method.as_str().to_ascii_lowercase()] = operation;
     }
     let mut schemas = inputs.take_definitions(true);
-    schemas.extend(outputs.take_definitions(true));
+    for (name, schema) in outputs.take_definitions(true) {
+        debug_assert!(!schemas.contains_key(&name), "a request and a response are called {name}");
+        schemas.insert(name, schema);
+    }
     let token =
         json!({"type": "http", "scheme": "bearer", "description": "From `chatty token create`."});
     json!({

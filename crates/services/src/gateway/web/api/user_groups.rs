@@ -23,7 +23,7 @@ pub(super) struct UserGroup {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Members {
+pub(super) struct NewMembers {
     /// Nicknames or account IDs.
     #[schemars(length(max = MEMBERS_MAX))]
     members: Vec<String>,
@@ -49,7 +49,7 @@ pub(super) async fn list(
 pub(super) async fn set_members(
     mut call: Call,
     _: NoQuery,
-    Json(new): Json<Members>,
+    Json(new): Json<NewMembers>,
 ) -> Result<Level, ApiError> {
     let members = new
         .members
