@@ -7,7 +7,7 @@ use chatty_protocol::session::ServerAddr;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::{Cluster, LearnedServers};
+use super::{Cluster, LearnedServers, server_folders};
 use crate::query;
 
 /// How long a server has to answer.
@@ -45,9 +45,14 @@ impl Cluster {
             return self.clone();
         };
         learned.update(&newest.serving, reached);
-        // A given address may be the only one that works from here, but a name in a URL may lead to any server.
-        let is_of_one_server =
-            |addr: &String| addr.parse::<SocketAddr>().is_ok() || !self.seeds.contains(addr);
+        // A given address may be the only one that works from here, but a name in a URL may lead to any server,
+        // unless this machine's server uses it for a peer.
+        let peers = Vec::from_iter(
+            server_folders().filter_map(|it| Self::of_server(&it)).flat_map(|it| it.seeds),
+        );
+        let is_of_one_server = |addr: &String| {
+            addr.parse::<SocketAddr>().is_ok() || !self.seeds.contains(addr) || peers.contains(addr)
+        };
         let servers = newest.servers.iter().map(|server| {
             let answer = answers
                 .iter()
