@@ -65,13 +65,16 @@ send ann http://10.0.0.9/secret
 send ann '`http://9.9.9.9/code`'
 moved=$(send ann http://9.9.9.9/moved)
 for page in huge endless latin sjis moved; do eventually has $page; done
+# After 10 seconds, the search indexer takes memory too.
+grown=$(($(peak_kib) - before))
+echo "the peak grew by $grown KiB"
 # nginx logs a request when it ends.
 slow_requests=$(grep -c /slow access.log || true)
 eventually grep -q /slow access.log
 echo '=== result'
 previews
 echo "done before the slow page: $((slow_requests == 0))"
-echo "under 20 MiB: $(($(peak_kib) - before < 20480))"
+echo "under 20 MiB: $((grown < 20480))"
 echo "loop: $(grep -c /loop access.log), forbidden: $(grep -c '/secret\|/off\|/code' access.log)"
 api DELETE "/$first/preview" >/dev/null
 as ann edit lobby "$moved" 'no link' >/dev/null
@@ -103,6 +106,6 @@ mod long {
             "plain",
             "no link",
         ];
-        assert_eq!(result(&out), expected);
+        assert_eq!(result(&out), expected, "{out}");
     }
 }

@@ -26,9 +26,9 @@ echo '=== result'
 # The unit's exposure, on a scale to 100.
 on 1 'systemd-analyze security --threshold=30 chatty && systemd-analyze security --threshold=30 chatty-server@s1' >&2
 
-on 1 "sed -i '1i guests = false' /var/lib/chatty/server.toml; ! systemctl restart chatty"
+on 1 "sed -i '1i guests = 7' /var/lib/chatty/server.toml; ! systemctl restart chatty"
 on 1 systemctl show --property=SubState,NRestarts chatty | sort | xargs
-on 1 'journalctl --sync && journalctl -u chatty -p err' | grep -o 'use "no"'
+on 1 'journalctl --sync && journalctl -u chatty -p err' | grep -o 'use "yes" or "no"'
 on 1 'sed -i 1d /var/lib/chatty/server.toml && chatty-server start && systemctl reload chatty'
 
 # The packaged unit can use port 443 too.
@@ -76,7 +76,7 @@ on 5 'chatty verify >&2 && systemctl is-enabled chatty'
         machines.types(CHECKS);
         let expected = [
             "NRestarts=0 SubState=failed",
-            "use \"no\"",
+            "use \"yes\" or \"no\"",
             "s1 is running.",
             "s3",
             "0",

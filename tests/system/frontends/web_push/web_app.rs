@@ -28,7 +28,7 @@ fn join_and_register(page: &Page<'_>) {
     page.click("My account");
     page.fill("New password (at least 8 characters)", PASSWORD);
     page.click_selector("dialog button:text-is('Set a password')");
-    page.wait_for_text("You can log in as ann.");
+    page.wait_for_text("You can log in as ann from any device.");
     page.press("Escape");
     // Requests are handled in order, so the servers have the new subscription once they have this message.
     page.fill("Message to lobby", "Ready.");
