@@ -137,7 +137,18 @@ impl FaultInjection for DeadDisk {
     fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         let disk = give_disk(context, self.victim)?;
         context.recorder.note(OpKind::Down(self.victim));
+        // If ext4 is shut down during a sync, it may report success and lose the data.
+        let server = context.stage.server(self.victim)?;
+        server.signal(Signal::SIGSTOP)?;
+        let threads = format!("/proc/{}/task", server.pid()?);
+        until("all its threads have stopped", CONVERGE_MAX, || {
+            let all = std::fs::read_dir(&threads).map_err(|error| error.to_string())?.flatten();
+            let mut states =
+                all.filter_map(|it| std::fs::read_to_string(it.path().join("status")).ok());
+            states.find(|status| !status.contains("T (stopped)")).map_or(Ok(()), Err)
+        })?;
         disk.lose_power()?;
+        server.signal(Signal::SIGCONT)?;
         self.disk = Some(disk);
         context.note("the disk fails");
         Ok(())
