@@ -1,4 +1,4 @@
-//! The requests about calls. [`crate::chat::calls`] has their state.
+//! The requests about calls. `chat::calls` has their state.
 
 pub use chatty_protocol::features::call::{
     Call, CallConnection, CallDeclined, CallList, CallParticipant, DeclineCall, JoinCall,
