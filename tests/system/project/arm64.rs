@@ -42,6 +42,14 @@ chmod +x chatty-server
 
             let _others = ["s2", "s3"].map(|name| cluster.server(name).started(&[]));
             cluster.wait_linked();
+            // The sample of format 5 allows neither a further room nor a new reader.
+            let dir = cluster.dir().to_string_lossy().into_owned();
+            for (key, value) in [("limits.rooms", "100"), ("guests", "yes")] {
+                let done =
+                    cluster.run_server_command(&["config", "set", key, value, "--dir", &dir]);
+                assert!(done.status.success(), "{done:?}");
+            }
+            cluster.wait_converged();
             let [on_arm, on_other] = ["s1", "s2"].map(|name| cluster.user("ann").on(name));
             let sent = on_arm.send("mixed", "from a raspberry");
             assert_eq!([&sent["server"], &sent["level"]], ["s1", "replicated"]);
