@@ -3,6 +3,7 @@
 
 mod reconnect_storm;
 mod scenarios;
+mod slow_disk;
 
 use std::time::{Duration, Instant};
 

@@ -217,6 +217,16 @@ impl Replica {
         node.flush(now);
     }
 
+    /// The changes that other servers may have acknowledged, and that this one is about to apply.
+    /// Empty unless this server is ready, because its disk may be full or far behind.
+    #[doc(hidden)]
+    pub fn unapplied_changes(&self) -> Vector {
+        match self.node.state() {
+            ServerState::Ready => self.node.confirmed_unapplied().clone(),
+            _ => Vector::new(),
+        }
+    }
+
     /// Returns the next output for the driver.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.node.poll_output()

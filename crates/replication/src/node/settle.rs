@@ -41,6 +41,8 @@ pub(super) struct Settling {
     pending: BTreeMap<EventId, PendingSettle>,
     /// Peers' requests about events that have not arrived yet, with their deadlines.
     waiters: BTreeMap<(LinkId, EventId), Time>,
+    /// Events that this server has confirmed to peers, and is still writing to its disk.
+    confirmed: Vector,
     /// How many events were settled provisionally. Counted in released programs too, like
     /// [`crate::broadcast::Counts`].
     provisional: u64,
@@ -132,13 +134,26 @@ impl Node {
         !self.settling.pending.contains_key(&event)
     }
 
+    /// The events that another server may have acknowledged to its client, but that take effect here
+    /// only once they are on this server's disk.
+    #[doc(hidden)]
+    pub const fn confirmed_unapplied(&self) -> &Vector {
+        &self.settling.confirmed
+    }
+
     /// Ends a tick by answering peers whose events have arrived. Returns whether any event was
     /// settled since the last call.
     #[doc(hidden)]
     pub fn poll_settled(&mut self, now: Now) -> bool {
         self.answer_others(now);
         let (broadcast, durable) = (&self.broadcast, self.broadcast.durable());
-        let Settling { pending, provisional: for_now, .. } = &mut self.settling;
+        let Settling { pending, confirmed, provisional: for_now, .. } = &mut self.settling;
+        if !confirmed.is_empty() {
+            let is_being_written = |(log, seq): &(Log, u64)| {
+                durable.upto(*log) < *seq && *seq <= broadcast.held_of(*log)
+            };
+            *confirmed = confirmed.iter().filter(is_being_written).collect();
+        }
         let before = pending.len();
         pending.retain(|event, pending| {
             if pending.until.is_some_and(|until| until <= now.time) {
@@ -159,6 +174,7 @@ impl Node {
         owed.retain(|(link, event), until| {
             let is_here = self.broadcast.held_of(event.log) >= event.seq;
             if is_here {
+                self.settling.confirmed.raise(event.log, event.seq);
                 self.send_control(*link, Frame::Settled(Settled { event: *event, own }));
             }
             !is_here && *until > now.time
@@ -282,6 +298,21 @@ mod tests {
         assert_eq!(finish_tick(&mut late, at(600)), NOTHING);
         late.frame(at(600), link(2), pushed(9)).unwrap();
         assert_eq!(finish_tick(&mut late, at(600)), NOTHING, "they have given up");
+    }
+
+    #[test]
+    fn confirmed_event_is_unapplied_until_it_is_on_disk() {
+        let mut node = linked();
+        for n in [2, 3] {
+            node.frame(at(0), link(n), pushed(n)).unwrap();
+        }
+        node.frame(at(0), link(2), Frame::Settle(Settle { event: event(2, 1) })).unwrap();
+        node.poll_settled(at(0));
+        assert_eq!(Vec::from_iter(node.confirmed_unapplied().iter()), [(event(2, 1).log, 1)]);
+
+        finish_tick(&mut node, at(1));
+        node.poll_settled(at(1));
+        assert!(node.confirmed_unapplied().is_empty());
     }
 
     #[test]

@@ -3,6 +3,7 @@
 
 use std::collections::VecDeque;
 use std::net::IpAddr;
+use std::time::Duration;
 
 use chatty_core::chat::features::refusal_detail::RefusalDetail;
 use chatty_core::chat::features::{Feature, Tell as _};
@@ -12,11 +13,16 @@ use chatty_core::session::{Asked, Attach, Code, Item, Plain, Refused, Request, W
 use chatty_core::wire::Wire;
 use chatty_core::wire::framing::{self, LENGTH_BYTES};
 use tokio::runtime::Handle;
+use tokio::time::{sleep, timeout};
 
 use super::sessions::{Session, SessionOptions, SessionPermit, Sessions};
+use crate::inbox::InboxSender;
 
 /// When to retry after this server was unavailable.
 const RETRY_MS: u32 = 1000;
+/// How long a new session waits for changes that other servers have acknowledged, and how often it checks.
+const APPLY_LIMIT: Duration = Duration::from_secs(1);
+const APPLY_POLL: Duration = Duration::from_millis(2);
 
 /// Why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,6 +51,21 @@ impl Rejection {
     }
 }
 
+/// Waits until this server has applied the changes that other servers have acknowledged, such as a
+/// new or revoked token. They wait for it to receive a change, but not for its disk. Unlike other
+/// clients, an HTTP client can't say which events it has seen. Returns `None` if the server stops.
+async fn await_acknowledged_changes(inbox: &InboxSender) -> Option<()> {
+    let changes = inbox.request(|replica, _| replica.unapplied_changes()).await?;
+    let mut are_applied = changes.is_empty();
+    while !are_applied {
+        sleep(APPLY_POLL).await;
+        let changes = changes.clone();
+        are_applied =
+            inbox.request(move |replica, _| replica.durable().covers_all(&changes)).await?;
+    }
+    Some(())
+}
+
 /// A session that ends when it is dropped. No method has a timeout.
 pub struct LocalSession {
     session: Session,
@@ -62,6 +83,8 @@ impl LocalSession {
     /// Opens an unattended session for a client at this address. It never creates a guest.
     pub async fn open(sessions: &Sessions, from: IpAddr) -> Result<Self, Rejection> {
         let permit = sessions.acquire(from).map_err(|full| Rejection::unavailable(full.reason))?;
+        // A server with a stalled disk still answers from what it has.
+        let _ = timeout(APPLY_LIMIT, await_acknowledged_changes(&sessions.inbox)).await;
         let source = ClientSource { guests: GuestPolicy::Refused, from: Some(from) };
         let session = sessions.open(SessionOptions { deadline: None, source }).await;
         let session = Self {
