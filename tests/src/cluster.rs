@@ -415,7 +415,12 @@ impl TestCluster {
             let status = self.status();
             let linked = status.len() == self.servers && status.iter().all(|s| self.is_linked(s));
             let same = status.windows(2).all(|two| two[0]["rooms"] == two[1]["rooms"]);
-            let caught_up = status.iter().all(|s| s["lag"] == 0);
+            // Digests cover only messages, and `lag` only the events that a server has heard of.
+            let is_everywhere = |writer: &Value| {
+                let run = writer["origin"].as_str().unwrap_or_default();
+                status.iter().all(|s| s["vector"][run].as_u64() >= writer["vector"][run].as_u64())
+            };
+            let caught_up = status.iter().all(|s| s["lag"] == 0 && is_everywhere(s));
             (linked && same && caught_up).then_some(()).ok_or_else(|| format!("{status:?}"))
         });
     }

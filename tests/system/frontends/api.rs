@@ -157,8 +157,6 @@ fn token_ends_on_every_server_when_revoked_or_its_account_changes() {
     ann.ok(&["own", &cluster.owner_link()]);
     let ends = |expected: &str, action: &dyn Fn()| {
         let api = Api::of(&cluster, &bob);
-        // A server that lacks the token answers 503.
-        cluster.wait_converged();
         let mut streams = ["s1", "s2", "s3"].map(|server| api.on(server).events(None));
         action();
         for (stream, server) in streams.iter_mut().zip(cluster.names()) {

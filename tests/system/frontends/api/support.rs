@@ -21,6 +21,10 @@ impl<'a> Api<'a> {
     #[track_caller]
     pub fn of(cluster: &'a TestCluster, user: &TestUser) -> Self {
         let created = &user.ok(&["token", "create", "test"])[0];
+        if cluster.names().len() > 1 {
+            // The command skips a server that is slow to answer, as any can be on a busy machine.
+            cluster.wait_converged();
+        }
         let header = format!("Authorization: Bearer {}", created["token"].as_str().unwrap());
         Self { cluster, host: String::new(), headers: vec![header] }.on("s1")
     }
