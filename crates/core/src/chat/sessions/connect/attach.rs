@@ -177,9 +177,11 @@ impl Chat {
         }
         let invalid = |reason| refusal(SESSION, Why::Invalid, reason);
         attach.nick.as_deref().map_or(Ok(()), validate_nick).map_err(invalid)?;
-        // A suffix can make a room's name longer than users are allowed to type.
-        let check = |name: &str| {
-            validate_room(name).or_else(|cause| self.rooms.find(name).map(drop).ok_or(cause))
+        // A suffix can make a room's name longer than users are allowed to type. The client is not
+        // authenticated yet, so the result must not depend on which rooms exist.
+        let check = |name: &str| match name.rsplit_once('~') {
+            Some((base, _suffix)) if validate_room(base).is_ok() => Ok(()),
+            _ => validate_room(name),
         };
         attach.rooms.iter().try_for_each(|r| check(&r.room)).map_err(invalid)?;
         let horizon = now.wall_ms.saturating_add(node.clock.lead_max_ms());

@@ -22,8 +22,8 @@ use crate::types::event::{Body, Change, Merge, RoomCreate};
 use crate::types::id::{LinkId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key};
 use crate::wire::session::{
-    Attach, CLIENT_MINOR, CloseMode, ClosedWhy, Code, Item, Level, Mode, Opened, Request, Send,
-    by_id,
+    Attach, CLIENT_MINOR, CloseMode, ClosedWhy, Code, Item, Level, Mode, Opened, ROOM_CHARS_MAX,
+    Request, Send, by_id,
 };
 
 /// The last response, without its request number.
@@ -100,6 +100,31 @@ fn history_of_a_name_is_hidden_from_an_external_member() {
         answer(&world.exchange(id, send)).replace(name, "it")
     });
     assert!(gone == never && !never.is_empty(), "{gone}, {never}");
+}
+
+#[test]
+fn attach_checks_a_name_without_revealing_whether_its_room_exists() {
+    let (mut world, ann, _) = tea(1);
+    let (_, eve) = world.guest("eve");
+    let opened = |room: String| vec![Opened { room, since: Hlc::default() }];
+    let [existing, missing] = ["ä", "ö"].map(|letter| letter.repeat(ROOM_CHARS_MAX));
+    world.open(ann, &existing, Mode::Join);
+    let suffixed = |name: &str| format!("{name}~{:06x}", RoomId::public(name).bits() >> 104);
+    let decomposed = |letter| format!("{letter}\u{308}").repeat(ROOM_CHARS_MAX);
+
+    for (names, code) in [
+        ([suffixed(&existing), suffixed(&missing)], Code::BadToken),
+        (['a', 'o'].map(decomposed), Code::Invalid),
+    ] {
+        for name in names {
+            let id = world.attach(Attach { token: vec![1], rooms: opened(name), ..guest("x") });
+            assert_eq!(refused(&world.take(id))[0].1, code);
+        }
+    }
+
+    // A room that has gone must not keep its former members from connecting.
+    let id = world.again(&eve, opened(suffixed(&missing)));
+    assert_eq!(world.welcome(id).account, eve.account);
 }
 
 /// Sends a message to `tea` that was written at this Unix millisecond.
