@@ -193,7 +193,7 @@ impl Cluster {
     fn of_server(folder: &Path) -> Option<Self> {
         let placement = read_json::<Placement>(&folder.join(PLACEMENT_FILE));
         let url = placement.map(|it| it.url).or_else(|| read_json(&folder.join(SERVER_FILE)))?;
-        Self::parse_url(&url).ok()
+        Some(Self { folder: Some(folder.to_owned()), ..Self::parse_url(&url).ok()? })
     }
 
     /// Why the server in this folder, or else in a usual one, isn't serving, if it has left a reason.

@@ -164,6 +164,18 @@ fn servers_start_in_any_order() {
 }
 
 #[test]
+fn status_uses_the_host_names_in_a_given_server_folder() {
+    let cluster = TestCluster::up(1);
+    let folder = cluster.folder().join("volume");
+    let url = cluster.run_server_command_on("s1", "url", &[]).unwrap();
+    let url = url.trim().replace("127.0.0.1", "localhost");
+    fs::create_dir_all(folder.join("data")).unwrap();
+    fs::write(folder.join("data/cluster-url.json"), format!("{url:?}")).unwrap();
+    let status = cluster.user("ann").at(folder.to_str().unwrap()).ok(&["status"]);
+    assert_eq!(status[0]["address"], format!("localhost:{}", cluster.base_port()));
+}
+
+#[test]
 fn each_is_killed_at_every_step() {
     let mut servers = Servers::new();
     (2..=3).for_each(|n| servers.start(n, &[]));

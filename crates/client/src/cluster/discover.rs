@@ -47,9 +47,9 @@ impl Cluster {
         learned.update(&newest.serving, reached);
         // A given address may be the only one that works from here, but a name in a URL may lead to any server,
         // unless this machine's server uses it for a peer.
-        let peers = Vec::from_iter(
-            server_folders().filter_map(|it| Self::of_server(&it)).flat_map(|it| it.seeds),
-        );
+        let folders = server_folders().chain(self.folder.clone());
+        let local = folders.filter_map(|folder| Self::of_server(&folder));
+        let peers = Vec::from_iter(local.flat_map(|cluster| cluster.seeds));
         let is_of_one_server = |addr: &String| {
             addr.parse::<SocketAddr>().is_ok() || !self.seeds.contains(addr) || peers.contains(addr)
         };
