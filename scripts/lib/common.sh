@@ -123,13 +123,16 @@ are_programs_new() {
       "$root/web/built" -newer "$stamp" -print -quit) ]]
 }
 
+# The features that the tests add to the programs' crates.
+test_features=chatty-view/ts,chatty-media/kit
+
 # Runs a Cargo command on the whole workspace in the `release` profile. These commands share one build, because they
-# all select the same features. `ts` is the only one that the tests would add.
+# all select the same features.
 workspace_cargo() { # [nextest] COMMAND [ARGUMENT…]
   local words=1
   [[ $1 != nextest ]] || words=2
   (cd "$root" && RUSTC_WORKSPACE_WRAPPER=$root/scripts/lib/rustc \
-    cargo "${@:1:words}" --release --locked --workspace --features chatty-view/ts "${@:words+1}")
+    cargo "${@:1:words}" --release --locked --workspace --features "$test_features" "${@:words+1}")
 }
 
 # Builds targets in the chosen profile. Only `release` adds the features that the tests need.
