@@ -1,5 +1,5 @@
-//! Earlier versions as recorded by `tests/released.sh`: the released programs, and the data that
-//! each wrote.
+//! Earlier versions: the data that `tests/released.sh` recorded, and the programs that
+//! `scripts/dev released` provides.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -17,7 +17,7 @@ use crate::server::Server;
 const BASE_PORT: u16 = 7900;
 const SERVERS: u16 = 3;
 
-/// A release whose programs and data are recorded.
+/// A release whose data is recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Release {
     /// Commit 2919afb: data format 2.
@@ -28,15 +28,17 @@ pub enum Release {
     Third,
     /// Commit b1584473, version 0.3.0: data format 5.
     Fourth,
+    /// Commit 8dd73ffa, version 0.4.0: data format 6.
+    Fifth,
 }
 
 impl Release {
     /// All releases, oldest first.
-    pub const ALL: [Self; 4] = [Self::First, Self::Second, Self::Third, Self::Fourth];
+    pub const ALL: [Self; 5] = [Self::First, Self::Second, Self::Third, Self::Fourth, Self::Fifth];
     /// The newest release. Slow tests use only this one in CI.
-    pub const LAST: Self = Self::Fourth;
+    pub const LAST: Self = Self::Fifth;
     /// The releases before [`Self::LAST`], for the long tests.
-    pub const OLDER: [Self; 3] = [Self::First, Self::Second, Self::Third];
+    pub const OLDER: [Self; 4] = [Self::First, Self::Second, Self::Third, Self::Fourth];
     /// The releases of version 0.1.0.
     pub const V0_1: [Self; 2] = [Self::First, Self::Second];
 
@@ -47,6 +49,7 @@ impl Release {
             Self::Second => "bc1c0b14",
             Self::Third => "6059e71f",
             Self::Fourth => "b1584473",
+            Self::Fifth => "8dd73ffa",
         }
     }
 
@@ -56,88 +59,65 @@ impl Release {
         std::fs::read_to_string(recording(self.commit()).join(file)).expect("it is recorded")
     }
 
-    /// What its programs wrote in the `data` scenario.
-    pub const fn data(self) -> ReleaseFixture {
-        match self {
-            Self::First => ReleaseFixture::Release,
-            Self::Second => ReleaseFixture::SecondRelease,
-            Self::Third => ReleaseFixture::ThirdRelease,
-            Self::Fourth => ReleaseFixture::FourthRelease,
-        }
+    /// What its programs wrote in a scenario of `tests/recording`.
+    pub const fn sample(self, scenario: &'static str) -> ReleaseFixture {
+        ReleaseFixture { release: Some(self), scenario }
     }
 
-    /// Unpacks its programs below `folder` and returns their folder. Where they can't run, prints a
-    /// notice and returns `None`.
-    pub fn programs(self, folder: &Path) -> Option<PathBuf> {
-        if !cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")) {
-            eprintln!("not run here: the released programs are for Linux with glibc on x86_64");
-            return None;
-        }
-        let programs = folder.join(format!("released-{}", self.commit()));
-        unpack(&format!("{}/programs.tar.xz", self.commit()), &programs);
-        Some(programs)
+    /// The sample that every release has: rooms, messages, accounts, an outbox and a backup.
+    pub const fn data(self) -> ReleaseFixture {
+        self.sample("data")
+    }
+
+    /// The folder of its programs.
+    ///
+    /// # Panics
+    /// If `scripts/dev released` has not provided them.
+    #[track_caller]
+    pub fn programs(self) -> PathBuf {
+        let commit = self.commit();
+        let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
+        let programs = repository().join(target).join("released").join(commit);
+        assert!(
+            programs.is_dir(),
+            "this test needs a release: run `scripts/dev released {commit}`"
+        );
+        programs
     }
 }
 
 /// The data that an earlier version wrote in a scenario of `tests/released.sh`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ReleaseFixture {
-    /// Rooms, messages, accounts, an outbox and a backup, written by the first release.
-    Release,
-    /// The same, written by the second release.
-    SecondRelease,
-    /// What format 3 added, written when that format was introduced. It has no backup.
-    Format3,
-    /// What format 3 added, written by the second release.
-    SecondReleaseFormat3,
-    /// What format 4 added, written when that format was introduced.
-    Format4,
-    /// What format 5 added, written when that format was introduced.
-    Format5,
-    /// What format 6 added, written by 0.4.0.
-    Format6,
-    /// The same as [`Self::Release`], written by 0.2.0.
-    ThirdRelease,
-    /// What format 3 added, written by 0.2.0.
-    ThirdReleaseFormat3,
-    /// What format 4 added, written by 0.2.0.
-    ThirdReleaseFormat4,
-    /// A small cluster that 0.2.0 made with `new` and `join`, and its backup.
-    ThirdReleaseRoster,
-    /// The same as [`Self::Release`], written by 0.3.0.
-    FourthRelease,
-    /// What format 3 added, written by 0.3.0.
-    FourthReleaseFormat3,
-    /// What format 4 added, written by 0.3.0.
-    FourthReleaseFormat4,
-    /// What format 5 added, written by 0.3.0.
-    FourthReleaseFormat5,
-    /// A small cluster that 0.3.0 made with `new` and `join`, and its backup.
-    FourthReleaseRoster,
+pub struct ReleaseFixture {
+    release: Option<Release>,
+    scenario: &'static str,
 }
 
 impl ReleaseFixture {
+    /// A sample that was recorded between releases, when its format was introduced.
+    pub const fn unreleased(scenario: &'static str) -> Self {
+        Self { release: None, scenario }
+    }
+
     /// The path of its two files in `tests/released`, without the extension.
-    const fn stem(self) -> &'static str {
-        match self {
-            Self::Release => "2919afb/data",
-            Self::SecondRelease => "bc1c0b14/data",
-            Self::Format3 => "format-3",
-            Self::SecondReleaseFormat3 => "bc1c0b14/format-3",
-            Self::Format4 => "format-4",
-            Self::Format5 => "format-5",
-            Self::Format6 => "format-6",
-            Self::ThirdRelease => "6059e71f/data",
-            Self::ThirdReleaseFormat3 => "6059e71f/format-3",
-            Self::ThirdReleaseFormat4 => "6059e71f/format-4",
-            Self::ThirdReleaseRoster => "6059e71f/roster",
-            Self::FourthRelease => "b1584473/data",
-            Self::FourthReleaseFormat3 => "b1584473/format-3",
-            Self::FourthReleaseFormat4 => "b1584473/format-4",
-            Self::FourthReleaseFormat5 => "b1584473/format-5",
-            Self::FourthReleaseRoster => "b1584473/roster",
+    fn stem(self) -> String {
+        match self.release {
+            Some(release) => format!("{}/{}", release.commit(), self.scenario),
+            None => self.scenario.to_owned(),
         }
     }
+}
+
+/// Names for some samples. New tests use [`Release::sample`].
+#[allow(missing_docs, non_upper_case_globals)]
+impl ReleaseFixture {
+    pub const Release: Self = Release::First.data();
+    pub const SecondReleaseFormat3: Self = Release::Second.sample("format-3");
+    pub const ThirdReleaseFormat3: Self = Release::Third.sample("format-3");
+    pub const ThirdReleaseFormat4: Self = Release::Third.sample("format-4");
+    pub const ThirdReleaseRoster: Self = Release::Third.sample("roster");
+    pub const FourthReleaseFormat5: Self = Release::Fourth.sample("format-5");
+    pub const FourthReleaseRoster: Self = Release::Fourth.sample("roster");
 }
 
 /// A command that was run against the earlier version, with its user and output.
@@ -230,11 +210,6 @@ fn unpack(archive: &str, to: &Path) {
         .output()
         .expect("bash runs");
     assert!(done.status.success(), "{archive}: {}", String::from_utf8_lossy(&done.stderr));
-}
-
-/// The programs of the first release, which lacks owners, passwords, pins and bans: see [`Release::programs`].
-pub fn released_programs(folder: &Path) -> Option<PathBuf> {
-    Release::First.programs(folder)
 }
 
 impl TestCluster {

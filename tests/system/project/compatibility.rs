@@ -12,6 +12,7 @@ use chatty_tests::{
 use serde_json::Value;
 
 mod browser_storage;
+mod coverage;
 mod credentials;
 mod http_api;
 
@@ -62,35 +63,44 @@ fn assert_data_and_accounts_open(release: Release) {
 
 #[test]
 fn format_3_data_opens_complete() {
-    assert_every_disk_of_format_3_opens(ReleaseFixture::Format3);
+    assert_every_disk_of_format_3_opens(ReleaseFixture::unreleased("format-3"));
 }
 
 #[test]
 fn format_3_data_from_last_release_opens_complete() {
-    assert_every_disk_of_format_3_opens(ReleaseFixture::FourthReleaseFormat3);
+    assert_every_disk_of_format_3_opens(Release::LAST.sample("format-3"));
 }
 
 #[test]
 fn format_4_data_opens_complete() {
-    assert_every_disk_of_format_4_opens(ReleaseFixture::Format4);
+    assert_every_disk_of_format_4_opens(ReleaseFixture::unreleased("format-4"));
 }
 
 #[test]
 fn format_4_data_from_last_release_opens_complete() {
-    assert_every_disk_of_format_4_opens(ReleaseFixture::FourthReleaseFormat4);
+    assert_every_disk_of_format_4_opens(Release::LAST.sample("format-4"));
 }
 
 #[test]
 fn format_5_data_opens_complete() {
-    let cluster = TestCluster::from_fixture(ReleaseFixture::Format5);
+    let sample = ReleaseFixture::unreleased("format-5");
+    let cluster = TestCluster::from_fixture(sample);
     cluster.ok(&["start", "s2"]);
-    cluster.assert_recorded_queries(ReleaseFixture::Format5, "s2");
-    assert_backup_restores(ReleaseFixture::Format5);
+    cluster.assert_recorded_queries(sample, "s2");
+    assert_backup_restores(sample);
 }
 
 #[test]
 fn format_5_data_from_last_release_opens_complete() {
-    let sample = ReleaseFixture::FourthReleaseFormat5;
+    assert_every_disk_and_the_backup_open(Release::LAST.sample("format-5"));
+}
+
+#[test]
+fn extras_from_last_release_open_complete() {
+    assert_every_disk_and_the_backup_open(Release::LAST.sample("extras"));
+}
+
+fn assert_every_disk_and_the_backup_open(sample: ReleaseFixture) {
     let cluster = TestCluster::from_fixture(sample);
     for server in cluster.names() {
         cluster.ok(&["start", &server]);
@@ -102,9 +112,18 @@ fn format_5_data_from_last_release_opens_complete() {
 
 #[test]
 fn format_6_data_opens_complete() {
-    let cluster = TestCluster::from_fixture(ReleaseFixture::Format6);
+    assert_format_6_opens(ReleaseFixture::unreleased("format-6"));
+}
+
+#[test]
+fn format_6_data_from_last_release_opens_complete() {
+    assert_format_6_opens(Release::LAST.sample("format-6"));
+}
+
+fn assert_format_6_opens(sample: ReleaseFixture) {
+    let cluster = TestCluster::from_fixture(sample);
     let _servers = start_a_minute_after_the_recording(&cluster);
-    cluster.assert_recorded_queries(ReleaseFixture::Format6, "s3");
+    cluster.assert_recorded_queries(sample, "s3");
 
     let ann = cluster.user("ann").on("s3");
     assert_eq!(Vec::from_iter(ann.ok(&["scheduled"]).iter().map(text)), ["mind the step"]);
@@ -118,7 +137,7 @@ fn format_6_data_opens_complete() {
     let poll = reminders[0]["message"]["mid"].as_str().expect("a reminder");
     let votes = get(&format!("/rooms/lobby/messages/{poll}/votes"));
     assert_eq!([0, 1].map(|option| votes["options"][option]["votes"].clone()), [0, 1], "{votes}");
-    assert_backup_restores(ReleaseFixture::Format6);
+    assert_backup_restores(sample);
 }
 
 fn start_a_minute_after_the_recording(cluster: &TestCluster) -> [Server; 3] {
@@ -133,7 +152,7 @@ fn start_a_minute_after_the_recording(cluster: &TestCluster) -> [Server; 3] {
 
 #[test]
 fn recorded_invitations_stay_revoked_until_they_expire() {
-    assert_invitations_stay_revoked(ReleaseFixture::FourthReleaseFormat4);
+    assert_invitations_stay_revoked(Release::LAST.sample("format-4"));
 }
 
 fn assert_invitations_stay_revoked(sample: ReleaseFixture) {
@@ -153,7 +172,7 @@ fn assert_invitations_stay_revoked(sample: ReleaseFixture) {
 
 #[test]
 fn released_roster_opens_and_can_replace_a_server() {
-    assert_roster_opens_and_can_replace_a_server(ReleaseFixture::FourthReleaseRoster);
+    assert_roster_opens_and_can_replace_a_server(Release::LAST.sample("roster"));
 }
 
 fn assert_roster_opens_and_can_replace_a_server(sample: ReleaseFixture) {
@@ -173,7 +192,7 @@ fn assert_roster_opens_and_can_replace_a_server(sample: ReleaseFixture) {
 
 #[test]
 fn released_backup_with_roster_recovers_with_new_keys() {
-    assert_backup_recovers_with_new_keys(ReleaseFixture::FourthReleaseRoster);
+    assert_backup_recovers_with_new_keys(Release::LAST.sample("roster"));
 }
 
 fn assert_backup_recovers_with_new_keys(sample: ReleaseFixture) {
@@ -263,8 +282,8 @@ fn assert_outbox_is_sent_once(release: Release) {
 
 #[test]
 fn released_backup_restores_cluster_after_total_loss() {
-    assert_backup_restores(ReleaseFixture::FourthRelease);
-    assert_backup_restores(ReleaseFixture::FourthReleaseFormat3);
+    assert_backup_restores(Release::LAST.data());
+    assert_backup_restores(Release::LAST.sample("format-3"));
 }
 
 fn assert_backup_restores(sample: ReleaseFixture) {
@@ -290,19 +309,15 @@ fn assert_backup_restores(sample: ReleaseFixture) {
 
 #[test]
 fn current_and_released_clients_and_servers_interoperate() {
-    for sample in [
-        ReleaseFixture::FourthReleaseFormat3,
-        ReleaseFixture::FourthReleaseFormat4,
-        ReleaseFixture::FourthReleaseFormat5,
-        ReleaseFixture::FourthReleaseRoster,
-    ] {
-        assert_interoperates(Release::Fourth, sample);
+    for scenario in ["format-3", "format-4", "format-5", "format-6", "roster", "extras"] {
+        assert_interoperates(Release::LAST, scenario);
     }
 }
 
-fn assert_interoperates(release: Release, sample: ReleaseFixture) {
+fn assert_interoperates(release: Release, scenario: &'static str) {
+    let sample = release.sample(scenario);
     let cluster = TestCluster::from_fixture(sample);
-    let Some(released) = release.programs(cluster.folder()) else { return };
+    let released = release.programs();
     let servers = cluster.run_all_of(&released);
     cluster.assert_recorded_queries(sample, "s1");
 
@@ -322,7 +337,7 @@ fn program_of(cluster: &TestCluster, server: &str) -> PathBuf {
 /// `load_time` afterwards. No message may be lost or duplicated.
 fn assert_rolling_upgrade(release: Release, load_time: Duration) {
     let cluster = TestCluster::down(3);
-    let Some(released) = release.programs(cluster.folder()) else { return };
+    let released = release.programs();
     let _servers = if Release::V0_1.contains(&release) {
         cluster.start_all_of(&released)
     } else {
@@ -392,105 +407,171 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn data_and_accounts_of_older_releases_open_unchanged() {
         Release::OLDER.into_iter().for_each(assert_data_and_accounts_open);
     }
 
     #[test]
+    #[ignore = "long"]
     fn outboxes_of_older_releases_are_sent_once() {
         Release::OLDER.into_iter().for_each(assert_outbox_is_sent_once);
     }
 
     #[test]
+    #[ignore = "long"]
     fn older_invitations_stay_revoked_until_they_expire() {
-        assert_invitations_stay_revoked(ReleaseFixture::Format4);
-        assert_invitations_stay_revoked(ReleaseFixture::ThirdReleaseFormat4);
+        assert_invitations_stay_revoked(ReleaseFixture::unreleased("format-4"));
+        assert_invitations_stay_revoked(Release::Third.sample("format-4"));
+        assert_invitations_stay_revoked(Release::Fourth.sample("format-4"));
     }
 
     #[test]
+    #[ignore = "long"]
     fn roster_of_third_release_opens_and_can_replace_a_server() {
-        assert_roster_opens_and_can_replace_a_server(ReleaseFixture::ThirdReleaseRoster);
+        assert_roster_opens_and_can_replace_a_server(Release::Third.sample("roster"));
     }
 
     #[test]
+    #[ignore = "long"]
+    fn roster_of_fourth_release_opens_and_can_replace_a_server() {
+        assert_roster_opens_and_can_replace_a_server(Release::Fourth.sample("roster"));
+    }
+
+    #[test]
+    #[ignore = "long"]
     fn backup_of_third_release_recovers_with_new_keys() {
-        assert_backup_recovers_with_new_keys(ReleaseFixture::ThirdReleaseRoster);
+        assert_backup_recovers_with_new_keys(Release::Third.sample("roster"));
     }
 
     #[test]
+    #[ignore = "long"]
+    fn backup_of_fourth_release_recovers_with_new_keys() {
+        assert_backup_recovers_with_new_keys(Release::Fourth.sample("roster"));
+    }
+
+    #[test]
+    #[ignore = "long"]
     fn backups_of_older_releases_restore_cluster_after_total_loss() {
         for sample in [
-            ReleaseFixture::Release,
-            ReleaseFixture::SecondRelease,
-            ReleaseFixture::SecondReleaseFormat3,
-            ReleaseFixture::ThirdRelease,
-            ReleaseFixture::ThirdReleaseFormat3,
+            Release::First.data(),
+            Release::Second.data(),
+            Release::Second.sample("format-3"),
+            Release::Third.data(),
+            Release::Third.sample("format-3"),
+            Release::Fourth.data(),
+            Release::Fourth.sample("format-3"),
         ] {
             assert_backup_restores(sample);
         }
     }
 
     #[test]
+    #[ignore = "long"]
     fn current_and_older_clients_and_servers_interoperate() {
         let samples = [
-            (Release::First, ReleaseFixture::Release),
-            (Release::Second, ReleaseFixture::SecondRelease),
-            (Release::Second, ReleaseFixture::SecondReleaseFormat3),
-            (Release::Third, ReleaseFixture::ThirdReleaseFormat3),
-            (Release::Third, ReleaseFixture::ThirdReleaseFormat4),
-            (Release::Third, ReleaseFixture::ThirdReleaseRoster),
+            (Release::First, "data"),
+            (Release::Second, "data"),
+            (Release::Second, "format-3"),
+            (Release::Third, "format-3"),
+            (Release::Third, "format-4"),
+            (Release::Third, "roster"),
+            (Release::Fourth, "format-3"),
+            (Release::Fourth, "format-4"),
+            (Release::Fourth, "format-5"),
+            (Release::Fourth, "roster"),
         ];
-        for (release, sample) in samples {
-            assert_interoperates(release, sample);
+        for (release, scenario) in samples {
+            assert_interoperates(release, scenario);
         }
     }
 
     #[test]
+    #[ignore = "long"]
     fn format_3_data_from_second_release_opens_complete() {
-        assert_every_disk_of_format_3_opens(ReleaseFixture::SecondReleaseFormat3);
+        assert_every_disk_of_format_3_opens(Release::Second.sample("format-3"));
     }
 
     #[test]
+    #[ignore = "long"]
     fn format_3_data_from_third_release_opens_complete() {
-        assert_every_disk_of_format_3_opens(ReleaseFixture::ThirdReleaseFormat3);
+        assert_every_disk_of_format_3_opens(Release::Third.sample("format-3"));
     }
 
     #[test]
+    #[ignore = "long"]
+    fn format_3_data_from_fourth_release_opens_complete() {
+        assert_every_disk_of_format_3_opens(Release::Fourth.sample("format-3"));
+    }
+
+    #[test]
+    #[ignore = "long"]
     fn format_4_data_from_third_release_opens_complete() {
-        assert_every_disk_of_format_4_opens(ReleaseFixture::ThirdReleaseFormat4);
+        assert_every_disk_of_format_4_opens(Release::Third.sample("format-4"));
     }
 
     #[test]
+    #[ignore = "long"]
+    fn format_4_data_from_fourth_release_opens_complete() {
+        assert_every_disk_of_format_4_opens(Release::Fourth.sample("format-4"));
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn format_5_data_from_fourth_release_opens_complete() {
+        assert_every_disk_and_the_backup_open(Release::Fourth.sample("format-5"));
+    }
+
+    #[test]
+    #[ignore = "long"]
     fn rolling_upgrade_from_third_release_under_load() {
         assert_rolling_upgrade(Release::Third, Duration::ZERO);
     }
 
     #[test]
+    #[ignore = "long"]
+    fn rolling_upgrade_from_fourth_release_under_load() {
+        assert_rolling_upgrade(Release::Fourth, Duration::ZERO);
+    }
+
+    #[test]
+    #[ignore = "long"]
     fn rolling_upgrade_from_second_release_under_load() {
         assert_rolling_upgrade(Release::Second, Duration::ZERO);
     }
 
     #[test]
+    #[ignore = "long"]
     fn rolling_upgrade_from_first_release_under_load() {
         assert_rolling_upgrade(Release::First, Duration::ZERO);
     }
 
     #[test]
+    #[ignore = "long"]
     fn rolling_upgrade_during_two_minutes_of_load() {
         assert_rolling_upgrade(Release::LAST, Duration::from_secs(60));
     }
 
     #[test]
+    #[ignore = "long"]
     fn rolling_upgrade_from_third_release_during_two_minutes_of_load() {
         assert_rolling_upgrade(Release::Third, Duration::from_secs(60));
     }
 
     #[test]
+    #[ignore = "long"]
+    fn rolling_upgrade_from_fourth_release_during_two_minutes_of_load() {
+        assert_rolling_upgrade(Release::Fourth, Duration::from_secs(60));
+    }
+
+    #[test]
+    #[ignore = "long"]
     fn rolling_upgrade_from_second_release_during_two_minutes_of_load() {
         assert_rolling_upgrade(Release::Second, Duration::from_secs(60));
     }
 
     #[test]
+    #[ignore = "long"]
     fn rolling_upgrade_from_first_release_during_two_minutes_of_load() {
         assert_rolling_upgrade(Release::First, Duration::from_secs(60));
     }

@@ -32,8 +32,8 @@ fn assert_settings_survived(page: &Page<'_>) {
     page.wait_for_selector("label:has-text('Dark'):has(:checked)");
 }
 
-/// Uses the web app of 0.3.0, and stops its server.
-fn use_fourth_release(page: Page<'_>, cluster: &TestCluster) {
+/// Uses the web app of 0.3.0 or 0.4.0, and stops its server.
+fn use_released_app(page: Page<'_>, cluster: &TestCluster) {
     const FIELD: &str = ".composer textarea";
     page.fill("Your name", "ann");
     page.press("Enter");
@@ -69,12 +69,16 @@ fn use_fourth_release(page: Page<'_>, cluster: &TestCluster) {
 
 #[test]
 fn login_draft_outbox_cache_and_settings_survive_an_upgrade() {
+    assert_storage_survives_an_upgrade(Release::LAST);
+}
+
+fn assert_storage_survives_an_upgrade(release: Release) {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::down(1);
-    let Some(released) = Release::Fourth.programs(cluster.folder()) else { return };
+    let released = release.programs();
     cluster.start_with_roster_of(&released);
     let address = cluster.web_address("s1");
-    use_fourth_release(browser.open("ann", &address), &cluster);
+    use_released_app(browser.open("ann", &address), &cluster);
 
     cluster.start_all();
     browser.open("ann", &format!("{address}/live")).evaluate(INSTALL_WORKER);
@@ -125,10 +129,11 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn login_draft_unsent_message_and_settings_of_third_release_survive_an_upgrade() {
         let Some(browser) = Browser::start() else { return };
         let cluster = TestCluster::down(1);
-        let Some(released) = Release::Third.programs(cluster.folder()) else { return };
+        let released = Release::Third.programs();
         cluster.start_with_roster_of(&released);
         use_third_release(browser.open("ann", &cluster.web_address("s1")), &cluster);
 
@@ -140,5 +145,11 @@ mod long {
         let history = cluster.history("s1", ROOM);
         assert_eq!(history[0]["account"], history[1]["account"]);
         assert_settings_survived(&page);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn login_draft_outbox_cache_and_settings_of_fourth_release_survive_an_upgrade() {
+        assert_storage_survives_an_upgrade(Release::Fourth);
     }
 }

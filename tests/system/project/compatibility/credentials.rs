@@ -1,4 +1,4 @@
-//! The credentials of 0.3.0, during and after an upgrade.
+//! The credentials of a release, during and after an upgrade.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::Stdio;
@@ -20,8 +20,12 @@ fn field(objects: &[Value], key: &str) -> String {
 
 #[test]
 fn released_credentials_keep_their_documented_rights_during_a_rolling_upgrade() {
+    assert_credentials_keep_their_rights(Release::LAST);
+}
+
+fn assert_credentials_keep_their_rights(release: Release) {
     let cluster = TestCluster::down(3);
-    let Some(released) = Release::Fourth.programs(cluster.folder()) else { return };
+    let released = release.programs();
     cluster.start_with_roster_of(&released);
     let device = |name: &str, nick| {
         TestUser::new(&cluster.folder().join(name), &cluster.dir().to_string_lossy(), nick)
@@ -66,37 +70,48 @@ fn released_credentials_keep_their_documented_rights_during_a_rolling_upgrade() 
     check("s3", true);
 }
 
-#[test]
-fn device_that_an_app_password_approved_at_a_released_server_ends_with_the_upgrade() {
-    let cluster = TestCluster::down(3);
-    let Some(released) = Release::Fourth.programs(cluster.folder()) else { return };
-    cluster.start_with_roster_of(&released);
-    let [desk, irc, stolen] = ["desk", "irc", "stolen"].map(|name| {
-        TestUser::new(&cluster.folder().join(name), &cluster.dir().to_string_lossy(), "ann")
-            .with_programs(&released)
-    });
-    with_password(&desk, &["register"], PASSWORD);
-    cluster.wait_converged();
-    cluster.ok(&["stop", "s3"]);
-    let app_password = field(&desk.on("s1").ok(&["app-password", "irssi"]), "password");
-    with_password(&irc.on("s1"), &["login", "ann"], &app_password);
-    cluster.ok(&["stop", "s1", "s2"]);
+mod long {
+    use super::*;
 
-    let mut behind = cluster.server("s3").with(&released).started(&[]);
-    let mut login = stolen.on("s3").command(&["login", "--approve"]);
-    let mut login = login.stdout(Stdio::piped()).spawn().unwrap();
-    let mut printed = BufReader::new(login.stdout.take().unwrap()).lines();
-    let code = printed.next().unwrap().unwrap();
-    eventually("0.3.0 accepts the approval", LONG, || {
-        let ran = irc.on("s3").run(&["approve", &code, "--yes"]);
-        ran.status.success().then_some(()).ok_or(ran.errors)
-    });
-    assert!(login.wait().unwrap().success());
-    behind.stop().unwrap();
+    #[test]
+    #[ignore = "long"]
+    fn credentials_of_fourth_release_keep_their_documented_rights() {
+        assert_credentials_keep_their_rights(Release::Fourth);
+    }
 
-    cluster.start_all();
-    cluster.wait_converged();
-    stolen.refused(&["rooms"]);
-    irc.ok(&["rooms"]);
-    assert_eq!(desk.ok(&["devices"]).len(), 2);
+    #[test]
+    #[ignore = "long"]
+    fn device_that_an_app_password_approved_at_a_released_server_ends_with_the_upgrade() {
+        let cluster = TestCluster::down(3);
+        let released = Release::Fourth.programs();
+        cluster.start_with_roster_of(&released);
+        let [desk, irc, stolen] = ["desk", "irc", "stolen"].map(|name| {
+            TestUser::new(&cluster.folder().join(name), &cluster.dir().to_string_lossy(), "ann")
+                .with_programs(&released)
+        });
+        with_password(&desk, &["register"], PASSWORD);
+        cluster.wait_converged();
+        cluster.ok(&["stop", "s3"]);
+        let app_password = field(&desk.on("s1").ok(&["app-password", "irssi"]), "password");
+        with_password(&irc.on("s1"), &["login", "ann"], &app_password);
+        cluster.ok(&["stop", "s1", "s2"]);
+
+        let mut behind = cluster.server("s3").with(&released).started(&[]);
+        let mut login = stolen.on("s3").command(&["login", "--approve"]);
+        let mut login = login.stdout(Stdio::piped()).spawn().unwrap();
+        let mut printed = BufReader::new(login.stdout.take().unwrap()).lines();
+        let code = printed.next().unwrap().unwrap();
+        eventually("0.3.0 accepts the approval", LONG, || {
+            let ran = irc.on("s3").run(&["approve", &code, "--yes"]);
+            ran.status.success().then_some(()).ok_or(ran.errors)
+        });
+        assert!(login.wait().unwrap().success());
+        behind.stop().unwrap();
+
+        cluster.start_all();
+        cluster.wait_converged();
+        stolen.refused(&["rooms"]);
+        irc.ok(&["rooms"]);
+        assert_eq!(desk.ok(&["devices"]).len(), 2);
+    }
 }

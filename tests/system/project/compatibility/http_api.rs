@@ -1,6 +1,6 @@
 //! Programs that were written for a released HTTP API keep working.
 
-use chatty_tests::{Release, ReleaseFixture, TestCluster, http_request};
+use chatty_tests::{Release, TestCluster, http_request};
 use serde_json::{Value, json};
 
 fn string(value: &Value) -> &str {
@@ -54,14 +54,20 @@ fn matches(now: &Value, then: &Value, varying: &[Value]) -> bool {
 
 #[test]
 fn recorded_requests_get_the_recorded_responses() {
-    assert_recorded_responses(Release::Fourth, ReleaseFixture::FourthReleaseRoster);
+    assert_recorded_responses(Release::LAST, "roster", "http.jsonl");
 }
 
-fn assert_recorded_responses(release: Release, sample: ReleaseFixture) {
-    let cluster = TestCluster::from_fixture(sample);
-    cluster.start_all();
+#[test]
+fn recorded_polls_previews_and_profiles_are_unchanged() {
+    assert_recorded_responses(Release::LAST, "extras", "extras-http.jsonl");
+}
+
+fn assert_recorded_responses(release: Release, scenario: &'static str, requests: &str) {
+    let cluster = TestCluster::from_fixture(release.sample(scenario));
+    // Some requests name a time that must be in the future.
+    let _servers = super::start_a_minute_after_the_recording(&cluster);
     cluster.wait_converged();
-    for exchange in release.read("http.jsonl").lines().map(parse) {
+    for exchange in release.read(requests).lines().map(parse) {
         let [method, path, body] = ["method", "path", "body"].map(|key| string(&exchange[key]));
         let headers: Vec<&str> = items(&exchange["headers"]).iter().map(string).collect();
         let url = cluster.web_address("s1") + path;
@@ -144,7 +150,7 @@ fn description_is_compatible_with_the_released_one() {
     let cluster = TestCluster::up(1);
     let url = cluster.web_address("s1") + "/api/v1/openapi.json";
     let current = &http_request("GET", &url, &[], b"").ok();
-    for release in [Release::Third, Release::Fourth] {
+    for release in [Release::Third, Release::Fourth, Release::LAST] {
         let released = &parse(&release.read("openapi.json"));
         assert_eq!(Descriptions { current, released }.check(), Ok(()), "{release:?}");
     }
@@ -175,7 +181,14 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn requests_of_third_release_get_the_recorded_responses() {
-        assert_recorded_responses(Release::Third, ReleaseFixture::ThirdReleaseRoster);
+        assert_recorded_responses(Release::Third, "roster", "http.jsonl");
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn requests_of_fourth_release_get_the_recorded_responses() {
+        assert_recorded_responses(Release::Fourth, "roster", "http.jsonl");
     }
 }

@@ -1,0 +1,330 @@
+# shellcheck shell=bash disable=SC2034,SC2154  # the parts of tests/released.sh share their variables
+# A scenario starts with three empty, running servers. It writes its queries to $work/queries.jsonl and ends the servers.
+
+# Everything that the first release could do.
+scenario_data() {
+  {
+    as ann join lobby
+    as ann topic lobby 'Tea at five ☕'
+    as bob join lobby
+    as carl join lobby
+    as ann op lobby bob
+    for i in {1..20}; do
+      printf 'line %s\n' "$i" | as ann --server s1 send lobby --stdin
+      as bob --server s2 send lobby "answer $i"
+    done
+    as carl --server s3 send lobby $'two\nlines, a tab\t, and żółć 漢字 🎉'
+    as carl send lobby "$(printf 'long %.0s' {1..800})"
+    as bob kick lobby carl 'too long'
+    as carl nick karl
+    as ann dm bob 'between us'
+    as bob dm ann 'nobody else reads this'
+    # A second run of a server, and with it a second log.
+    stop 2
+    as ann send lobby 'while s2 is away'
+    start 2
+    wait_converged
+    as bob --server s2 send lobby 's2 is back'
+    as bob join tips
+    as bob keep tips --messages 3
+    for i in {1..3}; do as bob send tips "tip $i"; done
+  } >/dev/null
+  wait_converged
+
+  # Messages that the servers accept after the sender has exited, so the outbox has no acknowledgement.
+  start_sender
+  send_line 'heard' '"line":1,.*"replicated"'
+  kill -STOP "${pids[@]}"
+  send_line 'under way 1' '"upto":2}'
+  send_line 'under way 2' '"upto":3}'
+  kill_sender
+  kill -CONT "${pids[@]}"
+  until as bob history lobby | grep -q 'under way 2'; do sleep 0.05; done
+  wait_converged
+
+  back_up
+  {
+    query ann history lobby --last 1000
+    query ann history @bob --last 1000
+    query bob history tips --last 1000
+    query ann who lobby
+    query ann topic lobby
+    query ann rooms
+  } >"$work/queries.jsonl"
+
+  stop_all
+  # Messages that no server has received.
+  start_sender
+  send_line 'nobody listens 1' '"upto":1}'
+  send_line 'nobody listens 2' '"upto":2}'
+  kill_sender
+}
+
+# One of each kind of state that format 3 added.
+scenario_format_3() {
+  at=(--server s1) # one server sees every command, so it is never behind
+  {
+    "$work/programs/chatty-server" owner --dir cluster | as ann own
+    for nick in ann bob carl dora eve; do as "$nick" join lobby; done
+    for room in tips shed cellar attic; do as ann join "$room"; done
+
+    tea=$(mid_of ann lobby 'tea is at five')
+    cups=$(mid_of bob lobby 'bring cups')
+    as ann pin lobby "$tea"
+    as ann pin lobby "$cups"
+    as ann unpin lobby "$cups"
+    as ann ban lobby carl 'too loud'
+    as ann quiet lobby dora
+    as ann suspend eve spam
+
+    as ann send shed 'mind the step'
+    as ann rename shed loft
+    as bob join loft
+    as ann hand-over loft bob
+    as ann send cellar 'nobody reads this again'
+    as ann delete cellar
+    as bob group carl dora --name den
+    as ann room attic --invited --writers ops
+    as ann let-in attic bob
+    link=$(as ann invite attic | grep -o 'chatty://[^"]*')
+    as carl accept "$link"
+
+    # Her phone is lost. Its account is found by the nick `phone`.
+    on desk ann register <<<'correct horse'
+    accounts=(state/chatty/*/)
+    on phone ann login ann --identity "${accounts[0]}phone.id" <<<'correct horse'
+    phone=$(as ann devices | grep '"name":"phone"' | cut -d'"' -f4)
+    as ann devices --take-back "$phone"
+
+    # Ann reads one of two messages that mention her.
+    as bob send tips '@ann there is cake'
+    wait_converged
+    type_lines lobby '#tips' cake '#lobby' cups '/highlight samovar' notifies /quit
+    as bob send tips '@ann there is tea, too'
+    wait_converged
+    # Read markers are saved when a server stops.
+    stop 2
+    start 2
+  } >/dev/null
+  wait_converged
+  back_up
+  {
+    query ann pins lobby
+    query ann history lobby --last 1000
+    query ann history tips --last 1000
+    query ann who lobby
+    query ann rooms
+    query ann devices
+    query ann people
+    query ann people --rooms
+    query ann history shed
+    query bob who loft
+    query bob who den
+    query bob rooms
+    refused 'ann banned you from lobby' carl join lobby
+    refused 'you can only read in lobby' dora send lobby hello
+    refused 'your account is suspended: spam' eve send lobby hello
+    refused 'this device was taken back' phone rooms
+    refused 'there is no room cellar' ann pins cellar
+    refused 'you may not go to attic' dora join attic
+    refused 'only the founder and ops write in attic' carl send attic hello
+    refused 'ask for a new one' dora accept "$link"
+    query carl accept "$link"
+  } >"$work/queries.jsonl"
+  stop_all
+}
+
+scenario_format_4() {
+  at=(--server s1) # one server sees every command, so it is never behind
+  {
+    "$work/programs/chatty-server" owner --dir cluster | as ann own
+    for nick in ann bob carl; do as "$nick" join lobby; done
+    as ann chat-name 'The Ship'
+    as ann group bob --name bridge
+    as ann send bridge 'crew only'
+    as ann ban lobby carl 'too loud'
+
+    swept=$(as ann invite bridge | grep -o 'chatty://[^"]*')
+    as ann invitations --revoke-all
+    revoked=$(as ann invite bridge | grep -o 'chatty://[^"]*')
+    as ann invitations --revoke "$revoked"
+
+    # Bob's old device is found by the nick `bob`, and the one that used the link by `laptop`.
+    on desk bob register <<<'correct horse'
+    accounts=(state/chatty/*/)
+    reset=$(as ann reset-password bob | grep -o 'chatty://[^"]*')
+    on laptop bob accept "$reset" --identity "${accounts[0]}laptop.id" <<<'battery staple'
+
+    root=$(mid_of ann lobby 'tee at five?')
+    as ann edit lobby "$root" 'tea at five?'
+    as laptop react lobby "$root" 👍
+    as laptop send lobby 'count me in' --reply-to "$root"
+    as ann delete-message lobby "$(mid_of laptop lobby 'tea is dull')"
+    printf 'two pots\n' | as ann upload bridge - 'the order' --name order.txt
+    for nick in dora eve; do as "$nick" send lobby "tea for $nick"; done
+    as ann delete-account dora --yes
+    as ann delete-account eve --messages --yes
+
+    server import slack "$tests/fixtures/slack-export" --config cluster/servers/s1/server.toml
+    as ann identity assign bob bob --yes
+    as ann token create 'tea bot'
+    as ann webhook create bridge --name kettle
+    as ann room bridge --key hardtack --limit 9 --topic-lock --ban-mask 'ev*' --voice bob
+  } >/dev/null
+  wait_converged
+  back_up
+  {
+    query ann chat-name
+    query laptop history bridge
+    query laptop devices
+    query ann history lobby
+    query ann history lobby --thread "$root"
+    query ann search tea
+    query ann history general
+    query laptop search cake
+    query ann identity list
+    query ann token list
+    query ann webhook list bridge
+    query ann room bridge
+    refused 'no user is named' ann dm dora hello
+    refused 'was revoked' carl accept "$swept"
+    refused 'was revoked' carl accept "$revoked"
+    refused 'with a link from ann' bob rooms
+  } >"$work/queries.jsonl"
+  stop_all
+}
+
+# What format 5 added: cluster settings, backups with the configuration, administrators, the audit log, profiles,
+# Activity, archived rooms, second factors and app passwords.
+scenario_format_5() {
+  at=(--server s1) # one server sees every command, so it is never behind
+  {
+    "$work/programs/chatty-server" owner --dir cluster | as ann own
+    for nick in ann bob carl; do
+      on desk "$nick" register <<<'correct horse'
+      as "$nick" join lobby
+    done
+    add_second_factor carl
+    as bob app-password irssi <<<'correct horse'
+    as ann admin add bob
+    as bob profile --name 'Bob Okafor' --title Bosun --time-zone Europe/London --status 'on watch'
+
+    root=$(mid_of ann lobby 'tea at five?')
+    as bob send lobby 'count me in' --reply-to "$root" --thread-only
+    urgent=$(as bob send lobby '@ann @carl the pump has stopped' --urgent | jq -r .mid)
+    as carl react lobby "$urgent" ✅
+    as carl activity --mark-read
+    as bob send lobby '@channel all hands'
+    as ann join attic
+    as ann send attic 'mind the step'
+    type_lines lobby '#attic' step '/later step' later. '/invite carl' carl '/room archive' archived /quit
+    as ann send lobby 'Members only from now on.'
+  } >/dev/null
+  wait_converged
+  server config set audit.days 0 --dir cluster # or the recorded entries would expire
+  server config set guests no --dir cluster
+  server config set limits.rooms 1 --dir cluster
+  wait_converged
+  back_up
+  {
+    query ann history lobby
+    query ann history attic
+    query ann who attic
+    query ann profile bob
+    query ann admin list
+    query bob audit --category roles | jq -c 'del(.output[].text)' # the wording may change
+    query ann activity --saved
+    query carl activity
+    query carl second-factor
+    query bob devices
+    refused 'archived' carl send attic hello
+    refused 'guests are not allowed' eve rooms
+    refused 'limit' ann join tea
+  } >"$work/queries.jsonl"
+  stop_all
+}
+
+# What format 6 added: group conversations, scheduled messages, reminders, polls, user groups, apps and external members.
+scenario_format_6() {
+  local messages=/api/v1/rooms/lobby/messages poll
+  at=(--server s1)
+  {
+    "$work/programs/chatty-server" owner --dir cluster | as ann own
+    for nick in ann bob carl; do
+      on desk "$nick" register <<<'correct horse'
+      as "$nick" join lobby
+    done
+    as ann user-group set on-call bob carl
+    as ann user-group editors on-call bob
+    as ann send lobby '@on-call the pump has stopped'
+    as ann app create deploy --command /deploy
+    as ann app add deploy lobby
+    server config set guests no --dir cluster
+    wait_converged
+    as dora accept "$(as ann invite lobby --external | grep -o 'chatty://[^"]*')"
+    on desk dora register <<<'correct horse'
+    as ann join attic
+    type_lines lobby '/group bob carl' 'bob, carl' 'between the three of us' three /quit
+
+    token=$(as ann token create 'tea bot' | jq -r .token)
+    poll=$(http POST /api/v1/rooms/lobby/polls '{"question":"Tea?","options":["Green","Black"]}' | jq -r '.response.body | fromjson.mid')
+    http PUT "$messages/$poll/votes" '{"options":[2]}'
+    http PUT "$messages/$poll/reminder" "{\"at\":\"$(date -d '30 days' -Iseconds)\"}"
+    # Only a test with an earlier clock looks at what is still waiting.
+    as ann send attic 'mind the step' --at 30d
+    as bob send lobby 'on time' --at 2s
+    until as bob history lobby | grep -q 'on time'; do sleep 0.1; done
+  } >/dev/null
+  wait_converged
+  back_up
+  {
+    query ann history lobby
+    query ann user-group list
+    query carl activity
+    query bob search three
+    query dora rooms
+    query ann app list
+    query bob scheduled
+  } >"$work/queries.jsonl"
+  stop_all
+}
+
+# A small cluster with a roster. Its users have passwords, so that their names never expire.
+scenario_roster() {
+  at=(--server s1)
+  {
+    "$work/programs/chatty-server" owner --dir cluster | as ann own
+    for nick in ann bob; do
+      on desk "$nick" register <<<'correct horse'
+      as "$nick" join lobby
+    done
+    as bob join tips
+    token=$(as ann token create 'tea bot' | jq -r .token)
+    webhook=$(as ann webhook create lobby --name kettle | grep -o '/hooks/[^"]*' | sed -n 1p)
+    event_id=$(http GET '/api/v1/events?duration=0' | jq -r .response.body | sed -n 's/^id: //p' | tail -1)
+
+    root=$(mid_of ann lobby 'tee at five?')
+    as ann edit lobby "$root" 'tea at five?'
+    as bob react lobby "$root" 👍
+    reply=$(as bob send lobby 'count me in' --reply-to "$root" | jq -r .mid)
+    as ann delete-message lobby "$(mid_of bob lobby 'tea is dull')"
+    file=$(printf 'two pots\n' | as ann upload lobby - 'the order' --name order.txt | jq -r .mid)
+    as bob dm ann 'between us'
+    as bob profile --name 'Bob Okafor' --title Bosun
+    as ann join attic
+    mention=$(mid_of bob attic '@ann mind the step')
+    poll=$(api POST /rooms/attic/polls '{"question":"Lunch?","options":["Soup","Stew"]}' | jq -r .mid)
+    scheduled=$(as ann send attic 'sweep the floor' --at 30d | jq -r .mid)
+    as ann user-group set on-call bob
+    as ann user-group editors on-call ann
+  } >/dev/null
+  wait_converged
+  back_up
+  {
+    query ann history lobby
+    query ann history @bob
+    query bob search tea
+    query bob who lobby
+  } >"$work/queries.jsonl"
+  stop_all
+}
