@@ -67,6 +67,9 @@ mod v0_2;
 #[path = "b1584473/mod.rs"]
 mod v0_3;
 
+#[path = "8dd73ffa/mod.rs"]
+mod v0_4;
+
 /// The bot of the library's documentation; it keeps its account in a file, and leaves when told to.
 async fn bot(cluster: &str, account: PathBuf) -> Result<(), Box<dyn std::error::Error>> {
     let cluster = Cluster::open(cluster)?;
