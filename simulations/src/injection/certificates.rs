@@ -63,9 +63,11 @@ impl World {
     }
 
     /// Checks that a server writes nothing if it has no quorum and its certificate has expired by
-    /// its clock.
+    /// its clock. That is the host's clock with the correction that it has learned from the others.
     pub(crate) fn check_expired_writes_nothing(&mut self, n: usize) -> Result<(), String> {
-        let now = self.now_of(n);
+        let host = self.now_of(n);
+        let now =
+            self.servers[n].replica.as_ref().map_or(host, |replica| replica.corrected_clock(host));
         let run = self.servers[n].run;
         let links = self.links.values().filter(|link| {
             let side = link.ends.iter().position(|end| *end == n);

@@ -8,6 +8,11 @@ use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::{Hlc, Key, Now};
 
 impl Replica {
+    /// A reading of the host's clocks, corrected for their drift.
+    pub fn corrected_clock(&self, host: Now) -> Now {
+        self.node.corrected_clock(host)
+    }
+
     /// Appends an event of any kind, even one that no server knows.
     ///
     /// # Errors

@@ -33,6 +33,12 @@ impl Node {
         self.time.at(self.drift.correct(host))
     }
 
+    /// A reading of the host's clocks, corrected for their drift.
+    #[cfg(any(test, feature = "models"))]
+    pub fn corrected_clock(&self, host: Now) -> Now {
+        self.drift.correct(host)
+    }
+
     /// The cluster time of the last input.
     #[doc(hidden)]
     pub fn last_tick(&self) -> Now {
