@@ -8,7 +8,8 @@ use chatty_simulations::schedule::Schedule;
 
 #[test]
 fn every_scenario_completes_without_faults() {
-    for seed in 1..=5 {
+    // With seed 41, a scene's random pause is shorter than a disk sync.
+    for seed in (1..=5).chain([41]) {
         run_all_fault_free(seed)
             .unwrap_or_else(|failure| panic!("seed {seed}: {} at {:?}", failure.what, failure.at));
     }

@@ -68,9 +68,12 @@ pub(super) fn first_logins_on_both_sides(context: &mut ScenarioContext<'_>) -> S
     let [a, b, c] = context.servers()?;
     let now = context.world.now_of(a);
     let replica = context.world.servers[a].replica.as_mut().ok_or(ScenarioStop::Inconclusive)?;
-    replica.store_setting(now, SSO_ISSUER, Some(ISSUER)).map_err(|_| ScenarioStop::Inconclusive)?;
+    let written = replica.store_setting(now, SSO_ISSUER, Some(ISSUER));
+    let setting = written.map_err(|_| ScenarioStop::Inconclusive)?;
     context.world.tick_soon(a);
     context.pause(100)?;
+    // `wait_for_sync` covers only what is already on a disk.
+    context.until(|context| context.world.servers[a].disk.upto(setting.log) >= setting.seq)?;
     context.wait_for_sync(&[a, b, c])?;
     let identity = ProviderIdentity::new(ISSUER, &context.mid().to_string());
 
