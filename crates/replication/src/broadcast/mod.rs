@@ -218,7 +218,6 @@ impl Broadcast {
     /// The same for any log that only this run writes.
     pub(crate) fn append_to(&mut self, log: Log, event: Event) -> Entry {
         let state = self.logs.entry(log).or_insert_with(|| LogState::new(None));
-        #[cfg(any(debug_assertions, feature = "models"))]
         assert_eq!(event.seq, state.next, "own events are numbered without holes");
         let entry = Entry { log, chain: event.chain(state.chain), event: Arc::new(event) };
         state.append(entry.clone(), self.limits.tail_events, &mut self.tails_bytes);
