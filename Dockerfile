@@ -3,9 +3,10 @@
 FROM docker.io/library/rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .
-# `release` builds sooner, but is too slow for real use.
+# `dev` builds sooner, but is too slow for real use.
 ARG PROFILE=dist
-RUN cargo build --profile "$PROFILE" --locked && scripts/lib/image-root "target/$PROFILE" /image
+RUN CARGO_INCREMENTAL=0 cargo build --profile "$PROFILE" --locked && \
+    scripts/lib/image-root "target/$(echo "$PROFILE" | sed 's/^dev$/debug/')" /image
 
 FROM scratch
 COPY --from=build /image/system/ /

@@ -19,7 +19,7 @@ x-environment: &environment
 services:
   s1:
     <<: *server
-    build: { context: ., args: { PROFILE: release } }
+    build: { context: ., args: { PROFILE: dev } }
     environment:
       <<: *environment
       CHATTY_ADDRESS: s1

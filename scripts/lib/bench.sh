@@ -43,6 +43,7 @@ take_workloads() { # ARGUMENT…
 prepare() { # [PARENT FOLDER]
   need jq jq 'summarises the results' && need pgrep procps "finds the servers' processes" || exit 1
   build_programs
+  warn_of_quick_build
   ulimit -n "$(ulimit -Hn)"
   use_folder "$(mktemp -d "${1:-${TMPDIR:-/tmp}}/${0##*/}.XXXXXX")"
   trap clean_up EXIT
@@ -67,9 +68,11 @@ prepare_comparison() { # [CARGO OPTION…]
   cargo build --quiet --release --locked --manifest-path "$root/tools/load/Cargo.toml" --target-dir "$target/load" "$@"
 }
 
-# Builds a benchmark's own client, unless the caller has.
+# Builds a benchmark's own client, unless CHATTY_BUILT has it, and sets `bench_client` to its path.
 build_client() { # FILE CARGO-OPTION…
-  [[ $built != "$programs" || ! -x $programs/$1 ]] || return 0
+  bench_client=$built/$1
+  [[ -z $built || ! -x $bench_client ]] || return 0
+  bench_client=$artifacts/$1
   need_rust
   (cd "$root" && cargo build --quiet --profile "$profile" --locked "${@:2}") || die 'the build failed: the lines above say why'
 }

@@ -29,7 +29,7 @@ postgres_programs() { printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -
 
 versions() {
   local applications=("$ejabberd"/usr/lib/*/ejabberd-*)
-  echo "$("$programs/chatty" --version), ejabberd ${applications[0]##*/ejabberd-}, Synapse $synapse_version," \
+  echo "$("$programs/chatty" -V), ejabberd ${applications[0]##*/ejabberd-}, Synapse $synapse_version," \
     "PostgreSQL $("$(postgres_programs)/postgres" --version | cut -d' ' -f3)"
 }
 

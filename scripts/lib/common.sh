@@ -7,11 +7,14 @@ if [[ -n ${CARGO_TARGET_DIR-} && $CARGO_TARGET_DIR != /* ]]; then
   export CARGO_TARGET_DIR=$PWD/$CARGO_TARGET_DIR
 fi
 target=${CARGO_TARGET_DIR:-$root/target}
-# `dist` builds faster programs, more slowly: for packages and benchmarks.
-profile=${CHATTY_PROFILE:-release}
-programs=$target/${profile/#dev/debug}
-# Set if the caller has already built the programs in that folder, which skips the check for changed sources.
-built=${CHATTY_BUILT-}
+# `dev` is the quick build. `release` and `dist` are optimised: see docs/internals/building.md.
+profile=${CHATTY_PROFILE:-dev}
+# Where Cargo puts what it builds in that profile.
+artifacts=$target/${profile/#dev/debug}
+# A folder with both programs, which the scripts then use instead of building them.
+built=${CHATTY_BUILT:+$(realpath -m -- "$CHATTY_BUILT")}
+[[ -z $built ]] || export CHATTY_BUILT=$built
+programs=${built:-$artifacts}
 
 # The script's name in messages, such as `cluster` or `bench files`.
 script=${0##*/}
@@ -55,7 +58,8 @@ dispatch() { # FOLDER [NAME [ARGUMENT…]]
 # Handles --help for a script that passes its options to a program, without building anything. Prints the program's
 # help if it is built, and otherwise the comment at the top of the script.
 answer_help() { # PROGRAM [ARGUMENT…]
-  local program=$programs/$1 word
+  local program=$artifacts/$1 word
+  [[ $1 != chatty ]] || program=$programs/$1
   shift
   for word in "$@"; do
     case $word in
@@ -66,7 +70,7 @@ answer_help() { # PROGRAM [ARGUMENT…]
           exec "$program" "$@"
         fi
         print_header
-        printf '\n%s\n' 'The options are listed here once it is built. The first start does that, in about ten minutes.'
+        printf '\n%s\n' 'The options are listed here once it is built. The first start does that.'
         exit
         ;;
     esac
@@ -106,10 +110,17 @@ need_rust() {
   need cc 'gcc libc6-dev' 'links chatty' || exit 1
 }
 
+has_programs() { [[ -f $1/chatty && -x $1/chatty && -f $1/chatty-server && -x $1/chatty-server ]]; }
+
+# The links of `link_quick_build` don't count as a build of their profile.
+are_programs_built() {
+  has_programs "$programs" && [[ -n $built || ! -L $programs/chatty && ! -L $programs/chatty-server ]]
+}
+
 # Uses the existing programs even if they are outdated, so that recovery commands don't wait for the compiler. Builds
 # only if one is missing.
 use_programs() {
-  if [[ ! -x $programs/chatty || ! -x $programs/chatty-server ]]; then
+  if ! are_programs_built; then
     build_programs
   elif ! are_programs_new; then
     say "$script: the sources are newer than the programs used here; scripts/cluster up builds them"
@@ -118,26 +129,29 @@ use_programs() {
 
 are_programs_new() {
   local stamp=$programs/.chatty-built
-  [[ -x $programs/chatty && -x $programs/chatty-server ]] &&
-    [[ $built == "$programs" || -e $stamp && -z $(find -H "$root/Cargo.toml" "$root/Cargo.lock" "$root/crates" \
-      "$root/web/built" -newer "$stamp" -print -quit) ]]
+  are_programs_built || return 1
+  [[ -z $built ]] || return 0
+  [[ -e $stamp && -z $(find -H "$root"/{Cargo.toml,Cargo.lock,.cargo,crates,web/built} -newer "$stamp" -print -quit) ]]
 }
+
+# Repeats the notice with which a quick build ends its --version.
+warn_of_quick_build() { "$programs/chatty-server" --version | sed -n "2s/^/$script: /p" >&2; }
 
 # The features that the tests add to the programs' crates.
 test_features=chatty-view/ts,chatty-media/kit
 
-# Runs a Cargo command on the whole workspace in the `release` profile. These commands share one build, because they
-# all select the same features.
+# Runs a Cargo command on the whole workspace in the `dev` profile. These commands share one build with each other and
+# with `cargo test --workspace`, because they all select the same features.
 workspace_cargo() { # [nextest] COMMAND [ARGUMENT…]
   local words=1
   [[ $1 != nextest ]] || words=2
-  (cd "$root" && RUSTC_WORKSPACE_WRAPPER=$root/scripts/lib/rustc \
-    cargo "${@:1:words}" --release --locked --workspace --features "$test_features" "${@:words+1}")
+  (cd "$root" && RUSTC_WRAPPER=${RUSTC_WRAPPER-$root/scripts/lib/rustc} \
+    cargo "${@:1:words}" --locked --workspace --features "$test_features" "${@:words+1}")
 }
 
-# Builds targets in the chosen profile. Only `release` adds the features that the tests need.
+# Builds targets in the chosen profile. Only `dev` adds the features that the tests need.
 build_targets() { # PACKAGES ARGUMENT…
-  if [[ $profile == release ]]; then
+  if [[ $profile == dev ]]; then
     workspace_cargo build "${@:2}"
   else
     local packages
@@ -152,8 +166,10 @@ build_programs() {
   local stamp=$programs/.chatty-built
   export CHATTY_BUILT=$programs
   ! are_programs_new || return 0
+  [[ -z $built ]] || die "CHATTY_BUILT names $built, which lacks the programs chatty and chatty-server;" \
+    'name their folder, or unset it to build them'
   need_rust
-  [[ -x $programs/chatty-server ]] || say "building chatty; the first time takes a few minutes"
+  are_programs_built || say "building chatty; the README says how long the first time takes"
   mkdir -p "$programs"
   # Take the timestamp before building, so that files edited during the build count as newer.
   touch "$stamp.$$"
@@ -164,10 +180,23 @@ build_programs() {
   mv "$stamp.$$" "$stamp"
 }
 
+# The manuals of earlier releases run the programs in target/release after scripts/cluster up. `cargo build --release`
+# replaces these links.
+link_quick_build() {
+  local program
+  [[ $programs -ef $target/debug ]] || return 0
+  for program in chatty chatty-server; do
+    [[ ! -e $target/release/$program ]] || continue
+    mkdir -p "$target/release"
+    ln -sfn "../debug/$program" "$target/release/$program"
+  done
+}
+
 # Builds chatty and a test tool, then replaces this process with the tool.
 run_beside_chatty() { # PROGRAM [ARGUMENT…]
   build_programs
   need_rust
+  [[ -x $artifacts/$1 ]] || say "building $1, which takes a few minutes the first time"
   build_targets chatty-tools --quiet --bin "$1" 1>&2 || die "the build failed: the lines above say why"
-  exec "$programs/$1" "${@:2}"
+  exec "$artifacts/$1" "${@:2}"
 }

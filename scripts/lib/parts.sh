@@ -19,13 +19,15 @@ choose_parts() { # [--allow-missing] [PART…]
   done
 }
 
-run_parts() {
+# shellcheck disable=SC2120  # the argument is optional
+# A RUNNER gets the name of each part, and runs it.
+run_parts() { # [RUNNER]
   local part from code result
   for part in "${wanted[@]}"; do
     printf '\n── %s ──\n' "$part"
     from=$SECONDS result=ok code=0
     # With `||` a failure does not end the run; each part returns its own result.
-    "$part" || code=$?
+    "$@" "$part" || code=$?
     if ((code == not_run)); then
       result='NOT RUN'
       left_out+=("$part")
@@ -44,7 +46,7 @@ summary() { # DETAILS
   printf '%s\n' "${took[@]}"
   printf '%s: %s, %d min %02d s' "${0##*/}" "$1" $((SECONDS / 60)) $((SECONDS % 60))
   if ((${#left_out[@]} > 0)); then
-    printf '; NOT RUN: %s (see above)' "${left_out[*]}"
+    printf '; NOT RUN: %s (see above)' "$(printf '%s\n' "${left_out[@]}" | sort -u | paste -sd' ')"
     [[ -n $allow_missing ]] || code=1
   fi
   if ((${#failed[@]} > 0)); then
@@ -76,8 +78,7 @@ can_have_machines() {
 # Installs the browser and its driver. If they are unavailable, the browser tests report that they were skipped.
 need_browser() {
   local driver=tests/browser
-  [[ " ${left_out[*]} " != *' browser '* ]] || return 0
-  if need chromium chromium 'tests of the page' && need npm 'nodejs npm' 'drives the browser'; then
+  if [[ -z ${CHATTY_NO_BROWSER-} ]] && need chromium chromium 'tests of the page' && need npm 'nodejs npm' 'drives the browser'; then
     [[ $driver/node_modules/.package-lock.json -nt $driver/package-lock.json ]] ||
       npm --prefix "$driver" ci --silent --no-audit --no-fund && return
   fi
@@ -126,11 +127,7 @@ untried() { # NAME WHAT
   left_out+=("$1")
 }
 
-# Checks that this machine can run the released programs, which the compatibility tests need.
-need_released() {
-  [[ $(rustc -vV) == *'host: x86_64-unknown-linux-gnu'* ]] ||
-    untried released 'the released programs, which are for Linux with glibc on x86_64'
-}
+need_released() { scripts/dev released; }
 
 # Succeeds if cargo-nextest is installed or can be installed.
 need_nextest() {

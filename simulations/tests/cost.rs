@@ -13,20 +13,23 @@ fn holds(name: &str, servers: fn(&Gate) -> &'static [usize]) {
 }
 
 macro_rules! gates {
-    ($servers:ident: $($test:ident = $name:literal,)+) => {
+    ($servers:ident: $($(#[$marker:meta])? $test:ident = $name:literal,)+) => {
         $(#[test]
+        $(#[$marker])?
         fn $test() {
             holds($name, |gate| gate.$servers);
         })+
 
-        #[test]
-        fn every_gate_is_a_test() {
-            let tests = [$($name),+];
-            let gates = GATES.iter().filter(|gate| !gate.$servers.is_empty());
-            let gates: Vec<&str> = gates.map(|gate| gate.name).collect();
-            assert_eq!(gates, tests);
-        }
+        pub(super) const TESTED: &[&str] = &[$($name),+];
     };
+}
+
+#[test]
+fn every_gate_is_a_test() {
+    let few = GATES.iter().filter(|gate| !gate.few.is_empty());
+    assert_eq!(Vec::from_iter(few.map(|gate| gate.name)), TESTED);
+    let many = GATES.iter().filter(|gate| !gate.many.is_empty());
+    assert_eq!(Vec::from_iter(many.map(|gate| gate.name)), long::TESTED);
 }
 
 gates! {
@@ -48,14 +51,23 @@ mod long {
 
     gates! {
         many:
+        #[ignore = "long"]
         one_feed_costs_a_copy_for_each_of_24_other_servers = "one-feed",
+        #[ignore = "long"]
         two_feeds_cost_at_most_two_in_a_mesh_of_25 = "two-feeds",
+        #[ignore = "long"]
         all_feeds_cost_at_most_a_flood_in_a_mesh_of_25 = "all-feeds",
+        #[ignore = "long"]
         a_known_mesh_of_25_floods_nothing = "begin-pruned",
+        #[ignore = "long"]
         a_tree_over_few_links_stays_whole = "few-links",
+        #[ignore = "long"]
         nothing_is_asked_for_without_a_fault_by_25_servers_or_80 = "repair",
+        #[ignore = "long"]
         announcements_of_10_servers_go_by_the_tick = "have-frames",
+        #[ignore = "long"]
         an_event_costs_so_many_bytes_in_a_mesh_of_25 = "bytes",
+        #[ignore = "long"]
         twelve_servers_hold_no_more_after_many_events = "memory",
     }
 }

@@ -27,6 +27,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn clients_rebalance_after_rolling_restart_with_one_move_each() {
         for seed in 1..=3 {
             let run = |seed| rolling_restart(seed, CLIENTS, SPREAD_WITHIN);
@@ -42,6 +43,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn balanced_clients_do_not_move() {
         for seed in 1..=3 {
             let spread = expect_pass(seed, |seed| calm(seed, CLIENTS, 10 * MINUTE));
@@ -52,6 +54,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn repeated_crashes_move_no_client_twice_in_two_minutes_and_settle() {
         // A server asks an account to move at most once an hour, so balancing can take that long.
         let run = |seed| repeated_crashes(seed, CLIENTS, Duration::from_secs(45), 20, 65 * MINUTE);

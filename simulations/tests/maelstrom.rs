@@ -154,16 +154,19 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn twenty_five_nodes_need_under_13_messages_an_operation_and_one_hop() {
         need_one_hop(25, 13.0);
     }
 
     #[test]
+    #[ignore = "long"]
     fn lost_messages_of_25_nodes_lose_no_value() {
         lose_no_value(25);
     }
 
     #[test]
+    #[ignore = "long"]
     fn partition_loses_nothing_and_recovers_within_a_second() {
         for cut in PartitionKind::ALL {
             let length = Duration::from_secs(40);
@@ -181,6 +184,7 @@ mod long {
 
         /// Every request must be answered within five seconds.
         #[test]
+        #[ignore = "long"]
         fn node_processes_work_over_pipes() {
             let program = Path::new(env!("CARGO_BIN_EXE_chatty-maelstrom"));
             let length = Duration::from_secs(2);

@@ -20,11 +20,13 @@ fn every_push_script_gets_exactly_its_pushes() {
 
 mod long {
     #[test]
+    #[ignore = "long"]
     fn message_that_is_an_hour_late_is_not_pushed() {
         super::run_scripts(|name| name == "too-old");
     }
 
     #[test]
+    #[ignore = "long"]
     fn urgent_message_notifies_while_servers_are_killed_until_it_is_acknowledged() {
         super::run_scripts(|name| name == "urgent");
     }

@@ -266,11 +266,13 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn a_calm_mesh_of_25_that_prunes_sends_as_many_copies_as_its_feeds_allow_and_repairs_nothing() {
         assert_cost_formulas(|servers, feeds| servers == 25 && feeds != Feeds::All);
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_calm_mesh_of_25_that_never_prunes_floods_and_repairs_nothing() {
         assert_cost_formulas(|servers, feeds| servers == 25 && feeds == Feeds::All);
     }

@@ -76,16 +76,19 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn bolt_for_python_and_a_short_partition() {
         in_browser("python3 $repository/tests/apps/bot.py", "width=1366 seconds=5");
     }
 
     #[test]
+    #[ignore = "long"]
     fn bolt_for_javascript_and_a_long_partition() {
         in_browser("node $repository/tests/apps/bot.js", "width=320 seconds=130");
     }
 
     #[test]
+    #[ignore = "long"]
     fn alertmanager_and_errbot_work_as_documented() {
         let page = fs::read_to_string(repository().join("docs/integrate/apps.md")).unwrap();
         let write = |block: &CodeBlock| {

@@ -33,17 +33,20 @@ mod long {
     use super::run;
 
     #[test]
+    #[ignore = "long"]
     fn chromium_and_firefox_talk_while_servers_fail() {
         run(&["--browser", "firefox", "--part", "failures"]);
     }
 
     /// A benchmark: the silence at each failure, without the load of video.
     #[test]
+    #[ignore = "long"]
     fn voices_return_after_each_failure() {
         run(&["--browser", "firefox", "--part", "voices"]);
     }
 
     #[test]
+    #[ignore = "long"]
     fn common_complaints_do_not_apply() {
         run(&["--browser", "chromium", "--part", "complaints"]);
     }

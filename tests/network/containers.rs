@@ -140,17 +140,20 @@ grep -o 'ms of silence' call
     }
 
     #[test]
+    #[ignore = "long"]
     fn browser_chats_while_containers_are_recreated_and_a_volume_is_deleted() {
         let all = "first killed-1 killed-2 killed-3 waiting replaced offline";
         assert_eq!(result(&with_image(&[BROWSER, CHAT])), [all, all, all, "7400:7400 true", "0"]);
     }
 
     #[test]
+    #[ignore = "long"]
     fn call_passes_a_forwarded_port_and_outlasts_a_frozen_container() {
         assert_eq!(result(&with_image(&[CALL])), ["ms of silence"]);
     }
 
     #[test]
+    #[ignore = "long"]
     fn single_container_is_restored_and_grows_to_three_machines() {
         assert_eq!(result(&with_image(&[DEPLOY])), ["s1", "ann: alone"]);
     }

@@ -111,6 +111,7 @@ mod long {
         use super::super::*;
 
         #[test]
+        #[ignore = "long"]
         fn chromium_fails_over_within_3_seconds() {
             assert_eq!(
                 [ACME, PRIVATE, PROXY].map(|setup| fail_over("chromium", setup) <= 3000),
@@ -119,6 +120,7 @@ mod long {
         }
 
         #[test]
+        #[ignore = "long"]
         fn firefox_fails_over_within_3_seconds() {
             assert_eq!(
                 [ACME, PRIVATE, PROXY].map(|setup| fail_over("firefox", setup) <= 3000),

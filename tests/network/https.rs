@@ -297,6 +297,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn the_certificate_is_renewed_and_given_to_a_server_that_returns() {
         let steps = r#"
 resolve chat.example.org '"10.0.0.2"'

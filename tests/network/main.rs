@@ -359,6 +359,7 @@ mod long {
 
     mod timing {
         #[test]
+        #[ignore = "long"]
         fn client_recovers_from_dropped_packets_within_3_seconds() {
             let took = super::failover_after_dropped_packets();
             assert!(took <= 3000, "{took} ms");
@@ -366,6 +367,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn tcp_client_silently_returns_to_quic_when_udp_is_unblocked() {
         let mut machines = Machines::new();
         machines.types_no_udp(7400);

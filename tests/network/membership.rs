@@ -194,9 +194,11 @@ for file in sent receipts tailed history-{4,5,6}; do echo "=== $file" && cat "$f
 
 #[test]
 fn every_founder_is_replaced_under_load_with_kills_and_nothing_is_lost() {
+    if !Browser::is_available() {
+        return;
+    }
     let mut machines = Machines::with(6);
-    let released = Release::Second.programs(&machines.folder);
-    let Some(released) = released.filter(|_| Browser::is_available()) else { return };
+    let released = Release::Second.programs();
     let driver = repository().join("tests/browser/driver.js");
     machines.types(&format!("released='{}' driver='{}'", released.display(), driver.display()));
     [MACHINES, HOSTS, LOAD, BROWSER, CHANGES].iter().for_each(|steps| machines.types(steps));

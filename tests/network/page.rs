@@ -180,6 +180,7 @@ is_at 3
 "#;
 
     #[test]
+    #[ignore = "long"]
     fn documented_nginx_and_caddy_configs_work() {
         if !Browser::is_available() {
             return;

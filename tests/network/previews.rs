@@ -85,6 +85,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn pages_of_nginx_are_previewed_within_bounds() {
         let out = run(&[SITE, CHAT]);
         let expected = [

@@ -46,6 +46,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn ship_and_main_site_are_each_restored_and_become_one_cluster_again() {
         let at_sea = "192.168.2.2:7400 ship";
         let expected = [
@@ -64,6 +65,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn topic_from_a_ships_wrong_clock_can_be_changed_and_health_names_the_ship() {
         assert_eq!(
             result(&run(3, "clock", &[])),
@@ -72,6 +74,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn site_returns_over_a_satellite_with_a_backlog_bans_and_a_wrong_clock() {
         let expected =
             ["refused: 0", "disconnected: 0", "leaked: 0", "question reply", "0 0 0 -10 0"];
@@ -79,6 +82,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn call_crosses_the_link_once_and_its_video_yields() {
         if chatty_tests::Browser::is_available() {
             assert_eq!(result(&run(3, "calls", &[])), ["ready"]);
@@ -86,6 +90,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn browser_script_and_server_work_across_the_narrow_link() {
         if !chatty_tests::Browser::is_available() {
             return;

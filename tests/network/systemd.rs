@@ -56,6 +56,7 @@ on 5 'chatty verify >&2 && systemctl is-enabled chatty'
     }
 
     #[test]
+    #[ignore = "long"]
     fn manual_works_from_installing_the_package_to_restoring_a_backup() {
         let packages = String::from_utf8(run_script("package", &[]).stdout).unwrap();
         let mut machines = Machines::with(5);

@@ -6,3 +6,4 @@ mod faults;
 mod features;
 mod operations;
 mod readme;
+mod scripts;

@@ -1,9 +1,7 @@
 //! What operators do: monitoring, backups, upgrades, and moving in and out.
 
 use chatty_tests::system::output;
-use chatty_tests::{
-    LONG, ReleaseFixture, Server, TestCluster, eventually, http_get, repository, texts,
-};
+use chatty_tests::{LONG, Release, Server, TestCluster, eventually, http_get, repository, texts};
 
 #[test]
 fn health_fails_without_a_majority() {
@@ -56,7 +54,7 @@ fn slack_history_moves_in_and_on_to_another_cluster() {
 
 #[test]
 fn data_of_the_last_release_opens() {
-    let sample = ReleaseFixture::FourthReleaseRoster;
+    let sample = Release::LAST.sample("roster");
     let cluster = TestCluster::from_fixture(sample);
     cluster.start_all();
     cluster.assert_recorded_queries(sample, "s1");

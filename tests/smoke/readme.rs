@@ -25,11 +25,10 @@ impl Checkout {
 
     /// Runs shell commands in the clone.
     fn run(&self, commands: &str) -> Output {
-        let target = programs().parent().expect("a target folder");
         Command::new("bash")
             .args(["-euo", "pipefail", "-c", commands])
             .current_dir(&self.0)
-            .env("CARGO_TARGET_DIR", target)
+            .env("CHATTY_BUILT", programs())
             .env("XDG_STATE_HOME", self.0.join("state"))
             .env_remove("CHATTY_CLUSTER")
             .stdin(Stdio::null())
@@ -52,10 +51,10 @@ fn readme_commands_run_in_order() {
     let blocks = blocks.iter().filter(|block| block.info != "sh evening");
     let (test, typed): (Vec<&CodeBlock>, Vec<&CodeBlock>) =
         blocks.partition(|block| block.info == "sh test");
-    // This is the command that runs this test.
+    // The first runs this test, and `tools/tests/rounds.rs` covers the second.
     assert_eq!(
         test.iter().map(|block| block.code.as_str()).collect::<Vec<_>>(),
-        ["scripts/test\n"]
+        ["scripts/test\n", "scripts/dev rounds failover\n"]
     );
     assert!(typed.iter().all(|block| block.info == "sh"), "only shell: {typed:?}");
     assert!(typed.len() >= 3, "{typed:?}");
@@ -96,6 +95,7 @@ fn scripts_print_help_without_building() {
             let mut words = script.split(' ');
             let mut command = Command::new(clone.0.join("scripts").join(words.next().unwrap()));
             command.args(words).arg(help).env("PATH", &path).env_remove("CARGO_TARGET_DIR");
+            command.env_remove("CHATTY_BUILT");
             let done = command.stdin(Stdio::null()).output().expect("the script runs");
             let printed = String::from_utf8_lossy(&done.stdout);
             assert!(done.status.success() && done.stderr.is_empty(), "{usage}: {done:?}");

@@ -13,6 +13,7 @@ use serde_json::Value;
 
 use crate::client::{TestUser, parse_lines};
 use crate::ports::Ports;
+use crate::reaper::Reaper;
 use crate::roster;
 use crate::server::Server;
 use crate::wait::{LONG, eventually};
@@ -33,12 +34,25 @@ const BUILT: &str = "CHATTY_BUILT";
 /// sources.
 pub fn programs() -> &'static Path {
     static PROGRAMS: OnceLock<PathBuf> = OnceLock::new();
-    PROGRAMS.get_or_init(|| std::env::var_os(BUILT).map_or_else(build_programs, PathBuf::from))
+    PROGRAMS.get_or_init(|| match std::env::var_os(BUILT).filter(|folder| !folder.is_empty()) {
+        // Cargo runs each test in its package's folder.
+        Some(folder) => repository().join(folder),
+        None => build_programs(),
+    })
 }
 
 fn build_programs() -> PathBuf {
     let lib = repository().join("scripts/lib/common.sh");
-    let done = Command::new("bash")
+    let mut bash = Command::new("bash");
+    // Cargo sets these for a test. Build scripts watch them, so passing them on would rebuild everything.
+    for (name, _) in std::env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+            bash.env_remove(&name);
+        }
+    }
+    let done = bash
+        .current_dir(repository())
         .args(["-c", "set -eu; source \"$1\"; build_programs; echo \"$programs\"", "build"])
         .arg(lib)
         .stdin(Stdio::null())
@@ -57,8 +71,6 @@ pub fn run_script(script: &str, arguments: &[&str]) -> Output {
     Command::new(repository().join("scripts").join(script))
         .args(arguments)
         .env(BUILT, programs())
-        // Scripts look for the programs here.
-        .env("CARGO_TARGET_DIR", programs().parent().expect("they are in a target folder"))
         .stdin(Stdio::null())
         .output()
         .expect("the script runs")
@@ -72,6 +84,7 @@ pub struct TestCluster {
     servers: usize,
     /// Killed servers that may not have exited yet. The next command waits for them.
     killed: Mutex<Vec<Pid>>,
+    _reaper: Reaper,
 }
 
 impl TestCluster {
@@ -120,7 +133,8 @@ impl TestCluster {
         std::fs::create_dir_all(&folder).expect("a folder");
         let folder = folder.canonicalize().expect("the folder is there");
         programs();
-        Self { folder, ports: Ports::take(), servers, killed: Mutex::default() }
+        let reaper = Reaper::of(&folder).expect("bash runs");
+        Self { folder, ports: Ports::take(), servers, killed: Mutex::default(), _reaper: reaper }
     }
 
     /// Starts every stopped server and waits until all are linked. If there is no cluster yet, it

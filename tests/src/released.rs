@@ -108,18 +108,6 @@ impl ReleaseFixture {
     }
 }
 
-/// Names for some samples. New tests use [`Release::sample`].
-#[allow(missing_docs, non_upper_case_globals)]
-impl ReleaseFixture {
-    pub const Release: Self = Release::First.data();
-    pub const SecondReleaseFormat3: Self = Release::Second.sample("format-3");
-    pub const ThirdReleaseFormat3: Self = Release::Third.sample("format-3");
-    pub const ThirdReleaseFormat4: Self = Release::Third.sample("format-4");
-    pub const ThirdReleaseRoster: Self = Release::Third.sample("roster");
-    pub const FourthReleaseFormat5: Self = Release::Fourth.sample("format-5");
-    pub const FourthReleaseRoster: Self = Release::Fourth.sample("roster");
-}
-
 /// A command that was run against the earlier version, with its user and output.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RecordedQuery {

@@ -130,12 +130,14 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn missing_fsync_of_a_file_is_detected() {
         let outcome = explored(Scenario::Files, 40, Some(".part"));
         assert!(outcome.failures.iter().any(|reason| reason.contains("are lost")), "{outcome:?}");
     }
 
     #[test]
+    #[ignore = "long"]
     fn missing_fsync_is_detected() {
         // Omit the sync of a commit, of new directory entries, and of a client's outbox.
         for (scenario, forgotten) in [

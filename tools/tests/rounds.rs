@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 
-use chatty_tests::programs;
+use chatty_tests::{LONG, eventually, processes_of, programs};
 
 /// Runs the binary in its own directory, which it removes if all guarantees held.
 #[track_caller]
@@ -45,7 +45,7 @@ fn assert_guarantees(done: &Output) {
         assert_eq!(total(done, heading), "0", "{heading}");
     }
     let count = |heading| total(done, heading).parse::<usize>().expect("a number");
-    let (sent, replicated) = (count("said"), count("replicated"));
+    let (sent, replicated) = (count("sent"), count("replicated"));
     assert!(replicated > 100, "only {replicated} messages were replicated");
     let (refused, not_known) = (count("refused"), count("not known"));
     assert_eq!(sent, replicated + refused + not_known, "all that was taken is replicated");
@@ -67,6 +67,41 @@ fn kill_round_keeps_guarantees() {
     assert_guarantees(&done);
     let stall = total(&done, "of the killed one's");
     assert!(stall.ends_with(" ms") && stall != "0 ms", "a client was attached to it: {stall}");
+}
+
+#[test]
+fn failover_ends_with_what_was_sent_lost_and_doubled() {
+    let done = run(&["failover", "--seconds", "1", "--seed", "1"]);
+    let out = String::from_utf8_lossy(&done.stdout);
+    let count = |label: &str| -> usize {
+        let rest = out.lines().find_map(|line| line.trim_start().strip_prefix(label));
+        rest.expect(label).trim().parse().expect("a number")
+    };
+    assert_eq!(["Servers killed", "Lost", "Doubled"].map(count), [1, 0, 0]);
+    assert!((100..=count("Messages sent")).contains(&count("acknowledged")), "{out}");
+    assert_eq!(out.lines().last(), Some("PASSED: every guarantee held (seed 1)"));
+}
+
+#[test]
+fn run_that_is_killed_during_its_setup_leaves_no_server() {
+    programs();
+    let folder = std::env::temp_dir().join(format!("chatty-rounds-early-{}", std::process::id()));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_chatty-rounds"));
+    let mut run = command.args(["kill", "--folder"]).arg(&folder).spawn().expect("it runs");
+    eventually("the first server runs", LONG, || {
+        let processes = processes_of(&folder);
+        let is_running = processes.values().any(|line| line.contains("\0run\0--config\0"));
+        is_running.then_some(()).ok_or_else(|| format!("{processes:?}"))
+    });
+
+    run.kill().expect("it is our child");
+    run.wait().expect("it is our child");
+
+    eventually("nothing of it runs", LONG, || {
+        let processes = processes_of(&folder);
+        processes.is_empty().then_some(()).ok_or_else(|| format!("{processes:?}"))
+    });
+    std::fs::remove_dir_all(&folder).expect("its folder");
 }
 
 #[test]
@@ -110,17 +145,20 @@ mod long {
 
     mod timing {
         #[test]
+        #[ignore = "long"]
         fn both_sides_chat_within_four_seconds_of_a_partition() {
             super::assert_both_sides_chat("4");
         }
     }
 
     #[test]
+    #[ignore = "long"]
     fn kill_all_round_keeps_guarantees() {
         assert_guarantees(&run(&["all", "--rounds", "1", "--seed", "1"]));
     }
 
     #[test]
+    #[ignore = "long"]
     fn wipe_round_keeps_guarantees() {
         assert_guarantees(&run(&["wipe", "--rounds", "1", "--seed", "1"]));
     }

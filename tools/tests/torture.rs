@@ -32,7 +32,7 @@ fn rounds(name: &str, arguments: &[&str]) -> Vec<String> {
         (String::from_utf8_lossy(&done.stdout), String::from_utf8_lossy(&done.stderr));
     println!("{errors}{out}");
     assert!(done.status.success(), "see {}", folder.display());
-    assert!(out.contains("every promise was kept"), "{out}");
+    assert!(out.contains("PASSED: every guarantee held"), "{out}");
     assert!(!folder.exists(), "nothing stays of a run that kept every promise");
     let lines = errors.lines().filter(|line| line.contains(" replicated; at rest after "));
     let lines: Vec<_> = lines.map(str::to_owned).collect();
@@ -103,57 +103,68 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_kill_breaks_no_promise() {
         round("kill", "ended by SIGKILL");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_kill_all_breaks_no_promise() {
         round("kill-all", "all ended by SIGKILL within");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_stop_breaks_no_promise() {
         round("stop", "stood still for");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_rolling_restart_breaks_no_promise() {
         round("rolling-restart", "3 servers run anew");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_cut_one_way_breaks_no_promise() {
         round("cut-one-way", "packets dropped");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_isolate_breaks_no_promise() {
         round("isolate", "packets dropped");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_loss_breaks_no_promise() {
         round("loss", "packets dropped");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_narrow_breaks_no_promise() {
         round("narrow", "times a packet waited or was dropped");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_far_breaks_no_promise() {
         round_of("far", "1", &[" far from ", " packets took ", ", a round trip takes "]);
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_reorder_breaks_no_promise() {
         round_of("reorder", "1", &[" were overtaken, ", " went twice"]);
     }
 
     /// Regression test: when the original took more than a second to respond, its copy replaced it.
     #[test]
+    #[ignore = "long"]
     fn copy_of_server_with_700_ms_latency_is_rejected() {
         let drawn = ["--rounds", "100", "--seed", "290", "--servers", "3", "--round", "38"];
         let lines = rounds("far-copy", &[&drawn[..], &["--longest", "20"]].concat());
@@ -165,26 +176,31 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_wipe_breaks_no_promise() {
         round("wipe", "has a new disk");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_copy_breaks_no_promise() {
         round("copy", "was refused by all 2 others");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_rollback_breaks_no_promise() {
         round("rollback", "was found out");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_full_disk_breaks_no_promise() {
         round("full-disk", "took no writes until there was room");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_clock_breaks_no_promise() {
         // The clock is behind while peers write. The server follows their timestamps but must still
         // detect the skew.
@@ -193,16 +209,19 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_power_breaks_no_promise() {
         round("power", "all lost their power within");
     }
 
     #[test]
+    #[ignore = "long"]
     fn a_round_of_dead_disk_breaks_no_promise() {
         round("dead-disk", "ended itself when its disk failed");
     }
 
     #[test]
+    #[ignore = "long"]
     fn five_servers_keep_guarantees_under_two_concurrent_faults() {
         let lines =
             rounds("two", &["--servers", "5", "--seed", "7", "--round", "12", "--longest", "2"]);
@@ -211,6 +230,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn power_cut_during_a_saturated_link_keeps_guarantees() {
         let lines =
             rounds("saturated", &["--servers", "5", "--seed", "1798365747", "--round", "32"]);
@@ -219,6 +239,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn aborted_run_leaves_only_files_that_next_run_removes() {
         let folder = folder("ended");
         for signal in [Signal::SIGINT, Signal::SIGKILL] {

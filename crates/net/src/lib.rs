@@ -13,6 +13,8 @@
 //! Apart from file transfers, this crate does not know the protocol. `chatty-protocol` and the caller interpret frame kinds and
 //! handle invalid bodies.
 
+#[doc(hidden)]
+pub mod build_profile;
 pub mod pki;
 mod tls;
 

@@ -236,6 +236,7 @@ mod tests {
             use super::super::*;
 
             #[test]
+            #[ignore = "long"]
             fn unknown_user_takes_as_long_as_a_wrong_password() {
                 let stored = hash(&Secret::new("correct horse")).unwrap();
                 let takes = |hashes: Vec<String>| {

@@ -130,6 +130,9 @@ pub fn until_stopped(
 ) -> Result<(), RunError> {
     let config = config::load(file).map_err(CheckError::from)?;
     logging::start(&config.name, &config.log)?;
+    if let Some(notice) = chatty_net::build_profile::QUICK_BUILD_NOTICE {
+        tracing::warn!("{notice}");
+    }
     config::FileKeys::read(&config).suspicious_sizes().iter().for_each(|it| tracing::warn!("{it}"));
     let done = run(config, peers, web_files);
     logging::flush();

@@ -282,6 +282,7 @@ mod tests {
         use super::*;
 
         #[test]
+        #[ignore = "long"]
         fn fingerprints_are_the_same_each_time() {
             let prints = Fingerprints::measure().unwrap();
             assert_eq!(prints, Fingerprints::measure().unwrap());

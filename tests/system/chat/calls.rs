@@ -123,6 +123,7 @@ mod long {
 
     /// A benchmark: two calls of 25, in each of which four talk and the others send quiet noise.
     #[tokio::test]
+    #[ignore = "long"]
     async fn fifty_participants() {
         const TALKERS: u8 = 8;
         let cluster = TestCluster::up(3);

@@ -199,6 +199,7 @@ mod long {
 
     /// Two servers die after the SMTP server has their email, but before they learn that.
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    #[ignore = "long"]
     async fn five_mentions_make_one_email_although_servers_are_killed_in_turn() {
         let cluster = TestCluster::up(3);
         let smtp = Smtp::start(&cluster, "starttls");

@@ -219,7 +219,7 @@ fn released_clients_see_a_readable_line() {
     let ann = cluster.user("ann");
     let file = random_file(cluster.folder(), "deck.bin", 1_200);
     for release in Release::V0_1 {
-        let Some(programs) = release.programs(cluster.folder()) else { return };
+        let programs = release.programs();
         let room = release.commit();
         let bot = cluster.user(&format!("bot{room}")).with_programs(&programs);
         ann.ok(&["join", room]);
@@ -233,7 +233,7 @@ fn released_clients_see_a_readable_line() {
 #[test]
 fn released_servers_refuse_files_and_say_what_to_do() {
     let cluster = TestCluster::down(1);
-    let Some(programs) = Release::Second.programs(cluster.folder()) else { return };
+    let programs = Release::Second.programs();
     let _servers = cluster.start_all_of(&programs);
     let (ann, file) = (cluster.user("ann"), random_file(cluster.folder(), "a", 1));
     let refusal = ann.refused(&["upload", ROOM, path(&file)]);

@@ -5,7 +5,7 @@ use chatty_tests::{Release, Terminal, TestCluster};
 #[test]
 fn irc_and_released_clients_read_and_write() {
     let cluster = TestCluster::up_with_irc(3);
-    let Some(released) = Release::Fourth.programs(cluster.folder()) else { return };
+    let released = Release::Fourth.programs();
     let bob = cluster.user("bob").on("s2").with_programs(&released);
     let old_terminal = Terminal::run(&bob.command(&[]));
     old_terminal.wait_for_text("lobby");

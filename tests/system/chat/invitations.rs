@@ -84,7 +84,7 @@ fn browser_link_address_is_same_on_every_server() {
 #[test]
 fn links_from_last_release_are_revoked_after_full_upgrade() {
     let cluster = TestCluster::down(2);
-    let Some(released) = Release::Second.programs(cluster.folder()) else { return };
+    let released = Release::Second.programs();
     let _servers = cluster.start_all_of(&released);
     let ann = cluster.owner("ann").on("s1");
     let [pasted, other] = [(); 2].map(|()| ann.ok(&["invite", "--people", "4"]).remove(0));

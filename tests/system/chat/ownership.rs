@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Output;
 
-use chatty_tests::{ReleaseFixture, Terminal, TestCluster, TestUser, files_below};
+use chatty_tests::{Release, Terminal, TestCluster, TestUser, files_below};
 use serde_json::{Value, json};
 
 const ROOM: &str = "lobby";
@@ -165,7 +165,7 @@ fn owner_can_administer_cluster_in_tui() {
 
 #[test]
 fn first_release_guests_keep_nicks_until_owner_releases_them() {
-    let cluster = TestCluster::from_fixture(ReleaseFixture::Release);
+    let cluster = TestCluster::from_fixture(Release::First.data());
     cluster.start_all();
     let (ann, dir) = (cluster.user("ann"), cluster.folder().to_owned());
     ann.ok(&["own", &cluster.owner_link()]);

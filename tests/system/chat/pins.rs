@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use chatty_tests::{TestCluster, released_programs, text};
+use chatty_tests::{Release, TestCluster, text};
 
 const ROOM: &str = "lobby";
 
@@ -56,7 +56,7 @@ fn an_older_one_is_refused(cluster: &TestCluster, released: &Path) {
 #[test]
 fn pins_require_full_upgrade_and_block_downgrade() {
     let cluster = TestCluster::down(3);
-    let Some(released) = released_programs(cluster.folder()) else { return };
+    let released = Release::First.programs();
     let _servers = cluster.start_all_of(&released);
     let ann = cluster.user("ann");
     ann.on("s1").send(ROOM, "tea is at five");

@@ -6,7 +6,7 @@
 
 use std::fs;
 
-use chatty_tests::{Terminal, TestCluster, TestUser, http_request, released_programs, text};
+use chatty_tests::{Release, Terminal, TestCluster, TestUser, http_request, text};
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
@@ -186,7 +186,7 @@ fn old_token_and_cursor_reveal_nothing_after_removal() {
 #[test]
 fn account_from_released_client_reveals_nothing_after_removal() {
     let cluster = TestCluster::up(3);
-    let Some(released) = released_programs(cluster.folder()) else { return };
+    let released = Release::First.programs();
     let (ann, old) = (cluster.user("ann"), cluster.user("old"));
     ann.send("Secret-Den", "Welcome.");
     cluster.wait_converged();

@@ -1,6 +1,6 @@
 //! Room names: spelling variants, renaming, unnamed rooms and typos.
 
-use chatty_tests::{LONG, Terminal, TestCluster, TestUser, eventually, released_programs, texts};
+use chatty_tests::{LONG, Release, Terminal, TestCluster, TestUser, eventually, texts};
 
 /// Joins a room as soon as its name is free.
 #[track_caller]
@@ -91,7 +91,7 @@ fn deleted_room_is_removed_everywhere_and_name_is_reusable() {
 #[test]
 fn first_release_clients_work_in_renamed_and_recreated_rooms() {
     let cluster = TestCluster::up(3);
-    let Some(released) = released_programs(cluster.folder()) else { return };
+    let released = Release::First.programs();
     let (ann, old) = (cluster.user("ann"), cluster.user("old").with_programs(&released));
     for room in ["tea", "work"] {
         ann.send(room, "before");
@@ -122,7 +122,7 @@ fn first_release_clients_work_in_renamed_and_recreated_rooms() {
 #[test]
 fn first_release_client_fails_over_in_renamed_room() {
     let cluster = TestCluster::up(3);
-    let Some(released) = released_programs(cluster.folder()) else { return };
+    let released = Release::First.programs();
     let (ann, old) = (cluster.user("ann").on("s2"), cluster.user("old").with_programs(&released));
     ann.send("tea", "before");
     ann.ok(&["rename", "tea", "soup"]);

@@ -234,13 +234,8 @@ fn released_clients_need_an_app_password_once_a_factor_is_on() {
     let cluster = TestCluster::up(1);
     let ann = registered_owner(&cluster);
     // The first release has no passwords.
-    let clients =
-        Vec::from_iter([Release::Second, Release::Third].into_iter().filter_map(|release| {
-            Some(
-                new_device(&cluster, release.commit())
-                    .with_programs(&release.programs(cluster.folder())?),
-            )
-        }));
+    let clients = [Release::Second, Release::Third]
+        .map(|release| new_device(&cluster, release.commit()).with_programs(&release.programs()));
     for client in &clients {
         with_password(client, &["login", "ann"], PASSWORD).unwrap();
         client.send("lobby", "with the password");

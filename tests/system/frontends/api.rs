@@ -198,6 +198,7 @@ checks.positive_data_acceptance.expected-statuses = ["2xx", "400", "404", "409",
 
     /// `scripts/release-check` installs `schemathesis`.
     #[test]
+    #[ignore = "long"]
     fn schemathesis_finds_no_server_error_and_no_departure_from_the_description() {
         let cluster = TestCluster::up(1);
         let ann = cluster.user("ann");

@@ -211,6 +211,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn bolt_for_javascript_uses_everything() {
         let team = Team::new();
         let _bot = team.start("node", "bot.js");
@@ -218,6 +219,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn request_url_gets_signed_commands_and_clicks() {
         let team = Team::new();
         let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
@@ -250,6 +252,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn each_message_is_answered_once_across_a_kill_and_a_rolling_restart() {
         let team = Team::new();
         let _bot = team.start("node", "bot.js");
@@ -269,6 +272,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn replay_has_nothing_from_a_private_room_that_the_app_has_lost() {
         let team = Team::new();
         team.ann.ok(&["join", "den"]);
@@ -292,6 +296,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn click_that_cannot_reach_the_bot_fails_and_never_runs() {
         let team = Team::new();
         let _bot = team.start("node", "bot.js");

@@ -140,6 +140,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn irssi_and_weechat_miss_nothing_when_their_server_is_killed() {
         let Some(browser) = Browser::start() else { return };
         let cluster = TestCluster::up_with_irc(3);

@@ -149,6 +149,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn only_messages_since_the_last_answered_ping_repeat() {
         let cluster = TestCluster::up_with_irc(3);
         let (_, mut bob) = ann_and_bob(&cluster, "s3");

@@ -81,12 +81,11 @@ fn assert_adopted_after_an_upgrade(release: Release) {
     let cluster = TestCluster::from_fixture(release.data());
     let url = succeeds(&cluster, &["url"]);
     cluster.ok(&["start", "s1", "s2"]);
-    if let Some(released) = release.programs(cluster.folder()) {
-        let _old = cluster.server("s3").with(&released).started(&[]);
-        cluster.wait_linked();
-        fails(&cluster, &["adopt"], "s3: it runs an older version");
-        assert_eq!(key_holders(&cluster), [""; 0]);
-    }
+    let old = cluster.server("s3").with(&release.programs()).started(&[]);
+    cluster.wait_linked();
+    fails(&cluster, &["adopt"], "s3: it runs an older version");
+    assert_eq!(key_holders(&cluster), [""; 0]);
+    drop(old);
     cluster.start_all();
     let pids = || cluster.names().iter().map(|name| cluster.pid(name)).collect::<Vec<_>>();
     let before = pids();

@@ -169,12 +169,12 @@ fn stale_or_reused_pid_is_ignored() {
 /// Creates a target directory whose binaries are older than all sources.
 fn old_programs(cluster: &TestCluster) -> PathBuf {
     let target = cluster.folder().join("target");
-    let release = target.join("release");
-    fs::create_dir_all(&release).expect("a folder");
+    let debug = target.join("debug");
+    fs::create_dir_all(&debug).expect("a folder");
     for program in ["chatty", "chatty-server"] {
-        fs::copy(programs().join(program), release.join(program)).expect("they are built");
+        fs::copy(programs().join(program), debug.join(program)).expect("they are built");
     }
-    let stamp = File::create(release.join(".chatty-built")).expect("a new file");
+    let stamp = File::create(debug.join(".chatty-built")).expect("a new file");
     stamp.set_modified(UNIX_EPOCH).expect("our own");
     target
 }
@@ -184,6 +184,7 @@ fn script_with(target: &Path, cluster: &TestCluster, arguments: &[&str]) -> Comm
     let mut command = Command::new(repository().join("scripts/cluster"));
     command.args(arguments).arg("--dir").arg(cluster.dir());
     command.env("CARGO_TARGET_DIR", target).env("RUSTC", "/nonexistent").stdin(Stdio::null());
+    command.env_remove("CHATTY_BUILT").env_remove("CHATTY_PROFILE");
     command
 }
 
@@ -210,7 +211,7 @@ fn freshly_built_binaries_skip_staleness_check() {
     let cluster = TestCluster::with_fixed_list(1);
     let target = old_programs(&cluster);
     let mut status = script_with(&target, &cluster, &["status"]);
-    status.env("CHATTY_BUILT", target.join("release"));
+    status.env("CHATTY_BUILT", target.join("debug"));
     let done = status.output().expect("the script runs");
     assert_eq!((done.status.code(), errors(&done)), (Some(0), String::new()));
 }

@@ -111,7 +111,7 @@ fn server_without_a_web_app_has_a_monitoring_listener_for_allowed_networks() {
 fn released_servers_are_reported_as_needing_an_upgrade() {
     for release in Release::V0_1 {
         let cluster = TestCluster::down(1);
-        let Some(programs) = release.programs(cluster.folder()) else { return };
+        let programs = release.programs();
         let init = std::process::Command::new(programs.join("chatty-server"))
             .args([
                 "init",

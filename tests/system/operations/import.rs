@@ -312,7 +312,7 @@ fn deleted_messages_stay_deleted_after_their_author_is_assigned() {
 #[test]
 fn import_waits_for_the_upgrade_and_released_clients_read_it() {
     let cluster = TestCluster::down(2);
-    let Some(released) = Release::Second.programs(cluster.folder()) else { return };
+    let released = Release::Second.programs();
     let _servers = cluster.start_all_of(&released);
     let upgrade = |server: &str| {
         cluster.ok(&["stop", server]);
@@ -331,7 +331,7 @@ fn import_waits_for_the_upgrade_and_released_clients_read_it() {
     assert_eq!(counts(&import(&cluster, "s1", &export)), [2, 0, 0]);
 
     for release in Release::ALL {
-        let programs = release.programs(&cluster.folder().join("clients")).expect("they run here");
+        let programs = release.programs();
         let bot = cluster.user(&format!("bot{}", release.commit())).with_programs(&programs);
         assert_eq!(bot.history(ROOM), ["question", "answer"]);
     }

@@ -265,7 +265,7 @@ fn messages_sent_during_a_purge_are_kept() {
 #[test]
 fn room_deleted_by_a_release_is_purged_and_the_release_opens_the_result() {
     let cluster = TestCluster::down(1);
-    let Some(released) = Release::Second.programs(cluster.folder()) else { return };
+    let released = Release::Second.programs();
     let mut servers = cluster.start_all_of(&released);
     let (marker, ann) = (Marker::random(), cluster.user("ann").with_programs(&released));
     ann.send(ROOM, "kept");

@@ -43,6 +43,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn clients_of_stopping_server_move_without_errors() {
         let cluster = TestCluster::up(3);
         let over = Arc::new(AtomicBool::new(false));
@@ -96,6 +97,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn clients_rebalance_transparently_after_rolling_restart() {
         const CLIENTS: u64 = 60;
         /// Maximum allowed delay for an acknowledgment or a delivery.

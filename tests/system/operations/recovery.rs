@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
-use chatty_tests::{ReleaseFixture, TestCluster, programs};
+use chatty_tests::{Release, TestCluster, programs};
 
 use super::adoption::{assert_all_have, fails, succeeds};
 
@@ -126,7 +126,7 @@ fn new_keys_end_the_old_ones_and_keep_passwords() {
 
 #[test]
 fn a_released_cluster_that_lost_its_authority_gets_new_keys() {
-    let cluster = TestCluster::from_fixture(ReleaseFixture::SecondReleaseFormat3);
+    let cluster = TestCluster::from_fixture(Release::Second.sample("format-3"));
     fs::remove_dir_all(cluster.dir().join("authority")).expect("an authority to lose");
     cluster.ok(&["start", "s2"]);
     let before = cluster.user("ann").on("s2").history(ROOM);

@@ -138,7 +138,7 @@ fn server_that_was_left_out_says_so_on_its_machine() {
 #[test]
 fn restart_upgrades_a_released_server_and_refuses_while_another_is_down() {
     let cluster = TestCluster::down(3);
-    let Some(released) = Release::LAST.programs(cluster.folder()) else { return };
+    let released = Release::LAST.programs();
     cluster.start_with_roster_of(&released);
     for name in cluster.names() {
         run(&cluster.server(&name), &["restart"]).unwrap();

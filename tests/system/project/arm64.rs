@@ -4,7 +4,7 @@ mod long {
     use std::fs;
     use std::process::Command;
 
-    use chatty_tests::{LONG, ReleaseFixture, TestCluster, random_file, run_script, system, texts};
+    use chatty_tests::{LONG, Release, TestCluster, random_file, run_script, system, texts};
 
     /// Unpacks the image, and writes a `chatty-server` that runs its program with its own libraries.
     const UNPACK: &str = r#"
@@ -19,6 +19,7 @@ chmod +x chatty-server
 "#;
 
     #[test]
+    #[ignore = "long"]
     fn server_opens_released_data_and_serves_beside_two_others() {
         let packages = String::from_utf8(run_script("package", &["arm64"]).stdout).unwrap();
         let image = packages.lines().find(|it| it.contains("-image-")).unwrap();
@@ -28,11 +29,12 @@ chmod +x chatty-server
         system::succeed(Command::new("bash").args(["-ec", UNPACK, "-", image]).current_dir(&arm))
             .unwrap();
         for sample in [
-            chatty_tests::Release::ALL[0].data(),
-            ReleaseFixture::SecondReleaseFormat3,
-            ReleaseFixture::ThirdReleaseFormat4,
-            ReleaseFixture::ThirdReleaseRoster,
-            ReleaseFixture::FourthReleaseFormat5,
+            Release::First.data(),
+            Release::Second.sample("format-3"),
+            Release::Third.sample("format-4"),
+            Release::Third.sample("roster"),
+            Release::Fourth.sample("format-5"),
+            Release::LAST.sample("extras"),
         ] {
             let cluster = TestCluster::from_fixture(sample);
             let mut emulated = cluster.server("s1").with(&arm).started(&[]);

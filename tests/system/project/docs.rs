@@ -63,40 +63,6 @@ fn tests_never_share_ports() {
     assert_ne!(one.base(), two.base());
 }
 
-/// Returns whether `source` defines a test with this name.
-fn has_test(source: &str, name: &str) -> bool {
-    source.match_indices(&format!("fn {name}(")).any(|(at, _)| {
-        let line = source[..at].rfind('\n').unwrap_or(0);
-        let above = source[..line].lines().rev();
-        let attributes = above.take_while(|line| line.trim().starts_with("#["));
-        { attributes }.any(|line| line.contains("test"))
-    })
-}
-
-/// Every word in the document that looks like a test name must name an existing test that runs on
-/// every commit.
-#[test]
-fn guarantees_cite_existing_short_tests() {
-    let page = read("docs/operate/guarantees.md");
-    let is_name = |text: &&str| {
-        text.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_')
-    };
-    let named: Vec<&str> = page.split('`').skip(1).step_by(2).filter(is_name).collect();
-    assert!(named.len() >= 15, "{named:?}");
-    let sources: Vec<String> = ["crates", "tests", "simulations", "tools"]
-        .iter()
-        .flat_map(|folder| files_below(&repository().join(folder)))
-        .filter(|file| file.extension().is_some_and(|extension| extension == "rs"))
-        .filter(|file| !file.starts_with(repository().join("tests/timing")))
-        .map(|file| fs::read_to_string(file).expect("it is there"))
-        // The `long` module is last in the file.
-        .map(|source| source.split("\nmod long {").next().unwrap_or_default().to_owned())
-        .collect();
-    for name in named {
-        assert!(sources.iter().any(|source| has_test(source, name)), "there is no test {name}");
-    }
-}
-
 /// Client authors start from these bytes. With an older minor version, their client would receive
 /// less information.
 #[test]

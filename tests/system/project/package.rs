@@ -111,6 +111,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn each_package_starts_cluster_with_one_command_and_deb_has_unit() {
         let created = run_script("package", &[]);
         let files = String::from_utf8_lossy(&created.stdout);

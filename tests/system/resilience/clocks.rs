@@ -332,6 +332,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn clock_skew_of_any_size_or_direction_does_not_propagate() {
         skew_and_correct_clock(&[-10, -3600, YEAR]);
     }

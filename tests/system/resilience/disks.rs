@@ -270,6 +270,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn offline_corruption_at_many_offsets_is_repaired() {
         const SEED: u64 = 1;
         let cluster = TestCluster::up(3);

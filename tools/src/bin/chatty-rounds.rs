@@ -42,22 +42,28 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Rounds {
+    /// Kill servers under load for a minute, and report what was sent, lost and doubled.
+    Failover {
+        /// Start no further round after this long.
+        #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..=3600))]
+        seconds: u64,
+    },
     /// Kill one of three servers (SIGKILL) at a random moment and restart it.
     Kill {
         /// The number of rounds. Each takes about 7 seconds.
-        #[arg(long, default_value_t = 100)]
+        #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
         rounds: u32,
     },
     /// Kill all three servers at once and restart them.
     All {
         /// The number of rounds. Each takes about 7 seconds.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..))]
         rounds: u32,
     },
     /// Wipe each of the three servers in turn, waiting for each to catch up before the next.
     Wipe {
         /// The number of rounds. Each takes about 10 seconds.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..))]
         rounds: u32,
     },
     /// Partition one server from the other two, with clients on both sides. Needs root to create
@@ -75,7 +81,7 @@ enum Rounds {
 #[derive(Debug, Args)]
 struct TortureArguments {
     /// The number of rounds. Each takes about 10 seconds.
-    #[arg(long, default_value_t = 100)]
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// Inject only this fault.
     #[arg(long, value_name = "FAULT")]
@@ -118,6 +124,7 @@ const fn wanted() -> [FaultArg; Fault::ALL.len()] {
 impl Rounds {
     const fn name(&self) -> &'static str {
         match self {
+            Self::Failover { .. } => "failover",
             Self::Kill { .. } => "kill",
             Self::All { .. } => "all",
             Self::Wipe { .. } => "wipe",
@@ -166,6 +173,7 @@ fn run(arguments: &Arguments) -> Result<Verdict, String> {
     eprintln!("{}, seed {seed}, {rate} messages a second", command.name());
     let options = Options { seed, folder: folder.clone(), port: arguments.port, rate };
     let verdict = match command {
+        Rounds::Failover { seconds } => rounds::failover(Duration::from_secs(*seconds), &options),
         Rounds::Kill { rounds } => rounds::repeat(Mode::Kill, *rounds, &options),
         Rounds::All { rounds } => rounds::repeat(Mode::All, *rounds, &options),
         Rounds::Wipe { rounds } => rounds::repeat(Mode::Wipe, *rounds, &options),
@@ -174,14 +182,14 @@ fn run(arguments: &Arguments) -> Result<Verdict, String> {
     };
     match &verdict {
         Ok(Verdict::Passed) => {
-            println!("every promise was kept (seed {seed})");
+            println!("PASSED: every guarantee held (seed {seed})");
             fs::remove_dir_all(&folder).map_err(|e| format!("{}: {e}", folder.display()))?;
         }
         Ok(Verdict::Inconclusive) => println!("some rules had nothing to judge (seed {seed})"),
         Ok(Verdict::Failed) => {
-            println!("A PROMISE WAS BROKEN (seed {seed}): see {}", folder.display());
+            println!("FAILED: a guarantee was violated (seed {seed}): see {}", folder.display());
         }
-        Err(_) => eprintln!("what there is of the run: {}", folder.display()),
+        Err(_) => eprintln!("the servers' folders and logs are in {}", folder.display()),
     }
     verdict
 }
@@ -257,11 +265,13 @@ fn torture_inside(
     };
     let verdict = rounds::torture(&what, work, base)?;
     match verdict {
-        Verdict::Passed => println!("every promise was kept (seed {seed})"),
+        Verdict::Passed => println!("PASSED: every guarantee held (seed {seed})"),
         Verdict::Inconclusive => {
             println!("some rules had nothing to judge: nothing is proven (seed {seed})")
         }
-        Verdict::Failed => println!("A PROMISE WAS BROKEN (seed {seed}): see {}", base.display()),
+        Verdict::Failed => {
+            println!("FAILED: a guarantee was violated (seed {seed}): see {}", base.display())
+        }
     }
     Ok(verdict)
 }

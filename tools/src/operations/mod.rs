@@ -41,7 +41,7 @@ struct World {
 pub fn run(seed: u64, folder: &Path) -> Result<(), String> {
     create_bridge()?;
     let mut rng = Rng::new(seed);
-    let released = rng.one_in(5).then(|| Release::LAST.programs(folder)).flatten();
+    let released = rng.one_in(5).then(|| Release::LAST.programs());
     let mut world = World {
         folder: folder.to_owned(),
         rng,

@@ -11,6 +11,7 @@
 
 mod report;
 mod clients;
+mod failover;
 mod fault;
 mod faults;
 pub(crate) mod network;
@@ -33,6 +34,7 @@ use chatty_simulations::history::{
 use clients::pool::LONG_LIVED_PREFIXES;
 use report::table::{Cell, Row};
 
+pub use failover::failover;
 pub use fault::Fault;
 pub use torture::Torture;
 
@@ -160,7 +162,7 @@ impl CheckedRound {
         let named = [Rule::Lost, Rule::Duplicated, Rule::Reordered];
         let others: Vec<_> = Rule::ALL.into_iter().filter(|rule| !named.contains(rule)).collect();
         vec![
-            ("said", Cell::Count(*sent)),
+            ("sent", Cell::Count(*sent)),
             ("replicated", Cell::Count(*replicated)),
             ("lost", Cell::Count(*replicated_lost)),
             ("refused", Cell::Count(*refused)),

@@ -30,7 +30,7 @@ const AFTERWARDS: Duration = Duration::from_millis(1200);
 const LONGEST: Duration = Duration::from_secs(10);
 
 impl Mode {
-    fn plan(self, round: u32, options: &Options) -> RoundPlan {
+    pub(super) fn plan(self, round: u32, options: &Options) -> RoundPlan {
         let mut rng = FaultRng::new(options.seed ^ (u64::from(round) << 32), SERVERS, LONGEST);
         let mut one = |fault: Fault| -> Vec<Box<dyn FaultInjection>> { vec![fault.draw(&mut rng)] };
         let (acts, from, to) = match self {
@@ -81,12 +81,17 @@ fn rooms(name: &str) -> Vec<String> {
     (1..=ROOMS).map(|n| format!("{name}-{n}")).collect()
 }
 
-pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict, String> {
-    let folder = &options.folder;
+/// Starts the servers on loopback. Their ports stay reserved until the first value is dropped.
+pub(super) fn local_testbed(options: &Options) -> Result<(Option<Ports>, Testbed), String> {
     let ports = options.port.is_none().then(Ports::take);
     let port = options.port.or(ports.as_ref().map(Ports::base)).unwrap_or_default();
-    let mut testbed =
-        Testbed::build(folder, SERVERS, NetworkMode::Loopback(port), Membership::Roster)?;
+    let network = NetworkMode::Loopback(port);
+    Ok((ports, Testbed::build(&options.folder, SERVERS, network, Membership::Roster)?))
+}
+
+pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict, String> {
+    let folder = &options.folder;
+    let (_ports, mut testbed) = local_testbed(options)?;
     let mut earlier = Vec::new();
     let mut table = Table::default();
     let mut cases = RuleCoverage::default();
@@ -183,7 +188,7 @@ pub(super) fn reread(
     Ok(lost)
 }
 
-fn victim_of(history: &History) -> Option<Server> {
+pub(super) fn victim_of(history: &History) -> Option<Server> {
     history.ops.iter().find_map(|op| match op.what {
         OpKind::Down(server) => Some(server),
         _ => None,

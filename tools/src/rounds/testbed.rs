@@ -9,7 +9,7 @@ use chatty_client::Cluster;
 use chatty_core::session::{LinkState, ServerState, Status};
 use chatty_simulations::history::{RoomState, SeenMessage};
 use chatty_tests::system::{output, succeed, with_path};
-use chatty_tests::{Server, programs, roster, until};
+use chatty_tests::{Reaper, Server, programs, roster, until};
 
 use super::clients::runtime::NetRuntime;
 use super::network;
@@ -55,6 +55,7 @@ pub struct Testbed {
     client_runtimes: Vec<NetRuntime>,
     /// The servers, by index.
     pub servers: Vec<Server>,
+    _reaper: Reaper,
 }
 
 impl Testbed {
@@ -72,6 +73,7 @@ impl Testbed {
         fs::create_dir_all(&accounts).map_err(with_path(&accounts))?;
         // Background servers are found by their absolute paths.
         let dir = folder.canonicalize().map_err(with_path(folder))?.join("cluster");
+        let reaper = Reaper::of(&dir).map_err(|error| format!("starting bash: {error}"))?;
         let names: Vec<_> = (0..count).map(network::server_host).collect();
         let address = |server| match network_mode {
             NetworkMode::Loopback(port) => format!("127.0.0.1:{}", usize::from(port) + server),
@@ -111,6 +113,7 @@ impl Testbed {
             watcher,
             client_runtimes: runtimes,
             servers,
+            _reaper: reaper,
         };
         testbed.start_all()?;
         testbed.converge()?;

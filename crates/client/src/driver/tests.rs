@@ -258,6 +258,7 @@ mod long {
         use super::super::*;
 
         #[tokio::test]
+        #[ignore = "long"]
         async fn quic_connects_within_its_head_start() {
             check_quic_is_preferred(HEAD_START).await;
         }

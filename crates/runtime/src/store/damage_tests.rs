@@ -495,6 +495,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn database_with_any_file_missing_is_repaired() {
         let folder = TempDir::new().unwrap();
         let written = filled(folder.path(), 300);
@@ -513,6 +514,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn any_flipped_bit_is_detected_and_only_valid_data_is_kept() {
         corrupt_each(11, |file, bytes, _, rng| {
             if bytes == 0 {
@@ -527,6 +529,7 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn any_truncated_or_torn_file_is_detected_and_only_valid_data_is_kept() {
         corrupt_each(12, |file, bytes, nth, rng| {
             let at = rng.below(bytes + 1);

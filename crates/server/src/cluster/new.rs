@@ -152,6 +152,10 @@ pub(super) fn user_links(config: &Config) -> Outcome<String> {
             text += &format!("Give users this fingerprint to compare:\n  {fingerprint}\n");
         }
     }
+    // Creating a link is audited, so don't create one that would not be shown.
+    if matches!(control::has_owner(config), Ok(true)) {
+        return Ok(text);
+    }
     let mut notes = Vec::new();
     let owner_link = control::owner_link(config, |note| notes.push(note.to_owned()))?;
     let for_browsers = notes.iter().find_map(|it| it.strip_prefix(control::BROWSER_LINK_NOTE));

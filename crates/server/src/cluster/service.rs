@@ -12,7 +12,7 @@ use chatty_runtime::system::files::{self, FileError, Readable};
 use chatty_services::config::{self, Config};
 use chatty_services::control::{self, ControlError, OnTimeout};
 use chatty_services::data_dir::{self, DataDirError};
-use chatty_services::system::console::print_err;
+use chatty_services::system::console::{print_err, warn_of_quick_build};
 use nix::unistd::User;
 
 use super::Outcome;
@@ -95,6 +95,7 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
         }
         std::thread::sleep(Duration::from_millis(20));
     }
+    warn_of_quick_build();
     print_err(match home.is_service {
         false if home.is_served => format!("Started {name}."),
         true => format!("Started {name} as the service {NAME}. Its log: {where_to_look}"),

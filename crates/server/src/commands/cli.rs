@@ -37,6 +37,7 @@ const EXCLUDED: u8 = 4;
 /// because the server hung; 4 the cluster was recovered without this server.
 #[derive(Debug, Parser)]
 #[command(name = "chatty-server", version, help_template = help::template())]
+#[command(long_version = chatty_net::build_profile::LONG_VERSION)]
 struct Cli {
     #[command(subcommand)]
     command: Command,

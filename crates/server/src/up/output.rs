@@ -34,8 +34,8 @@ fn row([name, address, state, links, pid]: [&str; 5]) -> String {
     format!("{name:<6} {address:<21} {state:<12} {links:<9} {pid}\n")
 }
 
-/// Formats the next steps. `dir` is the folder as the user gave it. `scripts/cluster` shows only
-/// the part before `Talk:`.
+/// Formats the next steps. `dir` is the folder as the user gave it. `scripts/cluster` replaces the
+/// commands with its own.
 pub(super) fn next_steps(cluster: &Cluster, dir: Option<&Path>) -> String {
     let mut text = String::new();
     if let Some(page) = web_address(cluster) {
@@ -55,6 +55,17 @@ pub(super) fn next_steps(cluster: &Cluster, dir: Option<&Path>) -> String {
     text += &format!("Talk: {}{talk}\n", quoted(&program.with_file_name("chatty")));
     text += &format!("Stop: {} down{stop}\n", quoted(&program));
     text + &format!("Data: {folder}\n")
+}
+
+/// Suggests killing the server at which the owner's link opens, if the others are a majority.
+pub(super) fn failover_suggestion(cluster: &Cluster) -> Option<String> {
+    let [first, _, _, ..] = cluster.servers.as_slice() else { return None };
+    let name = &first.name;
+    let pid = Process::of(&cluster.layout.server(name).config())?.id();
+    Some(format!(
+        "\nNext: open the owner's link above and send a message. Then kill {name}, and keep chatting:\n  \
+         kill -KILL {pid}\n"
+    ))
 }
 
 /// The addresses at which the servers are configured to serve IRC.

@@ -208,6 +208,14 @@ pub fn ready(config: &Config) -> Result<(), ControlError> {
     pending.finish(|_| {}).map(drop)
 }
 
+/// Asks a running server whether the chat has an owner. Servers before 0.5.0 refuse.
+#[doc(hidden)]
+pub fn has_owner(config: &Config) -> Result<bool, ControlError> {
+    let mut pending = PendingCommand::send(&config.data, &Command::HasOwner)?;
+    pending.0.get_ref().set_read_timeout(Some(ANSWER_LIMIT))?;
+    Ok(pending.finish(|_| {})? == "true")
+}
+
 /// Asks a running server how it is connected. Servers before 0.4.0 refuse.
 #[doc(hidden)]
 pub fn links(config: &Config) -> Result<LinkSummary, ControlError> {

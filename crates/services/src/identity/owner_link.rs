@@ -84,11 +84,12 @@ impl OwnerLinks {
 /// The instructions printed with a link, for a cluster whose web app has that address.
 pub(crate) fn instructions(link: &Secret, web_address: Option<&str>) -> String {
     let how = match web_address.and_then(|address| for_browsers(link, address)) {
-        Some(web) => format!("open it in a browser:\n  {}\nOr type", web.reveal()),
-        None => "type".to_owned(),
+        Some(web) => format!("open this link in a browser:\n  {}\nOr run", web.reveal()),
+        None => "run".to_owned(),
     };
     format!(
-        "Whoever opens this link first owns the cluster. Within a day, {how} `chatty own` and paste this:\n  {}\n",
+        "To become the owner of the chat, {how} `chatty own` in a terminal, and paste this link:\n  {}\n\
+         The link works once, for a day. Keep it secret.\n",
         link.reveal()
     )
 }

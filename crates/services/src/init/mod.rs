@@ -230,20 +230,25 @@ impl Cluster {
     /// prints it. Prints nothing if the cluster's token key is missing.
     #[doc(hidden)]
     pub fn print_owner_link(&self, person: &mut impl Write) {
-        let pending_marker = self.layout.owner_link_pending();
-        if !pending_marker.exists() {
-            return;
+        if self.layout.owner_link_pending().exists() {
+            self.print_new_owner_link(person);
         }
+    }
+
+    /// Prints an owner link even if one was printed before, and returns whether that succeeded.
+    #[doc(hidden)]
+    pub fn print_new_owner_link(&self, person: &mut impl Write) -> bool {
         let text = files::read(&self.layout.token_key()).unwrap_or_default();
-        let Some((_, key)) = parse_token_key(&text) else { return };
-        let links = OwnerLinks { url: Some(self.url()), cluster: self.id, key }.link();
-        let Ok(link) = links else { return };
-        if write!(person, "\n{}", owner_link::instructions(&link, self.web_address().as_deref()))
-            .is_ok()
-        {
+        let Some((_, key)) = parse_token_key(&text) else { return false };
+        let links = OwnerLinks { url: Some(self.url()), cluster: self.id, key };
+        let Ok(link) = links.link() else { return false };
+        let instructions = owner_link::instructions(&link, self.web_address().as_deref());
+        let is_printed = write!(person, "\n{instructions}").is_ok();
+        if is_printed {
             // If the marker stays, the next call prints another link, which is harmless.
-            let _ = files::remove(&pending_marker);
+            let _ = files::remove(&self.layout.owner_link_pending());
         }
+        is_printed
     }
 }
 

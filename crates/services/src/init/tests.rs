@@ -79,7 +79,7 @@ fn owner_link_is_printed_once_and_survives_an_interrupted_call() {
     let mut events = Vec::new();
     cluster.print_owner_link(&mut events);
     let once = String::from_utf8(events.clone()).unwrap();
-    assert!(once.starts_with("\nWhoever opens this link first owns the cluster."), "{once}");
+    assert!(once.starts_with("\nTo become the owner of the chat, "), "{once}");
     cluster.print_owner_link(&mut events);
     assert_eq!(events, once.as_bytes());
 }

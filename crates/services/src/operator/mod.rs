@@ -189,6 +189,13 @@ async fn command(link: &mut ControlConnection, context: &OperatorContext) -> std
             link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await
         }
         Command::Owner => send_owner_link(link, context).await,
+        Command::HasOwner => {
+            let reply = match context.inbox.request(|replica, _| replica.owner()).await {
+                Some(owner) => Reply::Done(owner.is_some().to_string()),
+                None => Reply::Error("the server is stopping".into()),
+            };
+            link.reply(&reply).await
+        }
         Command::Reset { nick } => send_reset_link(link, context, nick).await,
     }
 }

@@ -388,6 +388,7 @@ mod long {
         use super::super::*;
 
         #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        #[ignore = "long"]
         async fn servers_with_clients_stop_within_two_seconds() {
             let cluster = create_cluster(3);
             let servers = cluster.start_all().await;
@@ -401,6 +402,7 @@ mod long {
         /// A refused message keeps its position for three seconds. The core's tests check this in
         /// simulated time.
         #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        #[ignore = "long"]
         async fn a_message_refused_as_busy_is_not_overtaken_by_those_behind_it() {
             let cluster = create_cluster(1);
             let text = std::fs::read_to_string(cluster.config("s1")).unwrap();

@@ -27,3 +27,11 @@ pub fn print_out(line: impl Display) -> Result<(), FileError> {
 pub fn print_err(line: impl Display) {
     logging::write_stderr(line);
 }
+
+/// Tells the operator who has just started a server if this is a quick build.
+#[doc(hidden)]
+pub fn warn_of_quick_build() {
+    if let Some(notice) = chatty_net::build_profile::QUICK_BUILD_NOTICE {
+        print_err(notice);
+    }
+}

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use chatty_tests::{IrcClient, Release, ReleaseFixture, TestCluster, texts};
+use chatty_tests::{IrcClient, Release, TestCluster, texts};
 use serde_json::{Value, json};
 
 use super::{ROOM, members, mid, wait_for_activity};
@@ -11,11 +11,10 @@ use super::{ROOM, members, mid, wait_for_activity};
 fn released_clients_irc_and_commands_see_every_reply() {
     let cluster = TestCluster::up_with_irc(1);
     let [ann, bob] = members(&cluster, ["ann", "bob"]);
-    let released = Release::ALL.into_iter().filter_map(|release| {
-        let programs = release.programs(cluster.folder())?;
-        Some((release, cluster.user(&format!("v{}", release.commit())).with_programs(&programs)))
+    let released = Release::ALL.map(|release| {
+        let user = cluster.user(&format!("v{}", release.commit()));
+        (release, user.with_programs(&release.programs()))
     });
-    let released = Vec::from_iter(released);
     let readers = || released.iter().map(|(_, user)| user).chain([&bob]);
     let tails = Vec::from_iter(readers().map(|user| user.tail(ROOM)));
     let mut irc = cluster.irc("s1", "cid");
@@ -85,7 +84,7 @@ fn irc_read_marker_clears_the_mentions_before_it() {
 
 #[test]
 fn mentions_in_released_data_are_indexed_and_keep_their_read_state() {
-    let cluster = TestCluster::from_fixture(ReleaseFixture::ThirdReleaseFormat3);
+    let cluster = TestCluster::from_fixture(Release::Third.sample("format-3"));
     cluster.start_all();
     for server in cluster.names() {
         let expected = ["unread mention: @ann there is tea, too", "mention: @ann there is cake"];
@@ -95,7 +94,7 @@ fn mentions_in_released_data_are_indexed_and_keep_their_read_state() {
 
 #[test]
 fn replies_in_released_data_are_indexed_but_imported_history_is_not() {
-    let cluster = TestCluster::from_fixture(ReleaseFixture::ThirdReleaseFormat4);
+    let cluster = TestCluster::from_fixture(Release::Third.sample("format-4"));
     cluster.start_all();
     wait_for_activity(&cluster.user("ann").on("s1"), &["unread thread: count me in"]);
     // This is Bob, whose imported identity is mentioned in `general`.
@@ -106,7 +105,7 @@ fn replies_in_released_data_are_indexed_but_imported_history_is_not() {
 #[test]
 fn released_server_refuses_what_it_lacks_and_takes_thread_replies_as_ordinary_ones() {
     let cluster = TestCluster::down(1);
-    let Some(released) = Release::Third.programs(cluster.folder()) else { return };
+    let released = Release::Third.programs();
     let _servers = cluster.start_all_of(&released);
     let [ann, _] = members(&cluster, ["ann", "bob"]);
     for arguments in [&["activity"][..], &["send", ROOM, "@bob tea!", "--urgent"]] {

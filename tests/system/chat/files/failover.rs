@@ -176,6 +176,7 @@ fn transfers_continue_on_another_server_and_wiped_servers_fetch_the_file() {
 mod long {
     /// `CHATTY_FILE_BYTES` sets another size.
     #[test]
+    #[ignore = "long"]
     fn gigabyte_survives_a_kill_and_three_wipes_in_bounded_memory() {
         let size = std::env::var("CHATTY_FILE_BYTES").map(|bytes| bytes.parse().unwrap());
         super::Scenario::run(size.unwrap_or(1_000_000_000), false);

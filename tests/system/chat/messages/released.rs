@@ -6,7 +6,7 @@ use super::{ROOM, mid};
 
 fn released_client_reads_current_history(release: Release) {
     let cluster = TestCluster::up(3);
-    let Some(released) = release.programs(cluster.folder()) else { return };
+    let released = release.programs();
     let ann = cluster.user("ann").on("s1");
     let bot = cluster.user("bot").with_programs(&released).on("s1");
     ann.ok(&["join", ROOM]);
@@ -51,7 +51,7 @@ fn second_release_reads_edited_and_deleted_history() {
 
 fn changes_wait_for_the_upgrade(release: Release) {
     let cluster = TestCluster::down(3);
-    let Some(released) = release.programs(cluster.folder()) else { return };
+    let released = release.programs();
     let _servers = cluster.start_all_of(&released);
     let ann = cluster.user("ann").on("s1");
     let id = mid(&ann.send(ROOM, "tee"));

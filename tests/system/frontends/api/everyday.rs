@@ -223,6 +223,7 @@ mod long {
 
     /// A benchmark, which prints its figures.
     #[test]
+    #[ignore = "long"]
     fn hundred_thousand_reminders_wait_on_disk() {
         let cluster =
             TestCluster::up_with(1, &[("guest_rate", "100000"), ("guest_burst", "100000")]);

@@ -14,7 +14,6 @@ fn journey(script: &str, width: &str, language: &str) {
         .arg(repository().join("tests/browser").join(script))
         .args(["--width", width, "--language", language])
         .env("CHATTY_BUILT", programs())
-        .env("CARGO_TARGET_DIR", programs().parent().expect("they are in a target folder"))
         .status()
         .expect("unshare runs");
     assert!(status.success(), "the output names the step that failed");
@@ -34,21 +33,25 @@ mod long {
     use super::journey;
 
     #[test]
+    #[ignore = "long"]
     fn email_in_english_on_a_laptop() {
         journey("email.js", "1366", "en");
     }
 
     #[test]
+    #[ignore = "long"]
     fn email_in_german_on_a_phone() {
         journey("email.js", "320", "de");
     }
 
     #[test]
+    #[ignore = "long"]
     fn external_member_in_english_on_a_laptop() {
         journey("external.js", "1366", "en");
     }
 
     #[test]
+    #[ignore = "long"]
     fn external_member_in_german_on_a_phone() {
         journey("external.js", "320", "de");
     }

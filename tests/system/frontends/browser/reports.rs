@@ -26,11 +26,13 @@ mod long {
     }
 
     #[test]
+    #[ignore = "long"]
     fn reports_on_a_laptop() {
         report_and_handle("1366");
     }
 
     #[test]
+    #[ignore = "long"]
     fn reports_on_a_phone() {
         report_and_handle("320");
     }

@@ -200,6 +200,7 @@ mod long {
     const SPAN: Duration = Duration::from_mins(9);
 
     #[test]
+    #[ignore = "long"]
     fn long_lived_slow_reader_costs_server_less_than_2_mib() {
         let Some(cost) = reads_on_a_slow_line(3, SPAN) else { return };
         println!("{cost} KiB more than a server without clients");

@@ -30,21 +30,25 @@ mod long {
     use super::first_day;
 
     #[test]
+    #[ignore = "long"]
     fn first_day_in_chromium_on_a_phone() {
         first_day("chromium", "320");
     }
 
     #[test]
+    #[ignore = "long"]
     fn first_day_in_chromium_on_a_laptop() {
         first_day("chromium", "1366");
     }
 
     #[test]
+    #[ignore = "long"]
     fn first_day_in_firefox_on_a_laptop() {
         first_day("firefox", "1366");
     }
 
     #[test]
+    #[ignore = "long"]
     fn first_day_in_firefox_on_a_phone() {
         first_day("firefox", "320");
     }

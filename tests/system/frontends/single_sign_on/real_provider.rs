@@ -172,6 +172,7 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "long"]
     fn lemonldap_logs_in_with_a_name_and_groups() {
         let Some(browser) = Browser::start() else { return };
         let cluster = TestCluster::up(2);

@@ -167,6 +167,7 @@ mod long {
         use super::super::*;
 
         #[test]
+        #[ignore = "long"]
         fn read_state_syncs_between_devices_within_a_second() {
             let cluster = TestCluster::up(2);
             let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));

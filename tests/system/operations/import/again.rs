@@ -50,7 +50,7 @@ fn make_owner(cluster: &TestCluster, programs: &Path, nick: &str) {
 #[test]
 fn repair_completes_a_released_import_and_keeps_what_users_changed() {
     let cluster = TestCluster::down(1);
-    let Some(released) = Release::Third.programs(cluster.folder()) else { return };
+    let released = Release::Third.programs();
     let _servers = cluster.start_all_of(&released);
     let files = |ids: &[&str]| {
         let file = |id| json!({"id": id, "name": "a.bin", "permalink": format!("https://slack.example/{id}")});

@@ -51,7 +51,7 @@ fn mattermost_markdown_is_translated_and_invitations_open_in_excel() {
 #[test]
 fn webhook_is_the_author_and_its_posts_from_a_released_import_are_not_doubled() {
     let cluster = TestCluster::down(1);
-    let Some(released) = Release::Fourth.programs(cluster.folder()) else { return };
+    let released = Release::Fourth.programs();
     let _servers = cluster.start_all_of(&released);
     let webhook = || sample(&cluster, "mattermost", "webhook");
     summary_of(Command::new(released.join("chatty-server")).args(webhook().get_args()));

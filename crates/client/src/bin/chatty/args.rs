@@ -20,6 +20,7 @@ use crate::{Trouble, output::printer};
 /// The chatty client. Run it without a command to chat in this terminal.
 #[derive(Debug, Parser)]
 #[command(name = "chatty", version, max_term_width = 100, help_template = help::template())]
+#[command(long_version = chatty_net::build_profile::LONG_VERSION)]
 pub struct Args {
     /// The cluster's chatty:// URL in quotes, its `client.toml`, or the directory with that file [default: .chatty,
     /// then the cluster created by `chatty-server up`, then the last one you joined by link or `login`].

@@ -231,6 +231,7 @@ mod long {
         use super::super::*;
 
         #[tokio::test]
+        #[ignore = "long"]
         async fn a_forged_hint_does_not_end_a_handshake_that_completes() {
             let authority = authority(1);
             let (_endpoint, address) = server(&authority, 1);

@@ -244,6 +244,7 @@ mod long {
 
         /// A packet that the scheduler delays further counts as lost.
         #[tokio::test]
+        #[ignore = "long"]
         async fn reordering_on_a_long_path_does_not_shrink_the_window() {
             let path = send_with_reordering().await;
             let packets = path.cwnd / u64::from(path.current_mtu);

@@ -108,6 +108,7 @@ mod tests {
             use super::super::*;
 
             #[tokio::test]
+            #[ignore = "long"]
             async fn renewed_connection_outlives_the_limit() {
                 let limit = Duration::from_millis(200);
                 let (deadline, (finish, finished)) = (Deadline::after(limit), oneshot::channel());
@@ -122,6 +123,7 @@ mod tests {
             }
 
             #[tokio::test]
+            #[ignore = "long"]
             async fn only_a_transfer_outlives_the_limit_and_it_changes_threads() {
                 let limit = Duration::from_millis(200);
                 Deadline::after(limit).run(future::pending::<()>(), &Handle::current()).await;

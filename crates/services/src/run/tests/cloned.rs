@@ -252,6 +252,7 @@ mod long {
 
         /// The clone must detect its original before it accepts clients, a second after it starts.
         #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        #[ignore = "long"]
         async fn clone_of_a_running_server_accepts_no_writes_and_the_original_is_unaffected() {
             check_clone_of_running_server(false).await;
         }

@@ -270,6 +270,7 @@ mod long {
 
         /// All clients must connect before the first one times out, after ten seconds.
         #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        #[ignore = "long"]
         async fn concurrent_large_attaches_are_limited() {
             let cluster = create_cluster(1);
             let server = cluster.start("s1").await;

@@ -197,6 +197,7 @@ mod long {
         use super::super::*;
 
         #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        #[ignore = "long"]
         async fn an_fsync_of_500_ms_on_one_server_does_not_slow_the_clients_of_the_others() {
             let (cluster, disk) = (create_cluster(3), Arc::new(DiskControl::default()));
             let servers = start(&cluster, &disk).await;

@@ -228,12 +228,8 @@ pub async fn run(
     server: Option<&str>,
 ) -> Result<(), Trouble> {
     plan.check()?;
-    // Of the profiles in `Cargo.toml`, only `dist` builds this package without them.
-    if cfg!(debug_assertions) {
-        printer::print_error(
-            "this build is not fully optimised; to measure chatty, build the client and the servers \
-             with `--profile dist`",
-        );
+    if let Some(notice) = chatty_net::build_profile::QUICK_BUILD_NOTICE {
+        printer::print_error(notice);
     }
     let addrs: Vec<String> = cluster.servers.iter().map(|s| s.addr.clone()).collect();
     let addrs = if addrs.is_empty() { cluster.seeds.clone() } else { addrs };

@@ -1,0 +1,147 @@
+//! How the scripts choose their programs, lead a first run, and remember what is current.
+
+use std::fs;
+use std::process::{Command, Stdio};
+
+use chatty_tests::{TestCluster, programs, repository};
+
+/// The real scripts with empty sources, and a `cargo` that logs its arguments and fails while the
+/// file `broken` exists.
+const SETUP: &str = r#"
+cp -r "$REPOSITORY/scripts" .
+mkdir -p bin .cargo .config crates/{page,protocol,view} deploy docs/{use,pictures} simulations tests tools web/built
+touch Cargo.toml Cargo.lock deny.toml .dockerignore Dockerfile README.md compose.yaml docs/use/user-guide.md calls
+printf '#!/bin/sh\necho "$*" >>calls\ntest ! -e broken\n' >bin/cargo
+chmod +x bin/cargo
+"#;
+
+struct Sandbox(TestCluster);
+
+impl Sandbox {
+    fn new() -> Self {
+        let sandbox = Self(TestCluster::down(3));
+        sandbox.ok(SETUP);
+        sandbox
+    }
+
+    /// Runs shell commands, and returns both of their outputs in the order of a terminal.
+    fn run(&self, commands: &str) -> Result<String, String> {
+        let commands = format!("exec 2>&1; PATH=$PWD/bin:$PATH; {commands}");
+        let done = Command::new("bash")
+            .args(["-euo", "pipefail", "-c", &commands])
+            .current_dir(self.0.folder())
+            .env("REPOSITORY", repository())
+            .env("PROGRAMS", programs())
+            .env("PORT", self.0.base_port().to_string())
+            .env_remove("CARGO_TARGET_DIR")
+            .env_remove("CHATTY_BUILT")
+            .env_remove("CHATTY_PROFILE")
+            .env_remove("CHATTY_RELEASED")
+            .stdin(Stdio::null())
+            .output()
+            .expect("bash runs");
+        let printed = String::from_utf8_lossy(&done.stdout).into_owned();
+        if done.status.success() { Ok(printed) } else { Err(printed) }
+    }
+
+    #[track_caller]
+    fn ok(&self, commands: &str) -> String {
+        self.run(commands).expect(commands)
+    }
+
+    #[track_caller]
+    fn fails(&self, commands: &str, reason: &str) {
+        let printed = self.run(commands).expect_err(commands);
+        assert!(printed.contains(reason), "{printed}");
+    }
+
+    /// Whether Cargo has run since the last call.
+    fn has_run_cargo(&self) -> bool {
+        !self.ok("cat calls; : >calls").is_empty()
+    }
+}
+
+#[test]
+fn up_leads_with_the_owners_link_until_there_is_an_owner() {
+    let sandbox = Sandbox::new();
+    let up = "export CHATTY_BUILT=$PROGRAMS; scripts/cluster up --dir cluster --port $PORT";
+    let first_link = |printed: &str| {
+        printed.split_whitespace().find(|word| word.contains("://")).expect("a link").to_owned()
+    };
+    let prefix = format!("{}/#own/", sandbox.0.web_address("s1"));
+    assert!(first_link(&sandbox.ok(up)).starts_with(&prefix));
+    let standard_output = sandbox.ok(&format!("{up} 2>/dev/null"));
+    assert!(!standard_output.contains("own/"), "{standard_output}");
+
+    let printed = sandbox.ok(up);
+    let ann = sandbox.0.user("ann");
+    ann.ok(&["own", &first_link(&printed)]);
+    sandbox.ok(printed.lines().last().expect("the suggested command"));
+    assert_eq!(sandbox.0.status()[0]["state"], "down");
+    ann.send("lobby", "without s1");
+
+    let printed = sandbox.ok(up);
+    assert!(!printed.contains("own/") && !printed.contains("kill"), "{printed}");
+    let is_quick = sandbox.ok("\"$PROGRAMS/chatty-server\" --version").contains("quick build");
+    assert!(is_quick || !programs().ends_with("debug"));
+    assert_eq!(printed.contains("cargo build --release"), is_quick, "{printed}");
+    assert_eq!(sandbox.0.log_of("s1").contains("cargo build --release"), is_quick);
+}
+
+#[test]
+fn chatty_built_takes_any_folder_with_the_programs_and_never_builds() {
+    let sandbox = Sandbox::new();
+    sandbox.ok(r#"mkdir 'my programs'; ln -s "$PROGRAMS"/chatty{,-server} 'my programs'"#);
+    for folder in ["my programs", "./my programs/", "$PWD/bin/../my programs", "$PROGRAMS/"] {
+        let printed = sandbox.ok(&format!("CHATTY_BUILT=\"{folder}\" scripts/chat --version"));
+        assert_eq!(printed.lines().next(), Some(concat!("chatty ", env!("CARGO_PKG_VERSION"))));
+    }
+    sandbox.fails("CHATTY_BUILT=docs scripts/cluster up", "lacks the programs");
+    assert!(!sandbox.has_run_cargo());
+}
+
+#[test]
+fn links_to_the_quick_build_are_not_a_release_build_and_replace_none() {
+    let sandbox = Sandbox::new();
+    sandbox.ok("mkdir -p target/{debug,release}
+        for program in debug/chatty debug/chatty-server release/chatty; do cp /bin/true target/$program; done
+        touch target/{debug,release}/.chatty-built
+        scripts/cluster up");
+    assert!(!sandbox.has_run_cargo());
+    let release = sandbox.0.folder().join("target/release");
+    assert!(!release.join("chatty").is_symlink());
+    assert!(
+        fs::canonicalize(release.join("chatty-server")).unwrap().ends_with("debug/chatty-server")
+    );
+
+    sandbox.ok("CHATTY_PROFILE=release scripts/cluster up");
+    assert!(sandbox.has_run_cargo());
+}
+
+#[test]
+fn release_check_skips_a_part_that_has_passed_until_its_inputs_change() {
+    let sandbox = Sandbox::new();
+    let runs_after = |edit: &str| {
+        let printed = sandbox.ok(&format!("{edit}; scripts/release-check docs"));
+        assert!(printed.contains("parts remain: licences "), "{printed}");
+        sandbox.has_run_cargo()
+    };
+    assert!(runs_after(r"printf 'Run:\n```sh\nchatty\n```\n' >docs/manual.md"));
+    assert!(!runs_after("echo 'More prose.' >>docs/manual.md"));
+    assert!(runs_after("sed -i s/chatty/chatty-server/ docs/manual.md"));
+    assert!(runs_after("echo >crates/new.rs"));
+
+    sandbox.fails("touch broken; scripts/release-check --again docs", "FAILED: docs");
+    sandbox.fails("scripts/release-check --status", "parts remain: docs ");
+}
+
+#[test]
+fn packaging_refuses_an_outdated_web_app() {
+    let sandbox = Sandbox::new();
+    let load = "source scripts/lib/common.sh; source scripts/lib/sources.sh";
+    for source in ["web/app.ts", "crates/view/lib.rs", "docs/use/user-guide.md"] {
+        sandbox.ok(&format!("{load}; page_sources_hash >web/built.sha256"));
+        sandbox.ok(&format!("{load}; echo >>web/app.test.ts; is_committed_page_current"));
+        sandbox.fails(&format!("echo >>{source}; scripts/package"), "run scripts/page build");
+    }
+}
