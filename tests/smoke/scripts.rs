@@ -69,13 +69,18 @@ fn up_leads_with_the_owners_link_until_there_is_an_owner() {
         printed.split_whitespace().find(|word| word.contains("://")).expect("a link").to_owned()
     };
     let prefix = format!("{}/#own/", sandbox.0.web_address("s1"));
-    assert!(first_link(&sandbox.ok(up)).starts_with(&prefix));
+    let link = first_link(&sandbox.ok(up));
+    assert!(link.starts_with(&prefix), "{link}");
     let standard_output = sandbox.ok(&format!("{up} 2>/dev/null"));
     assert!(!standard_output.contains("own/"), "{standard_output}");
 
     let printed = sandbox.ok(up);
     let ann = sandbox.0.user("ann");
-    ann.ok(&["own", &first_link(&printed)]);
+    assert!(printed.contains("`scripts/chat own`"), "{printed}");
+    ann.ok(&["own", &link]);
+    sandbox.0.wait_converged();
+    let reason = sandbox.0.user("bob").refused(&["own", &first_link(&printed)]);
+    assert!(reason.contains("ann opened a link first"), "a spare link deposes nobody: {reason}");
     sandbox.ok(printed.lines().last().expect("the suggested command"));
     assert_eq!(sandbox.0.status()[0]["state"], "down");
     ann.send("lobby", "without s1");

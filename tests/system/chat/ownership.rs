@@ -45,6 +45,25 @@ fn owner_link_works_once_and_second_user_is_told_the_owner() {
 }
 
 #[test]
+fn spare_link_from_new_does_not_depose_the_owner() {
+    let cluster = TestCluster::up(1);
+    let repeat_new = || {
+        let mut new = cluster.server("s1").command(&["new", &cluster.address("s1")]);
+        let printed = chatty_tests::system::output(&mut new).expect("it can be repeated");
+        printed.split_whitespace().find(|word| word.contains("/own/")).map(str::to_owned)
+    };
+    let first = repeat_new().expect("a link");
+    let spare = repeat_new().expect("a link");
+
+    cluster.user("ann").ok(&["own", &first]);
+
+    let reason = cluster.user("bob").refused(&["own", &spare]);
+    assert!(reason.contains("ann opened a link first"), "{reason}");
+    assert_eq!(repeat_new(), None);
+    cluster.owner("bob").ok(&["people"]);
+}
+
+#[test]
 fn init_prints_working_owner_link() {
     let cluster = TestCluster::down(1);
     let created = cluster.init();

@@ -185,7 +185,7 @@ limit-owners = this chat has reached the limit of { $max } owners
 link-foreign = this link is incomplete or belongs to another chat; copy all of it
 owner-link-needs-majority = this link can't be checked right now; try again later
 owner-link-expired = this link expired after a day; ask whoever set up the chat for a new one
-owner-link-beaten = someone else opened this link first and owns this chat; ask for an invitation
+owner-link-beaten = someone else opened a link first and owns this chat; ask for an invitation
 owner-link-beaten-by = { $owner } opened a link first and owns this chat; ask { $owner } for an invitation
 change-pending = the change is still being saved
 # $duration is one of the duration- messages. $reason is empty, or a colon and a text, as in the next message.

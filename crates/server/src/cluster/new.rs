@@ -152,19 +152,27 @@ pub(super) fn user_links(config: &Config) -> Outcome<String> {
             text += &format!("Give users this fingerprint to compare:\n  {fingerprint}\n");
         }
     }
-    // Creating a link is audited, so don't create one that would not be shown.
-    if matches!(control::has_owner(config), Ok(true)) {
-        return Ok(text);
-    }
-    let mut notes = Vec::new();
-    let owner_link = control::owner_link(config, |note| notes.push(note.to_owned()))?;
-    let for_browsers = notes.iter().find_map(|it| it.strip_prefix(control::BROWSER_LINK_NOTE));
-    if notes.len() == usize::from(for_browsers.is_some()) {
-        text += "\nWhoever opens this link first owns the chat. It works once, for a day:\n";
-        text += &for_browsers.map(|link| format!("  {link}\n")).unwrap_or_default();
-        text += &format!("In a terminal, run `chatty own` and paste:\n  {owner_link}\n");
+    match control::has_owner(config) {
+        Ok(true) => {}
+        Ok(false) => text += &owner_instructions(config)?,
+        // The running server is of an earlier version.
+        Err(control::ControlError::Refused(_)) => {
+            text += "\nIf the chat has no owner yet, run `chatty-server owner`.\n";
+        }
+        Err(error) => return Err(error.into()),
     }
     Ok(text)
+}
+
+fn owner_instructions(config: &Config) -> Outcome<String> {
+    let mut text =
+        "\nWhoever opens this link first owns the chat. It works once, for a day:\n".to_owned();
+    let for_terminals = control::first_owner_link(config, |note| {
+        if let Some(for_browsers) = note.strip_prefix(control::BROWSER_LINK_NOTE) {
+            text += &format!("  {for_browsers}\n");
+        }
+    })?;
+    Ok(text + &format!("In a terminal, run `chatty own` and paste:\n  {for_terminals}\n"))
 }
 
 /// Prints what the operator needs next: the links for users, and a join link.

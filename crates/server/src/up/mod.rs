@@ -30,7 +30,6 @@ use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, FileError, Readable};
 use chatty_services::init::{self, Cluster, ClusterSpec, Layout, PORT, SERVERS, Setup};
 use chatty_services::system::console::{print_err, print_out, warn_of_quick_build};
-use chatty_services::{config, control};
 use rustix::process::Signal;
 
 pub use error::UpError;
@@ -81,30 +80,11 @@ pub fn up(
         return Err(UpError::NotReady { servers: cluster.layout.servers() });
     }
     warn_of_quick_build();
-    let is_first_run = needs_owner(&cluster);
-    if is_first_run {
-        // The link is secret, and piped standard output may be stored somewhere.
-        if !cluster.print_new_owner_link(&mut io::stderr()) {
-            print_err(
-                "The chat has no owner yet. `chatty-server owner` prints a link to become one.",
-            );
-        }
-        print_err("The `Open:` address below is for everyone else, who joins as a member.\n");
-    }
     let mut steps = output::next_steps(&cluster, dir);
-    if is_first_run {
+    if output::lead_with_owner_link(&cluster) {
         steps.extend(output::failover_suggestion(&cluster));
     }
     Ok(print_out(format!("{table}\n{}\n\n{}", cluster.url(), steps.trim_end()))?)
-}
-
-/// Whether every server says that the chat has no owner. A new link would depose one, so a server
-/// that cannot answer counts as knowing an owner.
-fn needs_owner(cluster: &Cluster) -> bool {
-    cluster.servers.iter().all(|server| {
-        let config = config::load(&cluster.layout.server(&server.name).config());
-        config.is_ok_and(|config| matches!(control::has_owner(&config), Ok(false)))
-    })
 }
 
 /// Starts only these servers of an existing cluster, and returns when they respond. It does not

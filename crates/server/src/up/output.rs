@@ -5,13 +5,41 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chatty_services::config;
+use chatty_services::control::{self, ControlError};
 use chatty_services::init::{Cluster, quoted};
+use chatty_services::system::console::print_err;
 
 use super::process::Process;
 use super::status::ServerStatus;
 
 /// The timeout for connecting to a local web app.
 const CONNECT_LIMIT: Duration = Duration::from_secs(1);
+
+/// Prints the owner's link if every server says that there is no owner, and returns whether it did.
+/// The link is secret, so it goes to standard error: piped standard output may be stored somewhere.
+pub(super) fn lead_with_owner_link(cluster: &Cluster) -> bool {
+    for server in &cluster.servers {
+        let name = &server.name;
+        let Ok(config) = config::load(&cluster.layout.server(name).config()) else { return false };
+        match control::has_owner(&config) {
+            Ok(false) => {}
+            Err(ControlError::Refused(_)) => {
+                print_err(format!(
+                    "{name} still runs an earlier version. To upgrade, run `down` and then `up`."
+                ));
+                return false;
+            }
+            Ok(true) | Err(_) => return false,
+        }
+    }
+    let is_printed = cluster.print_new_owner_link(&mut std::io::stderr());
+    print_err(if is_printed {
+        "The `Open:` address below doesn't make you the owner.\n"
+    } else {
+        "The chat has no owner yet. `chatty-server owner` prints the link for that."
+    });
+    is_printed
+}
 
 /// A line for each server, under a heading.
 pub(super) fn table(cluster: &Cluster, seen: &[Option<ServerStatus>]) -> String {

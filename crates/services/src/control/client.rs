@@ -208,12 +208,16 @@ pub fn ready(config: &Config) -> Result<(), ControlError> {
     pending.finish(|_| {}).map(drop)
 }
 
+/// Like [`owner_link`], but the link works only while there is no owner. Servers before 0.5.0 refuse.
+#[doc(hidden)]
+pub fn first_owner_link(config: &Config, report: impl FnMut(&str)) -> Result<String, ControlError> {
+    PendingCommand::send(&config.data, &Command::FirstOwner)?.finish(report)
+}
+
 /// Asks a running server whether the chat has an owner. Servers before 0.5.0 refuse.
 #[doc(hidden)]
 pub fn has_owner(config: &Config) -> Result<bool, ControlError> {
-    let mut pending = PendingCommand::send(&config.data, &Command::HasOwner)?;
-    pending.0.get_ref().set_read_timeout(Some(ANSWER_LIMIT))?;
-    Ok(pending.finish(|_| {})? == "true")
+    Ok(PendingCommand::send(&config.data, &Command::HasOwner)?.finish(|_| {})? == "true")
 }
 
 /// Asks a running server how it is connected. Servers before 0.4.0 refuse.

@@ -21,7 +21,9 @@ pub use client::{
     ControlError, backup, confirm_date, drain, live_link, owner_link, purge, reload, reset_link,
 };
 #[doc(hidden)]
-pub use client::{email, has_owner, import, links, listen_address, ready, roster, settings, sso};
+pub use client::{
+    email, first_owner_link, has_owner, import, links, listen_address, ready, roster, settings, sso,
+};
 pub(crate) use socket::Socket;
 
 /// What precedes the browser's version of an owner link in a progress message.
@@ -67,6 +69,8 @@ pub(crate) enum Command {
     Live,
     /// Make a link for a new owner of the cluster.
     Owner,
+    /// The same, but the link works only while there is no owner.
+    FirstOwner,
     /// Reply with `true` or `false`.
     HasOwner,
     /// Make a password reset link.

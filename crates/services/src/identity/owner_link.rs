@@ -4,8 +4,7 @@
 //! Anyone with the cluster's token key can create an owner link, even while no server runs. It is
 //! signed, so no server needs to know about it in advance.
 
-use std::time::SystemTime;
-
+use chatty_core::chat::features::admin::owner::FIRST_OWNER_NUMBER;
 use chatty_core::config::Members;
 use chatty_core::id::{ClusterId, Slot};
 use chatty_core::session::ServerAddr;
@@ -15,7 +14,6 @@ use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::{LinkPurpose, OwnerPass, link, parts};
 use chatty_net::Fingerprint;
 use chatty_runtime::system::random::{self, NoRandomness};
-use chatty_runtime::system::wall_clock::unix_ms;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 
@@ -61,23 +59,22 @@ impl OwnerLinks {
         Self { url, cluster: credentials.identity.cluster, key: credentials.token_key.clone() }
     }
 
-    /// Creates a link that works once, for a day.
-    ///
-    /// # Errors
-    /// See [`NoRandomness`].
-    pub(crate) fn link(&self) -> Result<Secret, NoRandomness> {
-        self.link_at(unix_ms(SystemTime::now()))
+    /// Creates a link that works once, for a day after `made_ms`, and only while there is no owner.
+    pub(crate) fn for_first_owner(&self, made_ms: u64) -> Secret {
+        self.link(OwnerPass { made_ms, number: FIRST_OWNER_NUMBER })
     }
 
-    /// Creates a link dated at this cluster time, which may be ahead of a running server's wall
-    /// clock.
+    /// Creates a link that also replaces an owner.
     ///
     /// # Errors
     /// See [`NoRandomness`].
-    pub(crate) fn link_at(&self, made_ms: u64) -> Result<Secret, NoRandomness> {
-        let pass = OwnerPass { made_ms, number: random::bits64()? };
+    pub(crate) fn for_new_owner(&self, made_ms: u64) -> Result<Secret, NoRandomness> {
+        Ok(self.link(OwnerPass { made_ms, number: random::bits64()? % FIRST_OWNER_NUMBER }))
+    }
+
+    fn link(&self, pass: OwnerPass) -> Secret {
         let url = self.url.as_deref().unwrap_or_default();
-        Ok(link(url, LinkPurpose::Own, &pass.seal(&self.key, self.cluster)))
+        link(url, LinkPurpose::Own, &pass.seal(&self.key, self.cluster))
     }
 }
 
@@ -109,11 +106,12 @@ mod tests {
         let url = format!("chatty://127.0.0.1:7400/#{}", "0".repeat(64));
         let (cluster, key) = (ClusterId::new(5), TokenKey::new([1; 32]));
         let links = OwnerLinks { url: Some(url.clone()), cluster, key: key.clone() };
-        let (first, second) = (links.link().unwrap(), links.link().unwrap());
+        let first = links.for_new_owner(1000).unwrap();
+        let second = links.for_new_owner(1000).unwrap();
         assert_ne!(first, second);
         let (there, purpose, secret) = parts(first.reveal()).unwrap();
         assert_eq!((there, purpose), (url.as_str(), LinkPurpose::Own));
         let pass = OwnerPass::open(&secret, &key, cluster).unwrap();
-        assert!(pass.is_valid(unix_ms(SystemTime::now())));
+        assert!(pass.is_valid(1000));
     }
 }

@@ -24,7 +24,7 @@ mod record;
 use std::io::Write;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
 use chatty_core::session::ServerAddr;
@@ -33,6 +33,7 @@ use chatty_net::CredentialsError;
 use chatty_net::pki::{Authority, Fingerprint, Identity, PkiError};
 use chatty_runtime::system::files::{self, FileError, Readable};
 use chatty_runtime::system::random::{self, NoRandomness};
+use chatty_runtime::system::wall_clock::unix_ms;
 
 use crate::config::{self, ConfigError};
 use crate::identity::credentials::{identity_of, parse_token_key, token_key_text};
@@ -235,13 +236,13 @@ impl Cluster {
         }
     }
 
-    /// Prints an owner link even if one was printed before, and returns whether that succeeded.
+    /// Prints a link for the first owner even if one was printed before, and returns whether that succeeded.
     #[doc(hidden)]
     pub fn print_new_owner_link(&self, person: &mut impl Write) -> bool {
         let text = files::read(&self.layout.token_key()).unwrap_or_default();
         let Some((_, key)) = parse_token_key(&text) else { return false };
         let links = OwnerLinks { url: Some(self.url()), cluster: self.id, key };
-        let Ok(link) = links.link() else { return false };
+        let link = links.for_first_owner(unix_ms(SystemTime::now()));
         let instructions = owner_link::instructions(&link, self.web_address().as_deref());
         let is_printed = write!(person, "\n{instructions}").is_ok();
         if is_printed {

@@ -16,6 +16,7 @@ use chatty_core::types::secret::Secret;
 use chatty_runtime::files::folder::FileFolder;
 use chatty_runtime::inbox::{DiskSnapshot, InboxSender};
 use chatty_runtime::store::FjallReader;
+use chatty_runtime::system::random::NoRandomness;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::Semaphore;
@@ -188,7 +189,10 @@ async fn command(link: &mut ControlConnection, context: &OperatorContext) -> std
             let done = email::execute(command, context).await;
             link.reply(&done.map_or_else(Reply::Error, Reply::Done)).await
         }
-        Command::Owner => send_owner_link(link, context).await,
+        Command::Owner => send_owner_link(link, context, OwnerLinks::for_new_owner).await,
+        Command::FirstOwner => {
+            send_owner_link(link, context, |links, now_ms| Ok(links.for_first_owner(now_ms))).await
+        }
         Command::HasOwner => {
             let reply = match context.inbox.request(|replica, _| replica.owner()).await {
                 Some(owner) => Reply::Done(owner.is_some().to_string()),
@@ -220,6 +224,7 @@ async fn send_reset_link(
 async fn send_owner_link(
     link: &mut ControlConnection,
     context: &OperatorContext,
+    create: fn(&OwnerLinks, u64) -> Result<Secret, NoRandomness>,
 ) -> std::io::Result<()> {
     if let Some(Some(owner)) = context.inbox.request(|replica, _| replica.owner()).await {
         let what = format!("{owner} owns this cluster until somebody opens the link");
@@ -229,7 +234,7 @@ async fn send_owner_link(
         return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
     let links = OwnerLinks { url: context.web.cluster_url(), ..context.ownership.clone() };
-    let reply = match links.link_at(now_ms) {
+    let reply = match create(&links, now_ms) {
         Ok(created) => {
             let address =
                 context.inbox.request(|replica, _| replica.web_address().map(str::to_owned));

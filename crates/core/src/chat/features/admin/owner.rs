@@ -27,6 +27,11 @@ use crate::wire::session::Why;
 
 pub use crate::chat::rooms::ownership::owner;
 
+/// The [`OwnerPass::number`] of a link that works only while the chat has no owner. The commands
+/// that set a chat up print such links, so that a spare one cannot depose the first owner.
+#[doc(hidden)]
+pub const FIRST_OWNER_NUMBER: u64 = u64::MAX;
+
 /// The maximum number of owners that a cluster can ever have. All of them stay stored.
 const OWNERS_STORED_MAX: usize = 2000;
 /// How many of those can result from transfers. The rest is reserved for links, so that operators
@@ -111,9 +116,10 @@ impl FeatureHandler for ClaimOwnership {
     }
 }
 
-/// Whether this link or a newer one was redeemed, so that it no longer grants ownership.
+/// Whether this link or another one was redeemed in a way that ends it.
 pub(crate) fn is_redeemed(rooms: &Rooms, pass: OwnerPass) -> bool {
-    newest(rooms).is_some_and(|(_, grant)| grant.since_ms >= pass.made_ms)
+    let is_spare = pass.number == FIRST_OWNER_NUMBER && owner(rooms).is_some();
+    is_spare || newest(rooms).is_some_and(|(_, grant)| grant.since_ms >= pass.made_ms)
 }
 
 fn check_unexpired(pass: OwnerPass, now_ms: u64) -> Result<(), Refusal> {
@@ -132,7 +138,7 @@ pub(crate) fn check_unredeemed(rooms: &Rooms, pass: OwnerPass, now_ms: u64) -> R
     if is_redeemed(rooms, pass) {
         let reason = text!(
             "owner-link-beaten",
-            "someone else opened this link first and owns this cluster; ask for an invitation"
+            "someone else opened a link first and owns this cluster; ask for an invitation"
         );
         return Err((Why::BadLink, reason));
     }

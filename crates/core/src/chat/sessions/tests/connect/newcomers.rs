@@ -71,7 +71,7 @@ fn owner_link_admits_first_owner_where_guests_are_refused() {
     let (bob, _) = world.guest("bob");
     assert_eq!(submit(&mut world, bob, &ClaimOwnership { secret: pass(0) }), "done");
     let response = attach_where_guests_are_refused(&mut world, "cid", Some(&pass(0)));
-    assert!(response.starts_with("Forbidden: someone else opened this link first"), "{response}");
+    assert!(response.starts_with("Forbidden: someone else opened a link first"), "{response}");
     let other = OwnerPass { made_ms: WALL_MS + 5, number: 5 };
     let other = other.seal(&TokenKey::new([9; 32]), ClusterId::new(1));
     let response = attach_where_guests_are_refused(&mut world, "cid", Some(&other));
