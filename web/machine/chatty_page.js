@@ -336,7 +336,7 @@ function __wbg_get_imports() {
             const ret = arg0.call(arg1, arg2, arg3);
             return ret;
         }, arguments); },
-        __wbg_error_3fa459c8a788575f: function(arg0, arg1) {
+        __wbg_error_0f03ea4f4a0dcc1f: function(arg0, arg1) {
             console.error(getStringFromWasm0(arg0, arg1));
         },
         __wbg_length_186163212ffe79c3: function(arg0) {
