@@ -33,6 +33,7 @@ case ${1-} in
     exit
     ;;
   run)
+    [[ $(id -u) == 0 ]] || { echo 'this needs root, to create network namespaces' >&2 && exit 1; }
     work=$(realpath -- "$2")
     export work
     if [[ -z ${chatty_machines_inside-} ]]; then

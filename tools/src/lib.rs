@@ -9,6 +9,9 @@ use std::process::Command;
 
 /// Runs a program in its own network, mount and PID namespaces, which end with it. It ends with this process, however that ends.
 pub fn in_namespaces(program: &Path) -> Command {
+    if !nix::unistd::geteuid().is_root() {
+        eprintln!("this needs root, to create network namespaces");
+    }
     let mut command = Command::new("setpriv");
     command
         .args(["--pdeathsig", "KILL", "unshare"])

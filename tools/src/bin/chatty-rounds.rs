@@ -18,7 +18,7 @@ const INSIDE: &str = "CHATTY_ROUNDS_INSIDE";
 /// and checks everything that the clients received against chatty's guarantees.
 ///
 /// Exit code: 0 all guarantees held, 1 one was violated or the run failed, 2 usage error. After a
-/// violation, the folder keeps the files needed to debug it. Otherwise nothing is left.
+/// violation or an interruption, the folder keeps the servers' data and logs. Otherwise nothing is left.
 #[derive(Debug, Parser)]
 #[command(name = "scripts/dev rounds")]
 struct Arguments {
@@ -29,7 +29,7 @@ struct Arguments {
     #[arg(long, global = true)]
     seed: Option<u64>,
     /// The folder for the cluster and the results. It must not exist yet, except for torture.
-    /// Default: target/rounds/MODE-SEED or target/torture.
+    /// Default: target/rounds/MODE-SEED-PID or target/torture.
     #[arg(long, global = true)]
     folder: Option<PathBuf>,
     /// The UDP port of the first of three servers on 127.0.0.1. Default: any free ports.
@@ -164,13 +164,17 @@ fn run(arguments: &Arguments) -> Result<Verdict, String> {
     let command = &arguments.command;
     let (seed, rate) = (arguments.seed(), arguments.rate.unwrap_or(200));
     let folder = arguments.folder.clone().unwrap_or_else(|| {
-        repository().join("target/rounds").join(format!("{}-{seed}", command.name()))
+        repository().join("target/rounds").join(format!(
+            "{}-{seed}-{}",
+            command.name(),
+            std::process::id()
+        ))
     });
     if folder.exists() {
         return Err(format!("{} exists: remove it, or name another --folder", folder.display()));
     }
     let folder = make(&folder)?;
-    eprintln!("{}, seed {seed}, {rate} messages a second", command.name());
+    eprintln!("{}, seed {seed}, {rate} messages a second, in {}", command.name(), folder.display());
     let options = Options { seed, folder: folder.clone(), port: arguments.port, rate };
     let verdict = match command {
         Rounds::Failover { seconds } => rounds::failover(Duration::from_secs(*seconds), &options),

@@ -77,9 +77,11 @@ pub fn failover(duration: Duration, options: &Options) -> Result<Verdict, String
         let victim = victim_of(&checked.history).ok_or("no server was killed")?;
         let pause = checked.stalls().values().map(Stall::longest).max().unwrap_or_default();
         println!(
-            "Round {round}: killed {} and sent {} messages. The longest pause for a client was {} ms.",
+            "Round {round}: killed {}. So far {} sent, {} lost, {} doubled. Clients waited at most {} ms.",
             testbed.name(victim),
-            checked.figures.sent,
+            totals.sent,
+            totals.lost,
+            totals.doubled,
             pause.as_millis()
         );
         if !checked.passed() {
