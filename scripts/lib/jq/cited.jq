@@ -30,5 +30,5 @@ def selected: INDEX(.[] | tests | select(.is_selected); .id);
         end)
   ]
 | if . != [] then join("\n") + "\n" | halt_error(1)
-  else "CI runs \($in_ci | length) of \($all | length) tests, and the rest are long or timed. The guarantees cite \($cited | length)."
+  else "CI selects \($in_ci | length) of \($all | length) tests, and the rest are long or timed. The guarantees cite \($cited | length)."
   end
