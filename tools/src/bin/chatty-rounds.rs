@@ -175,6 +175,7 @@ fn run(arguments: &Arguments) -> Result<Verdict, String> {
     }
     let folder = make(&folder)?;
     eprintln!("{}, seed {seed}, {rate} messages a second, in {}", command.name(), folder.display());
+    report_interruption(folder.clone())?;
     let options = Options { seed, folder: folder.clone(), port: arguments.port, rate };
     let verdict = match command {
         Rounds::Failover { seconds } => rounds::failover(Duration::from_secs(*seconds), &options),
@@ -196,6 +197,19 @@ fn run(arguments: &Arguments) -> Result<Verdict, String> {
         Err(_) => eprintln!("the servers' folders and logs are in {}", folder.display()),
     }
     verdict
+}
+
+/// Makes Ctrl-C say that there is no verdict. The servers end with this process.
+fn report_interruption(folder: PathBuf) -> Result<(), String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build();
+    let runtime = runtime.map_err(|error| format!("waiting for signals: {error}"))?;
+    std::thread::spawn(move || {
+        if runtime.block_on(tokio::signal::ctrl_c()).is_ok() {
+            eprintln!("\nInterrupted, so there is no verdict. You can delete {}", folder.display());
+            std::process::exit(130);
+        }
+    });
+    Ok(())
 }
 
 fn make(folder: &Path) -> Result<PathBuf, String> {

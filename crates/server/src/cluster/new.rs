@@ -157,7 +157,10 @@ pub(super) fn user_links(config: &Config) -> Outcome<String> {
         Ok(false) => text += &owner_instructions(config)?,
         // The running server is of an earlier version.
         Err(control::ControlError::Refused(_)) => {
-            text += "\nIf the chat has no owner yet, run `chatty-server owner`.\n";
+            let file = chatty_services::init::quoted(&config.file);
+            text += &format!(
+                "\nIf the chat has no owner yet, run `chatty-server owner --config {file}`.\n"
+            );
         }
         Err(error) => return Err(error.into()),
     }

@@ -24,9 +24,9 @@ pub(super) fn lead_with_owner_link(cluster: &Cluster) -> bool {
         match control::has_owner(&config) {
             Ok(false) => {}
             Err(ControlError::Refused(_)) => {
-                print_err(format!(
-                    "{name} still runs an earlier version. To upgrade, run `down` and then `up`."
-                ));
+                print_err(
+                    "This cluster still runs an earlier version. To upgrade, run `down` and then `up`.",
+                );
                 return false;
             }
             Ok(true) | Err(_) => return false,
