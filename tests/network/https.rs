@@ -189,16 +189,6 @@ logged 'got a certificate'
 }
 
 #[test]
-fn a_phone_trusts_the_private_root_and_its_tab_outlives_its_server() {
-    if !Browser::is_available() {
-        return;
-    }
-    let out = run(&[PRIVATE_ROOT, BROWSER, REPLACED]);
-    assert!(under(&out, "before").contains("ERR_CERT_AUTHORITY_INVALID"), "{out}");
-    assert_eq!(result(&out), [r#"{"name":"s3","pages":["https://10.0.0.3","https://10.0.0.2"]}"#]);
-}
-
-#[test]
 fn a_server_with_a_public_name_extends_the_private_root_everywhere() {
     let steps = r#"
 for i in 1 2; do printf '10.0.0.%s s%s.example.org\n' 1 1 2 2 | on $i 'cat >/etc/hosts'; done
@@ -322,5 +312,19 @@ echo '=== result'
 logged 'ordering a certificate' | wc -w
 "#;
         assert_eq!(result(&run(&["lifetime=24", PEBBLE, steps])), ["2"]);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn a_phone_trusts_the_private_root_and_its_tab_outlives_its_server() {
+        if !Browser::is_available() {
+            return;
+        }
+        let out = run(&[PRIVATE_ROOT, BROWSER, REPLACED]);
+        assert!(under(&out, "before").contains("ERR_CERT_AUTHORITY_INVALID"), "{out}");
+        assert_eq!(
+            result(&out),
+            [r#"{"name":"s3","pages":["https://10.0.0.3","https://10.0.0.2"]}"#]
+        );
     }
 }

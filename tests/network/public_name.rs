@@ -85,16 +85,21 @@ fn tab_token_and_webhook_survive_the_loss_of_all_disks() {
     );
 }
 
-#[test]
-fn previous_name_works_until_it_is_dropped() {
-    if !Browser::is_available() {
-        return;
-    }
-    for options in ["options=$acme", "options="] {
-        let out = run(&["lifetime=86400", PEBBLE, options, CLUSTER, BROWSER, TAB, RENAME]);
-        assert_eq!(
-            result(&out),
-            ["https://talk.example.org/#own", "chat.example.org", "previous_name is unset."]
-        );
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn previous_name_works_until_it_is_dropped() {
+        if !Browser::is_available() {
+            return;
+        }
+        for options in ["options=$acme", "options="] {
+            let out = run(&["lifetime=86400", PEBBLE, options, CLUSTER, BROWSER, TAB, RENAME]);
+            assert_eq!(
+                result(&out),
+                ["https://talk.example.org/#own", "chat.example.org", "previous_name is unset."]
+            );
+        }
     }
 }

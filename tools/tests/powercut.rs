@@ -50,12 +50,6 @@ fn purge_survives_power_loss() {
 }
 
 #[test]
-fn backup_and_restore_survive_power_loss() {
-    keeps_everything(Scenario::Backup, 15);
-    keeps_everything(Scenario::Restore, 15);
-}
-
-#[test]
 fn certificates_and_outboxes_survive_power_loss() {
     keeps_everything(Scenario::Renew, 15);
     keeps_everything(Scenario::Outbox, 15);
@@ -148,5 +142,12 @@ mod long {
             let outcome = explored(scenario, 60, Some(forgotten));
             assert!(!outcome.failures.is_empty(), "{}: {forgotten} needs no sync", scenario.name());
         }
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn backup_and_restore_survive_power_loss() {
+        keeps_everything(Scenario::Backup, 15);
+        keeps_everything(Scenario::Restore, 15);
     }
 }

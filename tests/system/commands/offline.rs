@@ -87,17 +87,22 @@ fn no_account_is_created_if_it_cannot_be_saved() {
     assert!(who.iter().any(|user| user["nick"] == "ann"), "the name was lost: {who:?}");
 }
 
-#[test]
-fn undeliverable_lines_exit_with_error() {
-    let cluster = TestCluster::up(1);
-    let mut sender = cluster.user("ann").sender("lobby");
-    let line = sender.send_line("one");
-    sender.acknowledged(line);
-    cluster.ok(&["kill", "s1"]);
-    sender.send_line("two");
+mod long {
+    use super::*;
 
-    let status = sender.finish();
-    assert!(!status.success());
-    assert_eq!(sender.acknowledgements().into_keys().collect::<Vec<_>>(), ["one"]);
-    assert!(!sender.stderr().is_empty(), "it says so");
+    #[test]
+    #[ignore = "long"]
+    fn undeliverable_lines_exit_with_error() {
+        let cluster = TestCluster::up(1);
+        let mut sender = cluster.user("ann").sender("lobby");
+        let line = sender.send_line("one");
+        sender.acknowledged(line);
+        cluster.ok(&["kill", "s1"]);
+        sender.send_line("two");
+
+        let status = sender.finish();
+        assert!(!status.success());
+        assert_eq!(sender.acknowledgements().into_keys().collect::<Vec<_>>(), ["one"]);
+        assert!(!sender.stderr().is_empty(), "it says so");
+    }
 }

@@ -145,54 +145,6 @@ fn message_typed_during_server_crash_is_sent_once_and_survives_reload() {
 }
 
 #[test]
-fn two_tabs_survive_server_pause_and_laptop_suspend_without_loss_or_duplicates() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(3);
-    let bob = cluster.user("bob").on("s2");
-    let tabs = [(); 2].map(|()| browser.open("ann", &cluster.web_address("s1")));
-    tabs[0].join_as_guest("ann");
-    tabs[1].reload(); // the browser now has a stored account
-    tabs[1].wait_for_text("▏");
-    let mut lines = Vec::new();
-    let mut talk = |when: &str| {
-        for nth in 1..=3 {
-            for (tab, name) in tabs.iter().zip(["left", "right"]) {
-                lines.push(format!("{name} {when} {nth}"));
-                tab.send(&lines[lines.len() - 1]);
-            }
-        }
-        // No pending indicator is shown.
-        let all = |page: &str| lines.iter().all(|line| page.contains(&format!("ann {line}\n")));
-        tabs.iter().for_each(|tab| tab.wait_until(&format!("all lines {when}"), all));
-    };
-    cluster.signal("s1", Signal::SIGSTOP);
-    talk("without a server");
-    cluster.signal("s1", Signal::SIGCONT);
-
-    tabs.iter().for_each(|tab| drop(tab.evaluate(AN_HOUR_LATER)));
-    browser.freeze();
-    wait_until_disconnected(&cluster);
-    bob.send(ROOM, "She sleeps.");
-    browser.resume();
-    tabs.iter().for_each(|tab| tab.wait_for_text("bob She sleeps.\n"));
-    talk("awake");
-
-    let sent = bob.history(ROOM);
-    for name in ["left", "right"] {
-        let of = |all: &[String]| -> Vec<String> {
-            all.iter().filter(|line| line.starts_with(name)).cloned().collect()
-        };
-        assert_eq!(of(&sent), of(&lines), "each once, and in its order");
-    }
-    // Join notices go to connected users and aren't part of the history.
-    let seen = |tab: &Page<'_>| tab.screen().replace("ann joined\n", "");
-    eventually("both tabs show the same", LONG, || {
-        let [left, right] = tabs.each_ref().map(seen);
-        if left == right { Ok(()) } else { Err(format!("\n{left}\n{right}")) }
-    });
-}
-
-#[test]
 fn user_content_is_escaped_and_cross_origin_access_is_denied() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
@@ -234,44 +186,6 @@ fn paste_of_100_kb_is_sent_intact() {
     ann.wait_for_text("ann That was long.\n");
     let sent = cluster.user("bob").history(ROOM).join(" ");
     assert!(sent == format!("{long} That was long."), "{} bytes", sent.len());
-}
-
-#[test]
-fn scrolling_back_ten_thousand_messages_keeps_page_bounded() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(1);
-    // The rate limit doesn't allow one user to send that many messages at once.
-    let mut senders = ["bob", "cyn", "dan", "eve"].map(|nick| cluster.user(nick).sender(ROOM));
-    for nth in 0..10_000 {
-        senders[nth % 4].send_line(&format!("{nth} bottles"));
-    }
-    senders.iter_mut().for_each(|sender| assert!(sender.finish().success()));
-    // The senders run at different speeds, so the numbers say nothing about the order.
-    let history = cluster.history("s1", ROOM);
-    let ann = browser.open("ann", &cluster.web_address("s1"));
-    ann.join_as_guest("ann");
-    // Only count the messages. Hundreds of screenshots would be useless.
-    ann.evaluate("void (document.querySelector('.log').style.opacity = 0)");
-    let weights = [5000, 0].map(|nth| {
-        let text = &history[nth]["text"];
-        let reads = format!(
-            "new Promise((done) => {{
-                const log = document.querySelector('.log');
-                const up = () => {{
-                    log.scrollTop = 0;
-                    const lines = [...log.querySelectorAll('.entry .text')];
-                    if (lines.some((line) => line.textContent === {text})) done(lines.length);
-                    else requestAnimationFrame(up);
-                }};
-                up();
-            }})"
-        );
-        let drawn = ann.evaluate(&reads).as_u64().expect("a count");
-        assert!(drawn <= 200, "{drawn} lines are in the page");
-        ann.memory_bytes()
-    });
-    println!("{weights:?} bytes after half of them, and after all");
-    assert!(weights[1] < weights[0] + weights[0] / 4, "{weights:?}");
 }
 
 #[test]
@@ -385,4 +299,96 @@ fn notification_opens_conversation_after_sender_is_renamed() {
     bob.ok(&["nick", "rob"]);
     let link = format!("{page}/#person/{account}");
     browser.open("ann", &link).wait_for_text("▏Message rob\n");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn scrolling_back_ten_thousand_messages_keeps_page_bounded() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(1);
+        // The rate limit doesn't allow one user to send that many messages at once.
+        let mut senders = ["bob", "cyn", "dan", "eve"].map(|nick| cluster.user(nick).sender(ROOM));
+        for nth in 0..10_000 {
+            senders[nth % 4].send_line(&format!("{nth} bottles"));
+        }
+        senders.iter_mut().for_each(|sender| assert!(sender.finish().success()));
+        // The senders run at different speeds, so the numbers say nothing about the order.
+        let history = cluster.history("s1", ROOM);
+        let ann = browser.open("ann", &cluster.web_address("s1"));
+        ann.join_as_guest("ann");
+        // Only count the messages. Hundreds of screenshots would be useless.
+        ann.evaluate("void (document.querySelector('.log').style.opacity = 0)");
+        let weights = [5000, 0].map(|nth| {
+            let text = &history[nth]["text"];
+            let reads = format!(
+                "new Promise((done) => {{
+                const log = document.querySelector('.log');
+                const up = () => {{
+                    log.scrollTop = 0;
+                    const lines = [...log.querySelectorAll('.entry .text')];
+                    if (lines.some((line) => line.textContent === {text})) done(lines.length);
+                    else requestAnimationFrame(up);
+                }};
+                up();
+            }})"
+            );
+            let drawn = ann.evaluate(&reads).as_u64().expect("a count");
+            assert!(drawn <= 200, "{drawn} lines are in the page");
+            ann.memory_bytes()
+        });
+        println!("{weights:?} bytes after half of them, and after all");
+        assert!(weights[1] < weights[0] + weights[0] / 4, "{weights:?}");
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn two_tabs_survive_server_pause_and_laptop_suspend_without_loss_or_duplicates() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(3);
+        let bob = cluster.user("bob").on("s2");
+        let tabs = [(); 2].map(|()| browser.open("ann", &cluster.web_address("s1")));
+        tabs[0].join_as_guest("ann");
+        tabs[1].reload(); // the browser now has a stored account
+        tabs[1].wait_for_text("▏");
+        let mut lines = Vec::new();
+        let mut talk = |when: &str| {
+            for nth in 1..=3 {
+                for (tab, name) in tabs.iter().zip(["left", "right"]) {
+                    lines.push(format!("{name} {when} {nth}"));
+                    tab.send(&lines[lines.len() - 1]);
+                }
+            }
+            // No pending indicator is shown.
+            let all = |page: &str| lines.iter().all(|line| page.contains(&format!("ann {line}\n")));
+            tabs.iter().for_each(|tab| tab.wait_until(&format!("all lines {when}"), all));
+        };
+        cluster.signal("s1", Signal::SIGSTOP);
+        talk("without a server");
+        cluster.signal("s1", Signal::SIGCONT);
+
+        tabs.iter().for_each(|tab| drop(tab.evaluate(AN_HOUR_LATER)));
+        browser.freeze();
+        wait_until_disconnected(&cluster);
+        bob.send(ROOM, "She sleeps.");
+        browser.resume();
+        tabs.iter().for_each(|tab| tab.wait_for_text("bob She sleeps.\n"));
+        talk("awake");
+
+        let sent = bob.history(ROOM);
+        for name in ["left", "right"] {
+            let of = |all: &[String]| -> Vec<String> {
+                all.iter().filter(|line| line.starts_with(name)).cloned().collect()
+            };
+            assert_eq!(of(&sent), of(&lines), "each once, and in its order");
+        }
+        // Join notices go to connected users and aren't part of the history.
+        let seen = |tab: &Page<'_>| tab.screen().replace("ann joined\n", "");
+        eventually("both tabs show the same", LONG, || {
+            let [left, right] = tabs.each_ref().map(seen);
+            if left == right { Ok(()) } else { Err(format!("\n{left}\n{right}")) }
+        });
+    }
 }

@@ -14,11 +14,6 @@ enum Screen {
 }
 
 #[test]
-fn invite_only_chat_setup_on_desktop() {
-    set_up_a_chat(Screen::Desktop);
-}
-
-#[test]
 fn invite_only_chat_setup_on_phone() {
     set_up_a_chat(Screen::Phone);
 }
@@ -127,4 +122,14 @@ fn send(page: &Page<'_>, text: &str) {
     page.click_selector(".composer textarea");
     page.send(text);
     page.wait_for_text(&format!(" {text}\n"));
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn invite_only_chat_setup_on_desktop() {
+        set_up_a_chat(Screen::Desktop);
+    }
 }

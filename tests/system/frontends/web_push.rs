@@ -185,22 +185,6 @@ async fn first_message(chat: &Chat) -> (chatty_core::id::RoomId, chatty_core::ti
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn another_server_pushes_when_the_responsible_one_is_killed() {
-    let Some(mut test) = PushTest::start(3, "") else { return };
-    let ann = test.user("ann", &[]).await;
-    let bob = test.user("bob", &["/stall-once/bob"]).await.state().account.unwrap();
-    ann.dm("bob", "call me").await.unwrap();
-
-    test.wait_for("/stall-once/bob", 1);
-    let rank = |server: &&mut Server| rank_score(bob, &Slot::new(server.name()).unwrap());
-    test.servers.iter_mut().max_by_key(rank).unwrap().kill().unwrap();
-    let push = test.wait_for("/stall-once/bob", 2);
-    let tag = format!("@{}", ann.state().account.unwrap());
-    let shown = ["title", "body", "tag"].map(|key| push["payload"][key].as_str().unwrap());
-    assert_eq!((shown, &push["status"]), (["ann", "call me", &tag], &json!(201)));
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn server_retries_when_asked_follows_no_redirect_and_can_omit_the_text() {
     let Some(test) = PushTest::start(1, "include_text = false") else { return };
     let ann = test.user("ann", &[]).await;
@@ -239,4 +223,25 @@ async fn cluster_settings_change_pushes_without_a_restart() {
     assert_eq!(test.wait_for("/accept/bob", 1)["payload"]["body"], "New message");
     turn_off("push.enabled");
     bob.subscribe_push(test.subscription("/accept/other")).await.unwrap_err();
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    #[ignore = "long"]
+    async fn another_server_pushes_when_the_responsible_one_is_killed() {
+        let Some(mut test) = PushTest::start(3, "") else { return };
+        let ann = test.user("ann", &[]).await;
+        let bob = test.user("bob", &["/stall-once/bob"]).await.state().account.unwrap();
+        ann.dm("bob", "call me").await.unwrap();
+
+        test.wait_for("/stall-once/bob", 1);
+        let rank = |server: &&mut Server| rank_score(bob, &Slot::new(server.name()).unwrap());
+        test.servers.iter_mut().max_by_key(rank).unwrap().kill().unwrap();
+        let push = test.wait_for("/stall-once/bob", 2);
+        let tag = format!("@{}", ann.state().account.unwrap());
+        let shown = ["title", "body", "tag"].map(|key| push["payload"][key].as_str().unwrap());
+        assert_eq!((shown, &push["status"]), (["ann", "call me", &tag], &json!(201)));
+    }
 }

@@ -173,45 +173,6 @@ fn mattermost_export_is_imported_once() {
 }
 
 #[test]
-fn interrupted_import_is_resumed_and_disturbs_nobody() {
-    let cluster = TestCluster::up(3);
-    import(&cluster, "s1", &write_export(&cluster, &[]));
-    let bob = cluster.user("bob").on("s3");
-    bob.send(ROOM, "before");
-    let tail = bob.tail(ROOM);
-
-    // The import waits for the other servers twenty times, so it takes two seconds at least.
-    let long = |id| format!("@bob {id} {}", "x".repeat(10_000));
-    let reactions = json!({"reactions": [{"emoji": "👍", "users": ["ann"]}]});
-    let messages = Vec::from_iter((0..1000).map(|id| message(id, &long(id), &reactions)));
-    let export = write_export(&cluster, &messages);
-
-    let mut first = start_import(&cluster, "s1", &export);
-    first.kill().expect("our child");
-    assert!(!first.wait().expect("our child").success());
-
-    let second = start_import(&cluster, "s2", &export);
-    cluster.signal("s2", Signal::SIGKILL);
-    let failed = second.wait_with_output().expect("our child");
-    let advice = String::from_utf8_lossy(&failed.stderr);
-    assert!(advice.contains("Run the same command again"), "{advice}");
-    cluster.start_all();
-
-    let [imported, present, skipped] = counts(&import(&cluster, "s2", &export));
-    assert!(imported > 0 && present > 0 && skipped == 0, "{imported}, {present}, {skipped}");
-    cluster.user("cleo").on("s1").send(ROOM, "after");
-    tail.shows("after");
-    assert_eq!(texts(&tail.messages()), ["after"]);
-    assert!(!tail.stderr().contains("switching servers"), "{}", tail.stderr());
-
-    cluster.wait_converged();
-    let history = cluster.history("s3", ROOM);
-    let expected = (0..1000).map(long).chain(["before".into(), "after".into()]);
-    assert!(texts(&history).into_iter().eq(expected), "the history differs");
-    assert!(history[..1000].iter().all(|message| message["reactions"][0]["count"] == 1));
-}
-
-#[test]
 fn files_are_checked_copied_and_resumed() {
     let cluster = TestCluster::up(2);
     let files = write_export(&cluster, &[]).join("files");
@@ -354,4 +315,48 @@ fn restored_backup_has_the_import() {
     cluster.start_all();
     assert_eq!(cluster.history("s1", ROOM), history);
     assert_eq!(counts(&import(&cluster, "s1", &export)), [0, 1, 0]);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn interrupted_import_is_resumed_and_disturbs_nobody() {
+        let cluster = TestCluster::up(3);
+        import(&cluster, "s1", &write_export(&cluster, &[]));
+        let bob = cluster.user("bob").on("s3");
+        bob.send(ROOM, "before");
+        let tail = bob.tail(ROOM);
+
+        // The import waits for the other servers twenty times, so it takes two seconds at least.
+        let long = |id| format!("@bob {id} {}", "x".repeat(10_000));
+        let reactions = json!({"reactions": [{"emoji": "👍", "users": ["ann"]}]});
+        let messages = Vec::from_iter((0..1000).map(|id| message(id, &long(id), &reactions)));
+        let export = write_export(&cluster, &messages);
+
+        let mut first = start_import(&cluster, "s1", &export);
+        first.kill().expect("our child");
+        assert!(!first.wait().expect("our child").success());
+
+        let second = start_import(&cluster, "s2", &export);
+        cluster.signal("s2", Signal::SIGKILL);
+        let failed = second.wait_with_output().expect("our child");
+        let advice = String::from_utf8_lossy(&failed.stderr);
+        assert!(advice.contains("Run the same command again"), "{advice}");
+        cluster.start_all();
+
+        let [imported, present, skipped] = counts(&import(&cluster, "s2", &export));
+        assert!(imported > 0 && present > 0 && skipped == 0, "{imported}, {present}, {skipped}");
+        cluster.user("cleo").on("s1").send(ROOM, "after");
+        tail.shows("after");
+        assert_eq!(texts(&tail.messages()), ["after"]);
+        assert!(!tail.stderr().contains("switching servers"), "{}", tail.stderr());
+
+        cluster.wait_converged();
+        let history = cluster.history("s3", ROOM);
+        let expected = (0..1000).map(long).chain(["before".into(), "after".into()]);
+        assert!(texts(&history).into_iter().eq(expected), "the history differs");
+        assert!(history[..1000].iter().all(|message| message["reactions"][0]["count"] == 1));
+    }
 }

@@ -150,20 +150,6 @@ impl Drop for Servers {
 }
 
 #[test]
-fn servers_start_in_any_order() {
-    for order in [[1, 2, 3], [3, 1, 2], [2, 3, 1]] {
-        let mut servers = Servers::new();
-        for n in order {
-            servers.start(n, &[]);
-            if n != order[2] {
-                servers.assert_waits(n, "Waiting: no peer answers as a member");
-            }
-        }
-        servers.assert_one_cluster(&[]);
-    }
-}
-
-#[test]
 fn status_uses_the_host_names_in_a_given_server_folder() {
     let cluster = TestCluster::up(1);
     let folder = cluster.folder().join("volume");
@@ -173,41 +159,6 @@ fn status_uses_the_host_names_in_a_given_server_folder() {
     fs::write(folder.join("data/cluster-url.json"), format!("{url:?}")).unwrap();
     let status = cluster.user("ann").at(folder.to_str().unwrap()).ok(&["status"]);
     assert_eq!(status[0]["address"], format!("localhost:{}", cluster.base_port()));
-}
-
-#[test]
-fn each_is_killed_at_every_step() {
-    let mut servers = Servers::new();
-    (2..=3).for_each(|n| servers.start(n, &[]));
-    // Each step ends with a rename. The server is killed at its first, then at its second, and so on.
-    let start_with_kills = |servers: &mut Servers, n| {
-        for step in 1.. {
-            let inject = format!("inject=/^rename:signal=KILL:when={step}");
-            servers.start_inside(
-                n,
-                &["strace", "-D", "-o", "/dev/null", "-e", "trace=/^rename", "-e", &inject],
-                &[],
-            );
-            let was_killed = eventually("it is killed or runs", LONG, || {
-                let has_ended = servers.running.get_mut(&n).unwrap().try_wait().unwrap();
-                assert!(has_ended.is_none_or(|it| it.code().is_none()), "{}", servers.log(n));
-                (has_ended.is_some() || servers.log(n).contains("listens on"))
-                    .then_some(has_ended.is_some())
-                    .ok_or_else(|| servers.log(n))
-            });
-            if !was_killed {
-                return assert!(step > 8, "{step}");
-            }
-        }
-    };
-    start_with_kills(&mut servers, 1);
-    servers.user(1).send("lobby", "first");
-    for n in 2..=3 {
-        servers.assert_one_cluster(&["first"]);
-        servers.lose(n);
-        start_with_kills(&mut servers, n);
-    }
-    servers.assert_one_cluster(&["first"]);
 }
 
 #[test]
@@ -223,38 +174,6 @@ fn first_server_without_its_volume_never_creates_a_second_cluster() {
     servers.assert_waits(1, "a new cluster needs all of them");
     (2..=3).for_each(|n| servers.start(n, &[]));
     servers.assert_one_cluster(&["first"]);
-}
-
-#[test]
-fn two_without_their_volumes_wait_for_a_recovery() {
-    let mut servers = Servers::up();
-    servers.kill(3);
-    (1..=2).for_each(|n| servers.lose(n));
-    (1..=2).for_each(|n| servers.start(n, &[]));
-    servers.assert_waits(1, &format!("empty\n  {}", servers.address(3)));
-    servers.start(3, &[]);
-    (1..=2).for_each(|n| servers.assert_waits(n, "chatty-server recover --lost s1,s2"));
-    servers.run(3, &["recover", "--lost", "s1,s2"]).unwrap();
-    servers.assert_one_cluster(&["first"]);
-}
-
-#[test]
-fn missing_volume_returns_with_its_messages_before_or_after_it_was_replaced() {
-    let mut servers = Servers::up();
-    servers.lose(3);
-    servers.start(3, &[("CHATTY_REPLACE_AFTER", "")]);
-    servers.assert_waits(3, "once a majority has missed it for 120 s");
-    servers.return_volume(3);
-    servers.assert_one_cluster(&["first"]);
-    assert!(!servers.log(3).contains("Joined"));
-
-    (1..=2).for_each(|n| servers.kill(n));
-    servers.user(3).send("lobby", "only on s3");
-    servers.lose(3);
-    (1..=3).for_each(|n| servers.start(n, &[]));
-    servers.assert_one_cluster(&["first"]);
-    servers.return_volume(3);
-    servers.assert_one_cluster(&["first", "only on s3"]);
 }
 
 #[test]
@@ -481,4 +400,93 @@ fn empty_server_with_backups_waits_and_is_restored_and_restarted_in_its_own_proc
     assert!(!servers.dir(1).join("log").exists(), "a second process was started");
     assert_eq!(servers.user(1).history("lobby"), ["first"]);
     local.ok(&["health"]);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn each_is_killed_at_every_step() {
+        let mut servers = Servers::new();
+        (2..=3).for_each(|n| servers.start(n, &[]));
+        // Each step ends with a rename. The server is killed at its first, then at its second, and so on.
+        let start_with_kills = |servers: &mut Servers, n| {
+            for step in 1.. {
+                let inject = format!("inject=/^rename:signal=KILL:when={step}");
+                servers.start_inside(
+                    n,
+                    &["strace", "-D", "-o", "/dev/null", "-e", "trace=/^rename", "-e", &inject],
+                    &[],
+                );
+                let was_killed = eventually("it is killed or runs", LONG, || {
+                    let has_ended = servers.running.get_mut(&n).unwrap().try_wait().unwrap();
+                    assert!(has_ended.is_none_or(|it| it.code().is_none()), "{}", servers.log(n));
+                    (has_ended.is_some() || servers.log(n).contains("listens on"))
+                        .then_some(has_ended.is_some())
+                        .ok_or_else(|| servers.log(n))
+                });
+                if !was_killed {
+                    return assert!(step > 8, "{step}");
+                }
+            }
+        };
+        start_with_kills(&mut servers, 1);
+        servers.user(1).send("lobby", "first");
+        for n in 2..=3 {
+            servers.assert_one_cluster(&["first"]);
+            servers.lose(n);
+            start_with_kills(&mut servers, n);
+        }
+        servers.assert_one_cluster(&["first"]);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn missing_volume_returns_with_its_messages_before_or_after_it_was_replaced() {
+        let mut servers = Servers::up();
+        servers.lose(3);
+        servers.start(3, &[("CHATTY_REPLACE_AFTER", "")]);
+        servers.assert_waits(3, "once a majority has missed it for 120 s");
+        servers.return_volume(3);
+        servers.assert_one_cluster(&["first"]);
+        assert!(!servers.log(3).contains("Joined"));
+
+        (1..=2).for_each(|n| servers.kill(n));
+        servers.user(3).send("lobby", "only on s3");
+        servers.lose(3);
+        (1..=3).for_each(|n| servers.start(n, &[]));
+        servers.assert_one_cluster(&["first"]);
+        servers.return_volume(3);
+        servers.assert_one_cluster(&["first", "only on s3"]);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn servers_start_in_any_order() {
+        for order in [[1, 2, 3], [3, 1, 2], [2, 3, 1]] {
+            let mut servers = Servers::new();
+            for n in order {
+                servers.start(n, &[]);
+                if n != order[2] {
+                    servers.assert_waits(n, "Waiting: no peer answers as a member");
+                }
+            }
+            servers.assert_one_cluster(&[]);
+        }
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn two_without_their_volumes_wait_for_a_recovery() {
+        let mut servers = Servers::up();
+        servers.kill(3);
+        (1..=2).for_each(|n| servers.lose(n));
+        (1..=2).for_each(|n| servers.start(n, &[]));
+        servers.assert_waits(1, &format!("empty\n  {}", servers.address(3)));
+        servers.start(3, &[]);
+        (1..=2).for_each(|n| servers.assert_waits(n, "chatty-server recover --lost s1,s2"));
+        servers.run(3, &["recover", "--lost", "s1,s2"]).unwrap();
+        servers.assert_one_cluster(&["first"]);
+    }
 }

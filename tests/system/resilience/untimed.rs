@@ -34,11 +34,16 @@ fn url_of_other_cluster_is_reported() {
 }
 
 #[test]
-fn queries_to_specific_server_wait_for_it_then_time_out() {
-    scenarios::query_to_dead_server();
-}
-
-#[test]
 fn rolling_restart_under_load_is_transparent() {
     scenarios::rolling_restart();
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn queries_to_specific_server_wait_for_it_then_time_out() {
+        scenarios::query_to_dead_server();
+    }
 }

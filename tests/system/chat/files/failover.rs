@@ -167,12 +167,6 @@ impl Scenario {
     }
 }
 
-/// On a busy machine, the other servers can be a large part of so small a file behind.
-#[test]
-fn transfers_continue_on_another_server_and_wiped_servers_fetch_the_file() {
-    Scenario::run(32 << 20, true);
-}
-
 mod long {
     /// `CHATTY_FILE_BYTES` sets another size.
     #[test]
@@ -180,5 +174,12 @@ mod long {
     fn gigabyte_survives_a_kill_and_three_wipes_in_bounded_memory() {
         let size = std::env::var("CHATTY_FILE_BYTES").map(|bytes| bytes.parse().unwrap());
         super::Scenario::run(size.unwrap_or(1_000_000_000), false);
+    }
+
+    /// On a busy machine, the other servers can be a large part of so small a file behind.
+    #[test]
+    #[ignore = "long"]
+    fn transfers_continue_on_another_server_and_wiped_servers_fetch_the_file() {
+        super::Scenario::run(32 << 20, true);
     }
 }

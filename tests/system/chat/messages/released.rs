@@ -88,12 +88,18 @@ fn changes_wait_for_the_upgrade(release: Release) {
     assert_eq!(texts(&cluster.converged_history(ROOM)), ["at five"]);
 }
 
-#[test]
-fn changes_are_refused_while_a_server_of_the_first_release_runs() {
-    changes_wait_for_the_upgrade(Release::First);
-}
+mod long {
+    use super::*;
 
-#[test]
-fn changes_are_refused_while_a_server_of_the_second_release_runs() {
-    changes_wait_for_the_upgrade(Release::Second);
+    #[test]
+    #[ignore = "long"]
+    fn changes_are_refused_while_a_server_of_the_first_release_runs() {
+        changes_wait_for_the_upgrade(Release::First);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn changes_are_refused_while_a_server_of_the_second_release_runs() {
+        changes_wait_for_the_upgrade(Release::Second);
+    }
 }

@@ -88,80 +88,92 @@ fn image_size(page: &Page<'_>, selector: &str) -> [u64; 2] {
     })
 }
 
-#[test]
-fn upload_continues_without_starting_over_when_its_server_is_killed() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(3);
-    let file = random_file(cluster.folder(), "log.pdf", PIECES * PIECE_BYTES as u64);
-    let ann = browser.open("ann", &cluster.web_address("s1"));
-    ann.join_as_guest("ann");
-    ann.type_text("The anchor log");
-    upload_half(&cluster, &ann, &file);
-    let bob = browser.open("bob", &cluster.web_address("s2"));
-    bob.join_as_guest("bob");
-    bob.wait_for_selector(".message:has-text('The anchor log') .file-card:has-text('Uploading')");
+mod long {
+    use super::*;
 
-    cluster.signal("s1", Signal::SIGKILL);
-    ann.evaluate("void (sent.length = 0, release())");
-    for page in [&ann, &bob] {
-        let saved = File::open(page.download("Download log.pdf")).expect("it was saved");
-        assert!(same_bytes(saved, File::open(&file).expect("the original")));
-    }
-    assert_eq!(ann.evaluate("Math.min(...sent.map((url) => url.split('/').at(-1)))"), PIECES / 2);
-    let cid = cluster.user("cid").on("s3");
-    assert_eq!(cid.history(ROOM), ["[file: log.pdf, 4.2 MB] The anchor log"]);
-    cid.assert_downloads(ROOM, &mid_of(&cid, 0), &file);
-}
+    #[test]
+    #[ignore = "long"]
+    fn photo_arrives_upright_without_its_location_and_is_shown_from_another_server() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(3);
+        let ann = browser.open("ann", &cluster.web_address("s1"));
+        ann.join_as_guest("ann");
+        let bob = browser.open("bob", &cluster.web_address("s2"));
+        bob.join_as_guest("bob");
+        let photo = cluster.folder().join("deck.jpg");
+        fs::write(&photo, sideways_photo(&ann)).expect("a file");
+        ann.click("Attach or format");
+        ann.choose_file("Attach a file", &photo);
+        ann.click_selector(".send-files [type=submit]");
+        assert_eq!(image_size(&bob, ".preview img"), [426, 640]);
 
-#[test]
-fn upload_continues_after_a_reload_and_cancelling_deletes_its_message() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(1);
-    let [retained, cancelled] = ["kept.bin", "cancelled.bin"]
-        .map(|name| random_file(cluster.folder(), name, PIECES * PIECE_BYTES as u64));
-    let ann = browser.open("ann", &cluster.web_address("s1"));
-    ann.join_as_guest("ann");
-    upload_half(&cluster, &ann, &retained);
-    ann.reload();
-    ann.wait_for_selector("[aria-label='Download kept.bin']");
-    let bob = cluster.user("bob");
-    bob.assert_downloads(ROOM, &mid_of(&bob, 0), &retained);
+        cluster.signal("s2", Signal::SIGKILL);
+        bob.click("View deck.jpg");
+        assert_eq!(image_size(&bob, ".viewer img"), [800, 1200]);
+        let cid = cluster.user("cid").on("s3");
+        let stored = cid.download(ROOM, &mid_of(&cid, 0));
+        for mark in [LOCATION, b"Exif"] {
+            assert!(!stored.windows(mark.len()).any(|bytes| bytes == mark));
+        }
 
-    upload_half(&cluster, &ann, &cancelled);
-    ann.click("Cancel upload");
-    bob.wait_for_history(ROOM, &["[file: kept.bin, 4.2 MB]"]);
-    cluster.wait_for_files("s1", 1);
-}
-
-#[test]
-fn photo_arrives_upright_without_its_location_and_is_shown_from_another_server() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(3);
-    let ann = browser.open("ann", &cluster.web_address("s1"));
-    ann.join_as_guest("ann");
-    let bob = browser.open("bob", &cluster.web_address("s2"));
-    bob.join_as_guest("bob");
-    let photo = cluster.folder().join("deck.jpg");
-    fs::write(&photo, sideways_photo(&ann)).expect("a file");
-    ann.click("Attach or format");
-    ann.choose_file("Attach a file", &photo);
-    ann.click_selector(".send-files [type=submit]");
-    assert_eq!(image_size(&bob, ".preview img"), [426, 640]);
-
-    cluster.signal("s2", Signal::SIGKILL);
-    bob.click("View deck.jpg");
-    assert_eq!(image_size(&bob, ".viewer img"), [800, 1200]);
-    let cid = cluster.user("cid").on("s3");
-    let stored = cid.download(ROOM, &mid_of(&cid, 0));
-    for mark in [LOCATION, b"Exif"] {
-        assert!(!stored.windows(mark.len()).any(|bytes| bytes == mark));
+        ann.fill("Message to lobby", "/upload Unchanged");
+        ann.choose_file("Send", &photo);
+        ann.click_selector("text=Send the original");
+        ann.click_selector(".send-files [type=submit]");
+        bob.press("Escape");
+        bob.wait_for_selector(".message:has-text('Unchanged') .preview img");
+        cid.assert_downloads(ROOM, &mid_of(&cid, 1), &photo);
     }
 
-    ann.fill("Message to lobby", "/upload Unchanged");
-    ann.choose_file("Send", &photo);
-    ann.click_selector("text=Send the original");
-    ann.click_selector(".send-files [type=submit]");
-    bob.press("Escape");
-    bob.wait_for_selector(".message:has-text('Unchanged') .preview img");
-    cid.assert_downloads(ROOM, &mid_of(&cid, 1), &photo);
+    #[test]
+    #[ignore = "long"]
+    fn upload_continues_after_a_reload_and_cancelling_deletes_its_message() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(1);
+        let [retained, cancelled] = ["kept.bin", "cancelled.bin"]
+            .map(|name| random_file(cluster.folder(), name, PIECES * PIECE_BYTES as u64));
+        let ann = browser.open("ann", &cluster.web_address("s1"));
+        ann.join_as_guest("ann");
+        upload_half(&cluster, &ann, &retained);
+        ann.reload();
+        ann.wait_for_selector("[aria-label='Download kept.bin']");
+        let bob = cluster.user("bob");
+        bob.assert_downloads(ROOM, &mid_of(&bob, 0), &retained);
+
+        upload_half(&cluster, &ann, &cancelled);
+        ann.click("Cancel upload");
+        bob.wait_for_history(ROOM, &["[file: kept.bin, 4.2 MB]"]);
+        cluster.wait_for_files("s1", 1);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn upload_continues_without_starting_over_when_its_server_is_killed() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(3);
+        let file = random_file(cluster.folder(), "log.pdf", PIECES * PIECE_BYTES as u64);
+        let ann = browser.open("ann", &cluster.web_address("s1"));
+        ann.join_as_guest("ann");
+        ann.type_text("The anchor log");
+        upload_half(&cluster, &ann, &file);
+        let bob = browser.open("bob", &cluster.web_address("s2"));
+        bob.join_as_guest("bob");
+        bob.wait_for_selector(
+            ".message:has-text('The anchor log') .file-card:has-text('Uploading')",
+        );
+
+        cluster.signal("s1", Signal::SIGKILL);
+        ann.evaluate("void (sent.length = 0, release())");
+        for page in [&ann, &bob] {
+            let saved = File::open(page.download("Download log.pdf")).expect("it was saved");
+            assert!(same_bytes(saved, File::open(&file).expect("the original")));
+        }
+        assert_eq!(
+            ann.evaluate("Math.min(...sent.map((url) => url.split('/').at(-1)))"),
+            PIECES / 2
+        );
+        let cid = cluster.user("cid").on("s3");
+        assert_eq!(cid.history(ROOM), ["[file: log.pdf, 4.2 MB] The anchor log"]);
+        cid.assert_downloads(ROOM, &mid_of(&cid, 0), &file);
+    }
 }

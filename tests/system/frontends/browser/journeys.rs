@@ -24,11 +24,6 @@ fn first_week_in_english_on_a_laptop() {
     journey("everyday.js", "1366", "en");
 }
 
-#[test]
-fn first_week_in_german_on_a_phone() {
-    journey("everyday.js", "320", "de");
-}
-
 mod long {
     use super::journey;
 
@@ -54,5 +49,11 @@ mod long {
     #[ignore = "long"]
     fn external_member_in_german_on_a_phone() {
         journey("external.js", "320", "de");
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn first_week_in_german_on_a_phone() {
+        journey("everyday.js", "320", "de");
     }
 }

@@ -85,71 +85,82 @@ fn link_of(csv: &str, person: usize) -> &str {
     csv.lines().find_map(|row| row.strip_prefix(&start)?.split(',').next()).expect("a row for them")
 }
 
-#[test]
-fn member_of_a_team_of_sixty_opens_their_link_and_finds_only_their_own_history() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up_with(3, &NO_GUESTS);
-    let csv = invite(&import(&cluster, 60));
-    assert_eq!(csv.lines().count(), 1 + 60, "{csv}");
-    assert!(
-        csv.starts_with("name,email,link,") && csv.contains("\n'=2+2,p0@example.org,"),
-        "{csv}"
-    );
+mod long {
+    use super::*;
 
-    let page = browser.open("p12", link_of(&csv, 12));
-    page.wait_for_text("This invitation is for Person 12 (@p12).");
-    assert_eq!(page.value_of("Nickname"), "p12");
-    page.click("Join");
-    page.wait_for_text(
-        "The account @p12 will take their place in 1 public room and 2 private rooms",
-    );
-    assert!(!page.screen().contains("squad-"));
-    page.click("Use this account");
-    page.wait_for_selector(".sidebar .me .avatar img");
+    #[test]
+    #[ignore = "long"]
+    fn links_are_stable_until_revoked_and_the_terminal_accepts_one_after_a_confirmation() {
+        let cluster = TestCluster::up_with(1, &NO_GUESTS);
+        // More than fit in one request.
+        let olga = import(&cluster, 120);
+        let csv = invite(&olga);
+        assert_eq!(BTreeSet::from_iter((1..120).map(|person| link_of(&csv, person))).len(), 119);
+        assert_eq!(invite(&olga), csv);
 
-    let open = |name: &str| page.click_selector(&format!(".sidebar li button:has-text('{name}')"));
-    open("general");
-    page.wait_for_text("Person 12 Welcome aboard");
-    page.wait_for_selector(".nickname[title='p12 · Sailor · Asia/Tokyo']");
-    open("squad-1");
-    assert_eq!(fs::read(page.download("Download plan.txt")).unwrap(), b"plan 1");
-    page.click_selector(".thread-summary button");
-    page.wait_for_selector("text=secret answer of squad 1");
-    open("Person 13");
-    page.wait_for_text("secret note for p12");
+        olga.ok(&["identity", "invite", "--revoke", "p21@example.org"]);
+        let (sam, renewed) = (cluster.user("sam"), invite(&olga));
+        assert_eq!(csv.lines().filter(|row| !renewed.contains(row)).count(), 1);
+        assert!(sam.refused(&["accept", "--yes", link_of(&csv, 21)]).contains("revoked"));
+        assert!(sam.run(&["accept", link_of(&renewed, 21)]).errors.contains("pass --yes"));
+        let accepted = sam.ok(&["accept", "--yes", link_of(&renewed, 21)]);
+        assert_eq!(accepted, [json!({"type": "accepted", "nick": "sam", "identity": "p21"})]);
+        assert_eq!(texts(&sam.ok(&["search", "note"])), ["secret note for p20"]);
 
-    let shown = |pattern: &str| {
-        page.evaluate(&format!("[...new Set(document.body.innerText.match(/{pattern}/g))].sort()"))
-    };
-    assert_eq!(shown(r"squad-\d"), json!(["squad-1"]));
-    page.click_selector(".composer textarea");
-    page.send("/search secret");
-    page.wait_for_selector("text=upload of squad 1");
-    assert_eq!(shown(r"of squad \d|note for p\d+"), json!(["note for p12", "of squad 1"]));
-    browser.open("eve", link_of(&csv, 12)).wait_for_text("This invitation has already been used");
-}
+        let profile = json!(sam.ok(&["profile", "sam"])).to_string();
+        assert!(profile.contains("Person 21") && !profile.contains("example.org"), "{profile}");
+        let listed = olga.ok(&["identity", "list"]);
+        assert!(listed.iter().any(|it| it["email"] == "p21@example.org" && it["nick"] == "sam"));
+        assert!(!invite(&olga).contains("p21@"));
+    }
 
-#[test]
-fn links_are_stable_until_revoked_and_the_terminal_accepts_one_after_a_confirmation() {
-    let cluster = TestCluster::up_with(1, &NO_GUESTS);
-    // More than fit in one request.
-    let olga = import(&cluster, 120);
-    let csv = invite(&olga);
-    assert_eq!(BTreeSet::from_iter((1..120).map(|person| link_of(&csv, person))).len(), 119);
-    assert_eq!(invite(&olga), csv);
+    #[test]
+    #[ignore = "long"]
+    fn member_of_a_team_of_sixty_opens_their_link_and_finds_only_their_own_history() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up_with(3, &NO_GUESTS);
+        let csv = invite(&import(&cluster, 60));
+        assert_eq!(csv.lines().count(), 1 + 60, "{csv}");
+        assert!(
+            csv.starts_with("name,email,link,") && csv.contains("\n'=2+2,p0@example.org,"),
+            "{csv}"
+        );
 
-    olga.ok(&["identity", "invite", "--revoke", "p21@example.org"]);
-    let (sam, renewed) = (cluster.user("sam"), invite(&olga));
-    assert_eq!(csv.lines().filter(|row| !renewed.contains(row)).count(), 1);
-    assert!(sam.refused(&["accept", "--yes", link_of(&csv, 21)]).contains("revoked"));
-    assert!(sam.run(&["accept", link_of(&renewed, 21)]).errors.contains("pass --yes"));
-    let accepted = sam.ok(&["accept", "--yes", link_of(&renewed, 21)]);
-    assert_eq!(accepted, [json!({"type": "accepted", "nick": "sam", "identity": "p21"})]);
-    assert_eq!(texts(&sam.ok(&["search", "note"])), ["secret note for p20"]);
+        let page = browser.open("p12", link_of(&csv, 12));
+        page.wait_for_text("This invitation is for Person 12 (@p12).");
+        assert_eq!(page.value_of("Nickname"), "p12");
+        page.click("Join");
+        page.wait_for_text(
+            "The account @p12 will take their place in 1 public room and 2 private rooms",
+        );
+        assert!(!page.screen().contains("squad-"));
+        page.click("Use this account");
+        page.wait_for_selector(".sidebar .me .avatar img");
 
-    let profile = json!(sam.ok(&["profile", "sam"])).to_string();
-    assert!(profile.contains("Person 21") && !profile.contains("example.org"), "{profile}");
-    let listed = olga.ok(&["identity", "list"]);
-    assert!(listed.iter().any(|it| it["email"] == "p21@example.org" && it["nick"] == "sam"));
-    assert!(!invite(&olga).contains("p21@"));
+        let open =
+            |name: &str| page.click_selector(&format!(".sidebar li button:has-text('{name}')"));
+        open("general");
+        page.wait_for_text("Person 12 Welcome aboard");
+        page.wait_for_selector(".nickname[title='p12 · Sailor · Asia/Tokyo']");
+        open("squad-1");
+        assert_eq!(fs::read(page.download("Download plan.txt")).unwrap(), b"plan 1");
+        page.click_selector(".thread-summary button");
+        page.wait_for_selector("text=secret answer of squad 1");
+        open("Person 13");
+        page.wait_for_text("secret note for p12");
+
+        let shown = |pattern: &str| {
+            page.evaluate(&format!(
+                "[...new Set(document.body.innerText.match(/{pattern}/g))].sort()"
+            ))
+        };
+        assert_eq!(shown(r"squad-\d"), json!(["squad-1"]));
+        page.click_selector(".composer textarea");
+        page.send("/search secret");
+        page.wait_for_selector("text=upload of squad 1");
+        assert_eq!(shown(r"of squad \d|note for p\d+"), json!(["note for p12", "of squad 1"]));
+        browser
+            .open("eve", link_of(&csv, 12))
+            .wait_for_text("This invitation has already been used");
+    }
 }

@@ -99,169 +99,181 @@ fn works_in_flight_mode(browser: &Browser) {
     page.wait_for_selector(".sidebar .rooms li button.unread:has(bdi:text-is('deck'))");
 }
 
-#[test]
-fn in_flight_mode_a_user_reloads_reads_replies_edits_and_reacts_and_all_arrives_once() {
-    let Some(browser) = Browser::start() else { return };
-    works_in_flight_mode(&browser);
-}
+mod long {
+    use super::*;
 
-#[test]
-fn flight_mode_works_on_a_phone() {
-    let Some(browser) = Browser::start() else { return };
-    browser.emulate_phones();
-    works_in_flight_mode(&browser);
-}
+    #[test]
+    #[ignore = "long"]
+    fn cache_is_deleted_by_logout_revocation_suspension_and_account_deletion() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(1);
+        let (owner, ann) = (cluster.owner("cid"), cluster.user("ann"));
+        registers(&cluster, &ann);
+        ann.ok(&["join", ROOM]);
+        owner.send(ROOM, "a cached text");
+        let log_in = |device: &str| {
+            let page = browser.open(device, &cluster.web_address("s1"));
+            page.log_in("ann", PASSWORD);
+            page.wait_for_storage(&["chatty cache", "a cached text"], &[]);
+            page
+        };
+        let wait_for_erasure = |page: &Page<'_>, shown: &str| {
+            page.wait_for_selector(&format!("body:has-text('{shown}')"));
+            page.wait_for_storage(&[], &["chatty cache", "a cached text"]);
+            assert!(!page.screen().contains("a cached text"), "{}", page.screen());
+        };
 
-#[test]
-fn threads_acknowledgements_and_the_first_unread_message_survive_flight_mode() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(1);
-    let [ann, bob] = ["ann", "bob"].map(|name| {
-        let page = browser.open(name, &cluster.web_address("s1"));
-        page.join_as_guest(name);
-        page
-    });
-    let in_thread = |text: &str| format!(".thread .text:has-text('{text}')");
-    let reply_in_thread = |page: &Page<'_>, text: &str| {
-        choose(page, "Which course", "Reply in thread");
-        page.click_selector(".panel .composer textarea");
-        page.send(text);
-        page.wait_for_selector(&in_thread(text));
-    };
-    bob.send("/urgent @ann Which course?");
-    bob.wait_for_text("Which course?\n");
-    reply_in_thread(&bob, "North, perhaps");
-    ann.wait_for_storage(&["North, perhaps"], &[]);
+        let lost = log_in("lost");
+        reload_offline(&browser, "lost", &lost);
+        let devices = ann.ok(&["devices"]);
+        let device = devices.iter().find(|device| device["this"] == false).expect("the browser");
+        ann.ok(&["devices", "--revoke", device["id"].as_str().expect("an ID")]);
+        browser.set_offline("lost", false);
+        wait_for_erasure(&lost, "logged out");
 
-    reload_offline(&browser, "ann", &ann);
-    ann.click("Acknowledge");
-    reply_in_thread(&ann, "South it is");
-    ann.wait_for_selector(&in_thread("North, perhaps"));
-    ann.click("Close thread");
-    ann.reload();
-    ann.wait_for_text("Which course?  reaction pending\n");
-    let is_in_room = |page: &Page<'_>| ["North", "South"].map(|it| page.screen().contains(it));
-    assert_eq!(is_in_room(&ann), [false; 2]);
+        let shared = log_in("shared");
+        for button in ["ann profile and settings", "My account", "Log out of this browser"] {
+            shared.click(button);
+        }
+        wait_for_erasure(&shared, "Your name");
 
-    let backlog: String = (1..=200).map(|n| format!("Entry {n}.\n")).collect();
-    let cid = cluster.user("cid");
-    assert!(cid.run_with_input(&["send", ROOM, "--stdin"], backlog.as_bytes()).status.success());
-    browser.set_offline("ann", false);
-    ann.wait_for_text("new\ncid Entry 1.\n");
-    bob.wait_for_selector(&in_thread("South it is"));
-    bob.wait_for_selector(".thread .acknowledgements:has-text('Acknowledged by ann')");
-    assert_eq!(is_in_room(&bob), [false; 2]);
-    assert_eq!(cid.history(ROOM).iter().filter(|text| *text == "South it is").count(), 1);
-}
+        let laptop = log_in("laptop");
+        reload_offline(&browser, "laptop", &laptop);
+        owner.ok(&["suspend", "ann"]);
+        browser.set_offline("laptop", false);
+        wait_for_erasure(&laptop, "suspended");
+        owner.ok(&["suspend", "ann", "--end"]);
 
-#[test]
-fn cache_loses_deleted_expired_and_forbidden_messages_in_rooms_that_are_not_opened() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up_with(1, &[("# check_seconds = 3600", "check_seconds = 1")]);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
-    registers(&cluster, &ann);
-    for room in [ROOM, "deck", "log"] {
-        bob.ok(&["join", room]);
-        ann.ok(&["join", room]);
+        let phone = log_in("phone");
+        owner.ok(&["delete-account", "ann", "--yes"]);
+        wait_for_erasure(&phone, "Your name");
     }
-    bob.ok(&["group", "ann", "--name", "den"]);
-    let deleted = bob.send("deck", "a deleted text");
-    bob.send("log", "an expired text");
-    bob.send("log", "a recent text");
-    bob.send("den", "a private text");
-    // The app starts in the room with the most news.
-    for text in ["Ahoy", "Wake up", "Start here, ann"] {
-        bob.send(ROOM, text);
-    }
-    let page = browser.open("ann", &cluster.web_address("s1"));
-    page.log_in("ann", PASSWORD);
-    page.wait_for_text("▏Message lobby\n");
-    let gone = ["a deleted text", "an expired text", "a private text"];
-    page.wait_for_storage(&gone, &[]);
 
-    reload_offline(&browser, "ann", &page);
-    bob.ok(&["delete-message", "deck", mid(&deleted)]);
-    bob.ok(&["keep", "log", "--messages", "1"]);
-    bob.ok(&["kick", "den", "ann"]);
-    bob.wait_for_history("log", &["a recent text"]);
-    page.wait_for_storage(&gone, &[]);
-    browser.set_offline("ann", false);
-    page.wait_for_storage(&["a recent text"], &gone);
-
-    let config = cluster.server("s1");
-    for (days, present, absent) in
-        [("0", &[][..], &["chatty cache", "a recent text"][..]), ("1", &["a recent text"], &[])]
-    {
-        chatty_tests::system::succeed(&mut config.command(&[
-            "config",
-            "set",
-            "offline_days",
-            days,
-        ]))
-        .expect("the setting is changed");
-        page.wait_for_storage(present, absent);
-    }
-}
-
-#[test]
-fn cache_is_deleted_by_logout_revocation_suspension_and_account_deletion() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(1);
-    let (owner, ann) = (cluster.owner("cid"), cluster.user("ann"));
-    registers(&cluster, &ann);
-    ann.ok(&["join", ROOM]);
-    owner.send(ROOM, "a cached text");
-    let log_in = |device: &str| {
-        let page = browser.open(device, &cluster.web_address("s1"));
+    #[test]
+    #[ignore = "long"]
+    fn cache_loses_deleted_expired_and_forbidden_messages_in_rooms_that_are_not_opened() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up_with(1, &[("# check_seconds = 3600", "check_seconds = 1")]);
+        let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+        registers(&cluster, &ann);
+        for room in [ROOM, "deck", "log"] {
+            bob.ok(&["join", room]);
+            ann.ok(&["join", room]);
+        }
+        bob.ok(&["group", "ann", "--name", "den"]);
+        let deleted = bob.send("deck", "a deleted text");
+        bob.send("log", "an expired text");
+        bob.send("log", "a recent text");
+        bob.send("den", "a private text");
+        // The app starts in the room with the most news.
+        for text in ["Ahoy", "Wake up", "Start here, ann"] {
+            bob.send(ROOM, text);
+        }
+        let page = browser.open("ann", &cluster.web_address("s1"));
         page.log_in("ann", PASSWORD);
-        page.wait_for_storage(&["chatty cache", "a cached text"], &[]);
-        page
-    };
-    let wait_for_erasure = |page: &Page<'_>, shown: &str| {
-        page.wait_for_selector(&format!("body:has-text('{shown}')"));
-        page.wait_for_storage(&[], &["chatty cache", "a cached text"]);
-        assert!(!page.screen().contains("a cached text"), "{}", page.screen());
-    };
+        page.wait_for_text("▏Message lobby\n");
+        let gone = ["a deleted text", "an expired text", "a private text"];
+        page.wait_for_storage(&gone, &[]);
 
-    let lost = log_in("lost");
-    reload_offline(&browser, "lost", &lost);
-    let devices = ann.ok(&["devices"]);
-    let device = devices.iter().find(|device| device["this"] == false).expect("the browser");
-    ann.ok(&["devices", "--revoke", device["id"].as_str().expect("an ID")]);
-    browser.set_offline("lost", false);
-    wait_for_erasure(&lost, "logged out");
+        reload_offline(&browser, "ann", &page);
+        bob.ok(&["delete-message", "deck", mid(&deleted)]);
+        bob.ok(&["keep", "log", "--messages", "1"]);
+        bob.ok(&["kick", "den", "ann"]);
+        bob.wait_for_history("log", &["a recent text"]);
+        page.wait_for_storage(&gone, &[]);
+        browser.set_offline("ann", false);
+        page.wait_for_storage(&["a recent text"], &gone);
 
-    let shared = log_in("shared");
-    for button in ["ann profile and settings", "My account", "Log out of this browser"] {
-        shared.click(button);
+        let config = cluster.server("s1");
+        for (days, present, absent) in
+            [("0", &[][..], &["chatty cache", "a recent text"][..]), ("1", &["a recent text"], &[])]
+        {
+            chatty_tests::system::succeed(&mut config.command(&[
+                "config",
+                "set",
+                "offline_days",
+                days,
+            ]))
+            .expect("the setting is changed");
+            page.wait_for_storage(present, absent);
+        }
     }
-    wait_for_erasure(&shared, "Your name");
 
-    let laptop = log_in("laptop");
-    reload_offline(&browser, "laptop", &laptop);
-    owner.ok(&["suspend", "ann"]);
-    browser.set_offline("laptop", false);
-    wait_for_erasure(&laptop, "suspended");
-    owner.ok(&["suspend", "ann", "--end"]);
-
-    let phone = log_in("phone");
-    owner.ok(&["delete-account", "ann", "--yes"]);
-    wait_for_erasure(&phone, "Your name");
-}
-
-/// The steps are in `tests/browser/snapshot.js`.
-#[test]
-fn returning_user_reads_and_writes_before_the_wasm_module_has_loaded() {
-    if !Browser::is_available() {
-        return;
+    #[test]
+    #[ignore = "long"]
+    fn flight_mode_works_on_a_phone() {
+        let Some(browser) = Browser::start() else { return };
+        browser.emulate_phones();
+        works_in_flight_mode(&browser);
     }
-    let cluster = TestCluster::up(1);
-    let status = std::process::Command::new("node")
-        .arg(chatty_tests::repository().join("tests/browser/snapshot.js"))
-        .arg(cluster.web_address("s1"))
-        .status()
-        .expect("scripts/check installs node");
-    assert!(status.success(), "the output says what failed");
-    let history = cluster.user("bob").history(ROOM);
-    assert_eq!(history, ["We sail at nine", "Bring soup", "and bread"]);
+
+    #[test]
+    #[ignore = "long"]
+    fn in_flight_mode_a_user_reloads_reads_replies_edits_and_reacts_and_all_arrives_once() {
+        let Some(browser) = Browser::start() else { return };
+        works_in_flight_mode(&browser);
+    }
+
+    /// The steps are in `tests/browser/snapshot.js`.
+    #[test]
+    #[ignore = "long"]
+    fn returning_user_reads_and_writes_before_the_wasm_module_has_loaded() {
+        if !Browser::is_available() {
+            return;
+        }
+        let cluster = TestCluster::up(1);
+        let status = std::process::Command::new("node")
+            .arg(chatty_tests::repository().join("tests/browser/snapshot.js"))
+            .arg(cluster.web_address("s1"))
+            .status()
+            .expect("scripts/check installs node");
+        assert!(status.success(), "the output says what failed");
+        let history = cluster.user("bob").history(ROOM);
+        assert_eq!(history, ["We sail at nine", "Bring soup", "and bread"]);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn threads_acknowledgements_and_the_first_unread_message_survive_flight_mode() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(1);
+        let [ann, bob] = ["ann", "bob"].map(|name| {
+            let page = browser.open(name, &cluster.web_address("s1"));
+            page.join_as_guest(name);
+            page
+        });
+        let in_thread = |text: &str| format!(".thread .text:has-text('{text}')");
+        let reply_in_thread = |page: &Page<'_>, text: &str| {
+            choose(page, "Which course", "Reply in thread");
+            page.click_selector(".panel .composer textarea");
+            page.send(text);
+            page.wait_for_selector(&in_thread(text));
+        };
+        bob.send("/urgent @ann Which course?");
+        bob.wait_for_text("Which course?\n");
+        reply_in_thread(&bob, "North, perhaps");
+        ann.wait_for_storage(&["North, perhaps"], &[]);
+
+        reload_offline(&browser, "ann", &ann);
+        ann.click("Acknowledge");
+        reply_in_thread(&ann, "South it is");
+        ann.wait_for_selector(&in_thread("North, perhaps"));
+        ann.click("Close thread");
+        ann.reload();
+        ann.wait_for_text("Which course?  reaction pending\n");
+        let is_in_room = |page: &Page<'_>| ["North", "South"].map(|it| page.screen().contains(it));
+        assert_eq!(is_in_room(&ann), [false; 2]);
+
+        let backlog: String = (1..=200).map(|n| format!("Entry {n}.\n")).collect();
+        let cid = cluster.user("cid");
+        assert!(
+            cid.run_with_input(&["send", ROOM, "--stdin"], backlog.as_bytes()).status.success()
+        );
+        browser.set_offline("ann", false);
+        ann.wait_for_text("new\ncid Entry 1.\n");
+        bob.wait_for_selector(&in_thread("South it is"));
+        bob.wait_for_selector(".thread .acknowledgements:has-text('Acknowledged by ann')");
+        assert_eq!(is_in_room(&bob), [false; 2]);
+        assert_eq!(cid.history(ROOM).iter().filter(|text| *text == "South it is").count(), 1);
+    }
 }

@@ -17,53 +17,6 @@ fn shows_password_offer(page: &Page<'_>) -> bool {
 }
 
 #[test]
-fn password_reset_by_owner_is_attributed_in_old_browser() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(1);
-    let (address, owner) = (cluster.web_address("s1"), cluster.user("ann"));
-    owner.ok(&["own", &cluster.owner_link()]);
-    registers(&cluster, &owner);
-    registers(&cluster, &cluster.user("Zoë"));
-    let [ann, old] = [("ann", "ann"), ("old", "Zoë")].map(|(profile, name)| {
-        let page = browser.open(profile, &address);
-        page.log_in(name, PASSWORD);
-        page
-    });
-    let laptop = browser.open("laptop", &address);
-    laptop.wait_for_text("I have an account");
-    ann.click("ann profile and settings");
-    ann.click("Administration");
-    ann.click_selector("summary:has-text('Zoë')");
-    ann.click("Reset password…");
-    ann.click("Create reset link");
-    let link = eventually("the link is shown", LONG, || {
-        let link =
-            ann.evaluate("document.querySelector('[aria-label=\"Reset link\"]')?.value ?? null");
-        link.as_str().map(str::to_owned).ok_or_else(|| ann.screen())
-    });
-
-    // The link is pasted into a tab that is already open.
-    laptop.evaluate(&format!("void (location.href = '{link}')"));
-    laptop.wait_for_text("Choose a new password for Zoë");
-    sets_password(&laptop, "short");
-    laptop.wait_for_text("at least 8 characters\n");
-    sets_password(&laptop, NEW_PASSWORD);
-    laptop.wait_for_text("▏");
-    assert_eq!(laptop.evaluate("/^(#.room.[0-9a-f-]{36})?$/.test(location.hash)"), true);
-    laptop.click("Zoë profile and settings");
-    laptop.click("My account");
-    laptop.wait_for_text("Your password was reset with a link from ann");
-    old.wait_for_text("with a link from ann");
-    old.reload();
-    old.wait_for_text("with a link from ann");
-    old.wait_for_text("Forgot your password? Ask the owner");
-
-    let again = browser.open("old", &link);
-    sets_password(&again, "another horse");
-    again.wait_for_text("was already used");
-}
-
-#[test]
 fn reset_link_works_while_logged_in_to_invite_only_chat() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
@@ -138,4 +91,56 @@ fn registered_name_in_new_browser_offers_login() {
     page.wait_for_text("▏");
     page.send("Same account.");
     page.wait_for_text("bob Same account.\n");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn password_reset_by_owner_is_attributed_in_old_browser() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(1);
+        let (address, owner) = (cluster.web_address("s1"), cluster.user("ann"));
+        owner.ok(&["own", &cluster.owner_link()]);
+        registers(&cluster, &owner);
+        registers(&cluster, &cluster.user("Zoë"));
+        let [ann, old] = [("ann", "ann"), ("old", "Zoë")].map(|(profile, name)| {
+            let page = browser.open(profile, &address);
+            page.log_in(name, PASSWORD);
+            page
+        });
+        let laptop = browser.open("laptop", &address);
+        laptop.wait_for_text("I have an account");
+        ann.click("ann profile and settings");
+        ann.click("Administration");
+        ann.click_selector("summary:has-text('Zoë')");
+        ann.click("Reset password…");
+        ann.click("Create reset link");
+        let link = eventually("the link is shown", LONG, || {
+            let link = ann
+                .evaluate("document.querySelector('[aria-label=\"Reset link\"]')?.value ?? null");
+            link.as_str().map(str::to_owned).ok_or_else(|| ann.screen())
+        });
+
+        // The link is pasted into a tab that is already open.
+        laptop.evaluate(&format!("void (location.href = '{link}')"));
+        laptop.wait_for_text("Choose a new password for Zoë");
+        sets_password(&laptop, "short");
+        laptop.wait_for_text("at least 8 characters\n");
+        sets_password(&laptop, NEW_PASSWORD);
+        laptop.wait_for_text("▏");
+        assert_eq!(laptop.evaluate("/^(#.room.[0-9a-f-]{36})?$/.test(location.hash)"), true);
+        laptop.click("Zoë profile and settings");
+        laptop.click("My account");
+        laptop.wait_for_text("Your password was reset with a link from ann");
+        old.wait_for_text("with a link from ann");
+        old.reload();
+        old.wait_for_text("with a link from ann");
+        old.wait_for_text("Forgot your password? Ask the owner");
+
+        let again = browser.open("old", &link);
+        sets_password(&again, "another horse");
+        again.wait_for_text("was already used");
+    }
 }

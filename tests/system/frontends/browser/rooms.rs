@@ -40,22 +40,27 @@ fn rooms_are_created_by_name_and_only_public_ones_are_listed() {
     bob.wait_for_text("▏Message crew\n");
 }
 
-#[test]
-fn moderator_can_toggle_read_only() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(1);
-    let ann = browser.open("ann", &cluster.web_address("s1"));
-    ann.join_as_guest("ann");
-    ann.send("/new deck");
-    ann.wait_for_text("▏Message deck\n");
-    let bob = browser.open("bob", &format!("{}/#deck", cluster.web_address("s1")));
-    bob.join_as_guest("bob");
-    for (offer, composer) in
-        [("Make read-only", "▏you can only read"), ("Allow posting again", "▏Message deck")]
-    {
-        ann.click("bob");
-        ann.evaluate("document.querySelector('.profile summary').click()");
-        ann.click(offer);
-        bob.wait_for_text(composer);
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn moderator_can_toggle_read_only() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(1);
+        let ann = browser.open("ann", &cluster.web_address("s1"));
+        ann.join_as_guest("ann");
+        ann.send("/new deck");
+        ann.wait_for_text("▏Message deck\n");
+        let bob = browser.open("bob", &format!("{}/#deck", cluster.web_address("s1")));
+        bob.join_as_guest("bob");
+        for (offer, composer) in
+            [("Make read-only", "▏you can only read"), ("Allow posting again", "▏Message deck")]
+        {
+            ann.click("bob");
+            ann.evaluate("document.querySelector('.profile summary').click()");
+            ann.click(offer);
+            bob.wait_for_text(composer);
+        }
     }
 }

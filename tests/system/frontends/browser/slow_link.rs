@@ -189,11 +189,6 @@ fn reads_on_a_slow_line(servers: usize, span: Duration) -> Option<i64> {
     Some(cost)
 }
 
-#[test]
-fn reader_at_1_kb_per_second_stays_connected_and_misses_nothing() {
-    reads_on_a_slow_line(1, Duration::from_secs(10));
-}
-
 mod long {
     use super::*;
 
@@ -205,5 +200,11 @@ mod long {
         let Some(cost) = reads_on_a_slow_line(3, SPAN) else { return };
         println!("{cost} KiB more than a server without clients");
         assert!(cost < 2048, "{cost} KiB");
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn reader_at_1_kb_per_second_stays_connected_and_misses_nothing() {
+        reads_on_a_slow_line(1, Duration::from_secs(10));
     }
 }

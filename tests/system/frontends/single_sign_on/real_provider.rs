@@ -69,105 +69,6 @@ fn login_survives_the_server_that_began_it() {
     ann.wait_for_text(EXPIRED);
 }
 
-#[test]
-fn personal_invitation_survives_the_trip_to_the_provider() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(1);
-    let (owner, _provider) = (cluster.owner("olga"), start_provider(&cluster));
-    let [config, export] =
-        [cluster.server("s1").config(), repository().join("tests/fixtures/slack-export")]
-            .map(|path| path.display().to_string());
-    assert!(
-        cluster
-            .run_server_command(&["import", "slack", &export, "--config", &config])
-            .status
-            .success()
-    );
-    let invitation = owner.ok(&["identity", "invite", "ann"]).remove(0);
-    let page = sign_up(&browser, invitation["link"].as_str().unwrap(), "lee", || {});
-    page.wait_for_text("The account @lee will take their place");
-    page.click("Use this account");
-    page.wait_for_selector(".sidebar li button:has-text('plans-')");
-}
-
-#[test]
-fn account_moves_to_a_new_issuer() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(1);
-    let (_old, address) = (start_provider(&cluster), cluster.web_address("s1"));
-    let ann = sign_up(&browser, &address, "ann", || {});
-    let new = Provider::start(
-        &cluster,
-        "oidc-provider.js",
-        &["0".into(), format!("{address}/sso/callback")],
-    );
-    operate(&cluster, &new.setup_command("--force")).unwrap();
-    ann.evaluate("location.hash = '#/?dialog=account'");
-    ann.click("Link to Acme");
-    ann.fill("Provider user", "lee");
-    ann.click("Sign in");
-    ann.click("Link this browser's account");
-    ann.wait_for_selector(".sidebar .me");
-
-    let phone = browser.open("phone", &address);
-    phone.click(BUTTON);
-    phone.fill("Provider user", "lee");
-    phone.click("Sign in");
-    phone.wait_for_selector(COMPOSER);
-    assert_eq!(phone.evaluate("localStorage['chatty.name']"), "ann");
-}
-
-#[test]
-fn chat_outlasts_an_outage_and_a_disabled_user_then_loses_access() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::stopped(2);
-    let clock = FakeClock::new(cluster.folder().join("clock"), 0).unwrap();
-    let mut servers: Vec<Server> = Vec::new();
-    let mut restart_on_day = |day: i64| {
-        servers.drain(..).for_each(|mut it| it.stop().unwrap());
-        clock.set_offset(day * DAY).unwrap();
-        servers.extend(
-            cluster.names().iter().map(|it| cluster.server(it).started(&clock.environment())),
-        );
-        cluster.wait_linked();
-    };
-    restart_on_day(0);
-    let mut provider = start_provider(&cluster);
-    let ann = sign_up(&browser, &cluster.web_address("s1"), "ann", || {});
-    let bob = sign_up(&browser, &cluster.web_address("s2"), "bob", || {});
-
-    provider.command(&json!({"is_down": true, "users": {"bob": {"disabled": true}}}));
-    restart_on_day(8);
-    wait_until_reachable_is(&cluster, false);
-    assert_delivered(&bob, &ann, "day eight");
-    let phone = browser.open("ann's phone", &cluster.web_address("s2"));
-    phone.click("Log in with another device");
-    phone.wait_for_selector(".approval-code:has-text('-')");
-    let code = phone.evaluate("document.querySelector('.approval-code').textContent");
-    ann.evaluate("location.hash = '#/?dialog=approve'");
-    ann.fill("Code", code.as_str().unwrap());
-    ann.click("Continue");
-    ann.click("Approve");
-    assert_delivered(&phone, &bob, "from the new phone");
-
-    // On day ten, the extra day for users who were active in the outage is over too.
-    provider.command(&json!({"is_down": false}));
-    restart_on_day(10);
-    eventually("a probe pauses bob", LONG, || {
-        let screen = bob.screen();
-        (is_reachable(&cluster, "s1") && screen.contains(EXPIRED)).then_some(()).ok_or(screen)
-    });
-    bob.click(BUTTON);
-    bob.wait_for_selector("details:has-text('this user is disabled')");
-    ann.wait_for_text(EXPIRED);
-    ann.click(BUTTON);
-    ann.wait_for_text("from the new phone");
-    phone.reload();
-    assert_delivered(&phone, &ann, "back again");
-    bob.reload();
-    bob.wait_for_text(EXPIRED);
-}
-
 mod long {
     use super::*;
 
@@ -200,5 +101,107 @@ mod long {
         page.wait_for_selector("role=button[name=/Administration/]");
         let profile = json!(owner.ok(&["profile", "dwho"])).to_string();
         assert!(profile.contains("Doctor Who"), "{profile}");
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn account_moves_to_a_new_issuer() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(1);
+        let (_old, address) = (start_provider(&cluster), cluster.web_address("s1"));
+        let ann = sign_up(&browser, &address, "ann", || {});
+        let new = Provider::start(
+            &cluster,
+            "oidc-provider.js",
+            &["0".into(), format!("{address}/sso/callback")],
+        );
+        operate(&cluster, &new.setup_command("--force")).unwrap();
+        ann.evaluate("location.hash = '#/?dialog=account'");
+        ann.click("Link to Acme");
+        ann.fill("Provider user", "lee");
+        ann.click("Sign in");
+        ann.click("Link this browser's account");
+        ann.wait_for_selector(".sidebar .me");
+
+        let phone = browser.open("phone", &address);
+        phone.click(BUTTON);
+        phone.fill("Provider user", "lee");
+        phone.click("Sign in");
+        phone.wait_for_selector(COMPOSER);
+        assert_eq!(phone.evaluate("localStorage['chatty.name']"), "ann");
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn chat_outlasts_an_outage_and_a_disabled_user_then_loses_access() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::stopped(2);
+        let clock = FakeClock::new(cluster.folder().join("clock"), 0).unwrap();
+        let mut servers: Vec<Server> = Vec::new();
+        let mut restart_on_day = |day: i64| {
+            servers.drain(..).for_each(|mut it| it.stop().unwrap());
+            clock.set_offset(day * DAY).unwrap();
+            servers.extend(
+                cluster.names().iter().map(|it| cluster.server(it).started(&clock.environment())),
+            );
+            cluster.wait_linked();
+        };
+        restart_on_day(0);
+        let mut provider = start_provider(&cluster);
+        let ann = sign_up(&browser, &cluster.web_address("s1"), "ann", || {});
+        let bob = sign_up(&browser, &cluster.web_address("s2"), "bob", || {});
+
+        provider.command(&json!({"is_down": true, "users": {"bob": {"disabled": true}}}));
+        restart_on_day(8);
+        wait_until_reachable_is(&cluster, false);
+        assert_delivered(&bob, &ann, "day eight");
+        let phone = browser.open("ann's phone", &cluster.web_address("s2"));
+        phone.click("Log in with another device");
+        phone.wait_for_selector(".approval-code:has-text('-')");
+        let code = phone.evaluate("document.querySelector('.approval-code').textContent");
+        ann.evaluate("location.hash = '#/?dialog=approve'");
+        ann.fill("Code", code.as_str().unwrap());
+        ann.click("Continue");
+        ann.click("Approve");
+        assert_delivered(&phone, &bob, "from the new phone");
+
+        // On day ten, the extra day for users who were active in the outage is over too.
+        provider.command(&json!({"is_down": false}));
+        restart_on_day(10);
+        eventually("a probe pauses bob", LONG, || {
+            let screen = bob.screen();
+            (is_reachable(&cluster, "s1") && screen.contains(EXPIRED)).then_some(()).ok_or(screen)
+        });
+        bob.click(BUTTON);
+        bob.wait_for_selector("details:has-text('this user is disabled')");
+        ann.wait_for_text(EXPIRED);
+        ann.click(BUTTON);
+        ann.wait_for_text("from the new phone");
+        phone.reload();
+        assert_delivered(&phone, &ann, "back again");
+        bob.reload();
+        bob.wait_for_text(EXPIRED);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn personal_invitation_survives_the_trip_to_the_provider() {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(1);
+        let (owner, _provider) = (cluster.owner("olga"), start_provider(&cluster));
+        let [config, export] =
+            [cluster.server("s1").config(), repository().join("tests/fixtures/slack-export")]
+                .map(|path| path.display().to_string());
+        assert!(
+            cluster
+                .run_server_command(&["import", "slack", &export, "--config", &config])
+                .status
+                .success()
+        );
+        let invitation = owner.ok(&["identity", "invite", "ann"]).remove(0);
+        let page = sign_up(&browser, invitation["link"].as_str().unwrap(), "lee", || {});
+        page.wait_for_text("The account @lee will take their place");
+        page.click("Use this account");
+        page.wait_for_selector(".sidebar li button:has-text('plans-')");
     }
 }

@@ -46,78 +46,90 @@ fn only_notification(browser: &Browser, profile: &str, body: &str) -> Value {
     })
 }
 
-#[test]
-fn push_opens_its_message_with_the_tab_closed_and_its_server_dead() {
-    let Some(browser) = Browser::start() else { return };
-    let Some(mut test) = PushTest::start(3, "") else { return };
-    let page = open(&test, &browser, "phone");
-    join_and_register(&page);
-    page.close();
-    test.cluster.wait_converged();
-    test.servers[0].kill().unwrap();
+mod long {
+    use super::*;
 
-    let bob = test.cluster.user("bob").on("s2");
-    bob.send("lobby", "@ann tea is ready");
-    // These move the message out of the first page.
-    let mut later = bob.sender("lobby");
-    for nth in 0..60 {
-        later.send_line(&format!("{nth} cups"));
+    #[test]
+    #[ignore = "long"]
+    fn push_opens_its_message_with_the_tab_closed_and_its_server_dead() {
+        let Some(browser) = Browser::start() else { return };
+        let Some(mut test) = PushTest::start(3, "") else { return };
+        let page = open(&test, &browser, "phone");
+        join_and_register(&page);
+        page.close();
+        test.cluster.wait_converged();
+        test.servers[0].kill().unwrap();
+
+        let bob = test.cluster.user("bob").on("s2");
+        bob.send("lobby", "@ann tea is ready");
+        // These move the message out of the first page.
+        let mut later = bob.sender("lobby");
+        for nth in 0..60 {
+            later.send_line(&format!("{nth} cups"));
+        }
+        assert!(later.finish().success());
+        let payload = test.wait_for("/accept/phone", 1)["payload"].take();
+        browser.deliver_push("phone", &payload);
+        assert_eq!(
+            only_notification(&browser, "phone", "@ann tea is ready")["title"],
+            "bob in lobby"
+        );
+
+        let opened = browser.click_notification("phone").expect("a new tab");
+        browser
+            .open("phone", &opened)
+            .wait_for_selector(".message.target:has-text('tea is ready')");
     }
-    assert!(later.finish().success());
-    let payload = test.wait_for("/accept/phone", 1)["payload"].take();
-    browser.deliver_push("phone", &payload);
-    assert_eq!(only_notification(&browser, "phone", "@ann tea is ready")["title"], "bob in lobby");
 
-    let opened = browser.click_notification("phone").expect("a new tab");
-    browser.open("phone", &opened).wait_for_selector(".message.target:has-text('tea is ready')");
-}
+    #[test]
+    #[ignore = "long"]
+    fn push_replaces_an_open_tabs_notification_and_stops_after_logout() {
+        let Some(browser) = Browser::start() else { return };
+        let Some(test) = PushTest::start(1, "") else { return };
+        let laptop = open(&test, &browser, "laptop");
+        join_and_register(&laptop);
+        laptop.evaluate("void (document.hasFocus = () => false)");
+        let bob = test.cluster.user("bob");
+        bob.ok(&["dm", "ann", "call me"]);
+        let from_tab = only_notification(&browser, "laptop", "call me");
+        assert_eq!(from_tab["renotify"], true);
+        browser.deliver_push("laptop", &test.wait_for("/accept/laptop", 1)["payload"]);
+        eventually("the push replaces it without an alert", LONG, || {
+            let shown = only_notification(&browser, "laptop", "call me");
+            (shown["renotify"] == false).then_some(()).ok_or(shown.to_string())
+        });
+        assert_eq!(browser.click_notification("laptop"), None);
+        laptop.wait_for_text("bob call me\n▏Message bob\n");
 
-#[test]
-fn push_replaces_an_open_tabs_notification_and_stops_after_logout() {
-    let Some(browser) = Browser::start() else { return };
-    let Some(test) = PushTest::start(1, "") else { return };
-    let laptop = open(&test, &browser, "laptop");
-    join_and_register(&laptop);
-    laptop.evaluate("void (document.hasFocus = () => false)");
-    let bob = test.cluster.user("bob");
-    bob.ok(&["dm", "ann", "call me"]);
-    let from_tab = only_notification(&browser, "laptop", "call me");
-    assert_eq!(from_tab["renotify"], true);
-    browser.deliver_push("laptop", &test.wait_for("/accept/laptop", 1)["payload"]);
-    eventually("the push replaces it without an alert", LONG, || {
-        let shown = only_notification(&browser, "laptop", "call me");
-        (shown["renotify"] == false).then_some(()).ok_or(shown.to_string())
-    });
-    assert_eq!(browser.click_notification("laptop"), None);
-    laptop.wait_for_text("bob call me\n▏Message bob\n");
-
-    let phone = open(&test, &browser, "phone");
-    phone.log_in("ann", PASSWORD);
-    phone.send("/notify all lobby");
-    phone.wait_for_text("In lobby, you are notified of all messages.");
-    wait_until_subscribed(&phone);
-    phone.close();
-    for button in ["ann profile and settings", "My account", "Log out of this browser"] {
-        laptop.click(button);
+        let phone = open(&test, &browser, "phone");
+        phone.log_in("ann", PASSWORD);
+        phone.send("/notify all lobby");
+        phone.wait_for_text("In lobby, you are notified of all messages.");
+        wait_until_subscribed(&phone);
+        phone.close();
+        for button in ["ann profile and settings", "My account", "Log out of this browser"] {
+            laptop.click(button);
+        }
+        // Unlike reading the screen, waiting for an element survives the reload.
+        laptop.wait_for_selector("main.login");
+        for nth in 1..=2 {
+            bob.send("lobby", "anyone?");
+            assert_eq!(test.wait_for("/accept/phone", nth)["payload"]["body"], "anyone?");
+        }
+        assert_eq!(test.requests_to("/accept/laptop").len(), 1);
     }
-    // Unlike reading the screen, waiting for an element survives the reload.
-    laptop.wait_for_selector("main.login");
-    for nth in 1..=2 {
-        bob.send("lobby", "anyone?");
-        assert_eq!(test.wait_for("/accept/phone", nth)["payload"]["body"], "anyone?");
-    }
-    assert_eq!(test.requests_to("/accept/laptop").len(), 1);
-}
 
-#[test]
-fn test_notification_reaches_the_browser_and_shows_its_outcome() {
-    let Some(browser) = Browser::start() else { return };
-    let Some(test) = PushTest::start(1, "") else { return };
-    let page = open(&test, &browser, "phone");
-    page.join_as_guest("ann");
-    wait_until_subscribed(&page);
-    page.click("Send a test notification");
-    page.wait_for_text("The push service accepted it.");
-    browser.deliver_push("phone", &test.wait_for("/accept/phone", 1)["payload"]);
-    only_notification(&browser, "phone", "This is a test notification.");
+    #[test]
+    #[ignore = "long"]
+    fn test_notification_reaches_the_browser_and_shows_its_outcome() {
+        let Some(browser) = Browser::start() else { return };
+        let Some(test) = PushTest::start(1, "") else { return };
+        let page = open(&test, &browser, "phone");
+        page.join_as_guest("ann");
+        wait_until_subscribed(&page);
+        page.click("Send a test notification");
+        page.wait_for_text("The push service accepted it.");
+        browser.deliver_push("phone", &test.wait_for("/accept/phone", 1)["payload"]);
+        only_notification(&browser, "phone", "This is a test notification.");
+    }
 }
