@@ -87,6 +87,9 @@ fn up_leads_with_the_owners_link_until_there_is_an_owner() {
 
     let printed = sandbox.ok(up);
     assert!(!printed.contains("own/") && !printed.contains("kill"), "{printed}");
+    assert!(!printed.contains("another build"), "{printed}");
+    let other = "for name in chatty chatty-server; do cp /bin/true bin/$name; done; PROGRAMS=bin";
+    assert!(sandbox.ok(&format!("{other}; {up}")).contains("another build: s1 s2 s3."));
     let is_quick = sandbox.ok("\"$PROGRAMS/chatty-server\" --version").contains("quick build");
     assert!(is_quick || !programs().ends_with("debug"));
     assert_eq!(printed.contains("cargo build --release"), is_quick, "{printed}");
@@ -144,8 +147,9 @@ fn release_check_skips_a_part_that_has_passed_until_its_inputs_change() {
 fn packaging_refuses_an_outdated_web_app() {
     let sandbox = Sandbox::new();
     let load = "source scripts/lib/common.sh; source scripts/lib/sources.sh";
-    for source in ["web/app.ts", "crates/view/lib.rs", "docs/use/user-guide.md"] {
-        sandbox.ok(&format!("{load}; page_sources_hash >web/built.sha256"));
+    for source in ["web/app.ts", "web/built/app.js", "crates/view/lib.rs", "docs/use/user-guide.md"]
+    {
+        sandbox.ok(&format!("{load}; page_record $(page_sources_hash) >web/built.sha256"));
         sandbox.ok(&format!("{load}; echo >>web/app.test.ts; is_committed_page_current"));
         sandbox.fails(&format!("echo >>{source}; scripts/package"), "run scripts/page build");
     }

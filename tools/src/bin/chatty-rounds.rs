@@ -28,7 +28,7 @@ struct Arguments {
     /// Default: the current time.
     #[arg(long, global = true)]
     seed: Option<u64>,
-    /// The folder for the cluster and the results. It must not exist yet, except for torture.
+    /// The folder for the cluster, which a run that passes deletes. It must not exist yet, except for torture.
     /// Default: target/rounds/MODE-SEED-PID or target/torture.
     #[arg(long, global = true)]
     folder: Option<PathBuf>,

@@ -137,6 +137,10 @@ pub async fn own(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         printer::note("Your account exists only on this computer. Set a password: chatty register");
     }
     remember(&context.cluster);
+    if let Some(chosen) = &context.args.nick {
+        let chosen = sanitize::one_line(chosen);
+        printer::note(&format!("To act as the owner, give each command `--nick {chosen}`."));
+    }
     Ok(())
 }
 
