@@ -130,9 +130,6 @@ pub fn until_stopped(
 ) -> Result<(), RunError> {
     let config = config::load(file).map_err(CheckError::from)?;
     logging::start(&config.name, &config.log)?;
-    if let Some(notice) = chatty_net::build_profile::QUICK_BUILD_NOTICE {
-        tracing::warn!("{notice}");
-    }
     config::FileKeys::read(&config).suspicious_sizes().iter().for_each(|it| tracing::warn!("{it}"));
     let done = run(config, peers, web_files);
     logging::flush();
@@ -498,6 +495,9 @@ impl RunningServer {
             Box::new(move |connection| drop(tokio::spawn(enrolling.clone().serve(connection))));
         accept::start(endpoint.clone(), greeter, sessions, transfers, enrol, &mut sources);
 
+        if let Some(notice) = chatty_net::build_profile::QUICK_BUILD_NOTICE {
+            tracing::warn!("{notice}");
+        }
         logging::announce(format!("{name} listens on {listen}"));
         tracing::info!(%listen, "listening");
         Ok(Self {
