@@ -25,7 +25,6 @@ pub use notifications::{email, push};
 use std::time::Duration;
 
 use crate::bugs::bug;
-use crate::chat::features::admin::audit::AuditFilter;
 use crate::config::Limits;
 use crate::node::Node;
 use crate::store::{Batch, Committed, LoadedState, Outcome, Rows};
@@ -40,6 +39,7 @@ use history::cache::HistoryCache;
 use history::positions::Positions;
 use history::read_markers::ReadMarkers;
 use history::retention::RetentionState;
+use notifications::Notifiers;
 use notifications::activity::{self, Activity};
 use notifications::push::Pushes;
 use presence::Presence;
@@ -92,8 +92,7 @@ pub(crate) struct Chat {
     /// The pages that the driver is to fetch.
     pub(crate) preview_requests: Vec<features::timeline::previews::PreviewRequest>,
     pub(crate) scheduler: scheduler::Scheduler,
-    /// What the request that is being executed may record.
-    pub(crate) audit_filter: Option<AuditFilter>,
+
     /// Ephemeral events to broadcast at the end of the tick.
     pub(crate) ephemeral_outbox: Vec<RawEphemeral>,
 }
@@ -136,7 +135,7 @@ impl Chat {
             preview_requests: Vec::new(),
             site_batch: SiteBatch::default(),
             public_urls: Vec::new(),
-            audit_filter: None,
+
             ephemeral_outbox: Vec::new(),
         }
     }
@@ -149,9 +148,13 @@ impl Chat {
         self.subscriptions_timeout(node, now);
         self.show_withheld(node, now);
         activity::watchers::handle_timeout(self, node, now);
-        scheduler::handle_timeout(self, node, now);
-        push::handle_timeout(self, node, now);
-        email::handle_timeout(self, node, now);
+        self.scheduler.handle_timeout(&mut self.sessions.reads, node, now);
+        let Notifiers { pushes, mut context, .. } = Notifiers::of(self);
+        for effect in pushes.handle_timeout(&mut context, node, now) {
+            effect.apply(self, node, now);
+        }
+        let Notifiers { emails, mut context, .. } = Notifiers::of(self);
+        emails.handle_timeout(&mut context, node, now);
         GatewayContext::new(self, node, now).poll();
     }
 
@@ -237,9 +240,13 @@ impl Chat {
         self.withheld.end_batch(node);
         self.show_withheld(node, now);
         activity::watchers::on_persisted(self, now, batch, committed);
-        push::on_persisted(self, node, now, batch, committed);
-        email::missed::on_persisted(self, node, now, batch);
-        scheduler::on_persisted(self, node, now, committed);
+        let Notifiers { pushes, context, .. } = Notifiers::of(self);
+        for effect in pushes.on_persisted(&context, node, now, batch, committed) {
+            effect.apply(self, node, now);
+        }
+        self.emails.on_persisted(&self.rooms, node, now, batch);
+        self.scheduler.on_persisted(now.time, committed);
+        scheduler::execute::announce_changes(self, node, committed);
         self.calls.on_persisted(now.time, batch);
     }
 
@@ -248,11 +255,18 @@ impl Chat {
         if self.retention.expects(token) {
             self.retention_read(node, now, rows);
         } else if self.pushes.reminders.expects(token) {
-            push::reminders::on_read(self, node, now, rows);
+            let Notifiers { pushes, context, .. } = Notifiers::of(self);
+            for effect in pushes.on_read(&context, node, now, rows) {
+                effect.apply(self, node, now);
+            }
         } else if self.emails.expects(token) {
-            email::missed::on_read(self, node, now, rows);
+            let Notifiers { emails, pushes, mut context } = Notifiers::of(self);
+            emails.on_read(&mut context, &pushes.interests, node, now, rows);
         } else if self.scheduler.expects(token) {
-            scheduler::on_read(self, node, now, rows);
+            if let Some(due) = self.scheduler.on_read(node, now, rows) {
+                let pass = scheduler::execute::run(self, node, now, &due);
+                self.scheduler.finish(node, now, &due, pass);
+            }
         } else if self.tails.expects(token) {
             self.on_history_read(node, now, token, rows);
         } else if self.activity.expects(token) {

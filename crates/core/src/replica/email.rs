@@ -1,7 +1,7 @@
 //! Connects the driver's SMTP client to [`crate::chat::email`].
 
 use super::Replica;
-use crate::chat::email::{self, Email, EmailOutcome};
+use crate::chat::email::{Email, EmailOutcome};
 use crate::types::time::Now;
 
 impl Replica {
@@ -13,6 +13,10 @@ impl Replica {
     /// Handles the result of sending an email.
     pub fn on_email_sent(&mut self, now: Now, id: u64, outcome: EmailOutcome) {
         let now = self.node.tick(now);
-        email::on_sent(&mut self.chat, &mut self.node, now, id, outcome);
+        if let Some(effect) =
+            self.chat.emails.on_sent(&self.chat.rooms, &self.node, now, id, outcome)
+        {
+            effect.apply(&mut self.chat, &mut self.node, now);
+        }
     }
 }

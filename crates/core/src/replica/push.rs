@@ -1,7 +1,6 @@
 //! Connects the driver's Web Push client to [`crate::chat::notifications::push`].
 
 use super::Replica;
-use crate::chat::notifications::push;
 use crate::types::push::{Push, PushId, PushOutcome, PushSettings};
 use crate::types::time::Now;
 
@@ -25,6 +24,8 @@ impl Replica {
     /// Handles the result of sending a push.
     pub fn on_push_sent(&mut self, now: Now, id: PushId, outcome: PushOutcome) {
         let now = self.node.tick(now);
-        push::on_sent(&mut self.chat, &mut self.node, now, id, outcome);
+        for effect in self.chat.pushes.on_sent(&self.node, now, id, outcome) {
+            effect.apply(&mut self.chat, &mut self.node, now);
+        }
     }
 }

@@ -21,7 +21,6 @@ use crate::chat::access::{self, Credential, Inactivity, Scope};
 use crate::chat::features::account::api_tokens;
 use crate::chat::features::account::reset::logout_reason;
 use crate::chat::features::account::settings::ignores;
-use crate::chat::features::admin::audit::AuditFilter;
 use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::owner;
@@ -150,8 +149,8 @@ impl RequestContext<'_> {
             Chat::check_ready(self.node, self.request)?;
         }
         match (handler.authorize(self), is_retry) {
-            (Ok(()), false) => self.with_audit(handler.audit(), |it| handler.execute(it)),
-            (Ok(()), true) => self.with_audit(handler.audit(), |it| handler.execute_retry(it)),
+            (Ok(()), false) => handler.execute(self),
+            (Ok(()), true) => handler.execute_retry(self),
             (Err(refusal), false) => Err(refusal),
             // The change may itself have ended the permission, as a transfer does. But any request can claim to be a
             // retry, so nothing more is executed.
@@ -160,14 +159,6 @@ impl RequestContext<'_> {
                 Ok(())
             }
         }
-    }
-
-    /// Runs a handler, whose writes leave only the declared audit entries.
-    pub(crate) fn with_audit<T>(&mut self, audit: Audit, run: impl FnOnce(&mut Self) -> T) -> T {
-        let outer = self.chat.audit_filter.replace(AuditFilter::new(audit));
-        let result = run(self);
-        self.chat.audit_filter = outer;
-        result
     }
 
     /// Checks that the requester does not use an administrator's powers on the owner or another administrator.

@@ -129,7 +129,7 @@ pub(crate) struct Sessions {
     /// The total size of all queued requests, in bytes.
     inbox_bytes: usize,
     traffic: TrafficCounters,
-    reads: PendingReads,
+    pub(super) reads: PendingReads,
     recent: RecentCaches,
     followers: Followers,
     pub(crate) subscriptions: Subscriptions,

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use super::uses::InvitationUses;
 use super::validity::{StoredInvitation, Validator};
 use super::{INVITEES_MAX, id, unknown};
-use crate::chat::Chat;
 use crate::chat::features::account::email::{
     EmailInvitation, EmailPersonalInvitations, InvitationsEmailed, RECIPIENTS_MAX, address_text,
     language_text, link_text, parse_address, require_email,
@@ -14,6 +14,7 @@ use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::notifications::email::letters::Letter;
 use crate::chat::notifications::email::limits::Limit;
 use crate::chat::registers::values::InvitationAudience;
+use crate::chat::rooms::Rooms;
 use crate::text;
 use crate::types::id::AccountId;
 use crate::types::secret::Secret;
@@ -22,15 +23,16 @@ use crate::wire::session::{Item, Why};
 
 /// The creator of an invitation, if it can still be used.
 pub(crate) fn inviter(
-    chat: &Chat,
+    rooms: &Rooms,
+    invitations: &InvitationUses,
     key: &TokenKey,
     now_ms: u64,
     secret: &Secret,
 ) -> Result<AccountId, Refusal> {
     let id = id(secret, key)?;
-    let stored = StoredInvitation::find(&chat.rooms, id).ok_or_else(|| unknown(&[]))?;
-    stored.terms.check(now_ms, chat.invitations.uses(id))?;
-    Validator::new(&chat.rooms, now_ms).check(id, InvitationAudience::Accounts)?;
+    let stored = StoredInvitation::find(rooms, id).ok_or_else(|| unknown(&[]))?;
+    stored.terms.check(now_ms, invitations.uses(id))?;
+    Validator::new(rooms, now_ms).check(id, InvitationAudience::Accounts)?;
     Ok(stored.creator)
 }
 
@@ -50,7 +52,14 @@ impl FeatureHandler for EmailInvitation {
         Needs::Rule("The invitation's creator", |request, context| {
             require_email(context)?;
             let (key, now_ms) = (context.token_key(), context.clock_ms());
-            if inviter(context.chat, key, now_ms, &request.secret)? == context.account() {
+            if inviter(
+                &context.chat.rooms,
+                &context.chat.invitations,
+                key,
+                now_ms,
+                &request.secret,
+            )? == context.account()
+            {
                 return Ok(());
             }
             let reason =

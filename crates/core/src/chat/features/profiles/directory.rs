@@ -71,6 +71,8 @@ fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePa
     let found = Vec::from_iter(matches.by_ref().take(limit));
     let last = matches.next().and(found.last());
     let next = last.map(|(key, account)| DirectoryPosition::new((*key).to_owned(), *account));
-    let profiles = found.iter().map(|(_, id)| user_profile(context.chat, now_ms, *id));
+    let profiles = found
+        .iter()
+        .map(|(_, id)| user_profile(&context.chat.rooms, &context.chat.presence, now_ms, *id));
     PeoplePage::new(request.clone(), profiles.collect(), next)
 }

@@ -11,32 +11,40 @@ use crate::chat::access::suspension;
 use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::presence::Presence;
+use crate::chat::registers;
+use crate::chat::rooms::Rooms;
 use crate::chat::rooms::profiles::ProfileField;
-use crate::chat::{Chat, registers};
 use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::{Item, Why};
 
 /// What every user can know about an account.
-pub(super) fn bare_profile(chat: &Chat, account: AccountId) -> UserProfile {
-    let mut profile = UserProfile::new(account, chat.nick_of(account));
-    profile.is_deleted = chat.rooms.is_account_deleted(account);
+pub(super) fn bare_profile(rooms: &Rooms, account: AccountId) -> UserProfile {
+    let mut profile = UserProfile::new(account, rooms.display_name(account));
+    profile.is_deleted = rooms.is_account_deleted(account);
     profile
 }
 
 /// An account's profile. While it is suspended, only its names remain.
-pub(crate) fn user_profile(chat: &Chat, now_ms: u64, account: AccountId) -> UserProfile {
-    let rooms = &chat.rooms;
+pub(crate) fn user_profile(
+    rooms: &Rooms,
+    presence: &Presence,
+    now_ms: u64,
+    account: AccountId,
+) -> UserProfile {
     let user = rooms.identity_holder(account).unwrap_or(account);
     if rooms.is_account_deleted(user) {
-        return bare_profile(chat, account);
+        return bare_profile(rooms, account);
     }
     let name: String = rooms.profile_field(account, ProfileField::Name);
     let is_like_another =
         |name: &str| !name.is_empty() && (resembles_label(name) || rooms.has_namesake(user, name));
     let is_name_ambiguous = is_like_another(&name)
-        || (name.is_empty() && account.is_imported() && is_like_another(&chat.nick_of(account)));
-    let mut profile = bare_profile(chat, account);
+        || (name.is_empty()
+            && account.is_imported()
+            && is_like_another(&rooms.display_name(account)));
+    let mut profile = bare_profile(rooms, account);
     (profile.name, profile.is_name_ambiguous) = (name, is_name_ambiguous);
     profile.is_external = rooms.is_external(user);
     if suspension(rooms, now_ms, account).is_some() {
@@ -52,7 +60,7 @@ pub(crate) fn user_profile(chat: &Chat, now_ms: u64, account: AccountId) -> User
         if preferences.is_quiet(now_ms) { Some(0) } else { preferences.next_change_ms(now_ms) };
     profile.pause_ms = from_ms
         .map(|from| (from, preferences.next_change_ms(from.max(now_ms)).unwrap_or(u64::MAX)));
-    profile.is_online = chat.presence.is_attached(account);
+    profile.is_online = presence.is_attached(account);
     profile
 }
 
@@ -94,7 +102,8 @@ impl FeatureHandler for GetProfiles {
         profiles.retain(|it| {
             it.is_deleted
                 || context.rooms().wanted_nick(it.account).is_some()
-                || (it.account.is_imported() && *it != bare_profile(context.chat, it.account))
+                || (it.account.is_imported()
+                    && *it != bare_profile(&context.chat.rooms, it.account))
         });
         context.answer(Item::Fact(ProfileList::new(profiles).to_fact()));
         context.done();

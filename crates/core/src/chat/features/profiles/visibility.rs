@@ -63,9 +63,9 @@ impl<'a> Viewer<'a> {
     /// As much of a profile as this user can see.
     pub(crate) fn profile(&mut self, other: AccountId) -> UserProfile {
         if self.sees(other) {
-            user_profile(self.chat, self.now_ms, other)
+            user_profile(&self.chat.rooms, &self.chat.presence, self.now_ms, other)
         } else {
-            bare_profile(self.chat, other)
+            bare_profile(&self.chat.rooms, other)
         }
     }
 }

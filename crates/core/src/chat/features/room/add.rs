@@ -49,7 +49,7 @@ impl FeatureHandler for AddMember {
         let account = context.resolve_user(&self.user)?;
         check_addable(context, room, account)?;
         // Only a moderator gets here, and their admission lifts it.
-        if context.chat.is_address_banned(context.clock_ms(), room, account) {
+        if context.chat.access().is_address_banned(context.clock_ms(), room, account) {
             let by = Author::without_session(context.account());
             context.change_as(by, registers::admission(room, account), &())?;
         }

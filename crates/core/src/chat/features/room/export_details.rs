@@ -77,7 +77,8 @@ impl FeatureHandler for GetExportDetails {
 }
 
 pub(crate) fn exported_user(chat: &Chat, now_ms: u64, account: AccountId) -> ExportedUser {
-    let (rooms, profile) = (&chat.rooms, user_profile(chat, now_ms, account));
+    let (rooms, profile) =
+        (&chat.rooms, user_profile(&chat.rooms, &chat.presence, now_ms, account));
     let holder = rooms.identity_holder(account).unwrap_or(account);
     if rooms.is_account_deleted(holder) {
         return ExportedUserFields {

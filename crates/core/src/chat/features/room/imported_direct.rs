@@ -12,7 +12,6 @@ use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestConte
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::imported_direct::{earlier_rooms, is_direct, is_marked, peer};
-use crate::chat::sessions::request::search::may_read;
 use crate::types::id::{AccountId, RoomId};
 
 pub(crate) fn imported_direct(
@@ -58,7 +57,7 @@ impl FeatureHandler for ReadDirectHistory {
 pub(crate) fn readable_history(context: &RequestContext<'_>, direct: RoomId) -> Vec<RoomId> {
     let (account, now_ms) = (context.account(), context.clock_ms());
     let earlier = earlier_rooms(context.rooms(), account, direct);
-    earlier.filter(|room| may_read(context.chat, now_ms, account, *room)).collect()
+    earlier.filter(|room| context.chat.access().may_read(now_ms, account, *room)).collect()
 }
 
 /// Tells the members of a room that it is a direct conversation, in which every message notifies them.

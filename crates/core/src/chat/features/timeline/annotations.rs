@@ -280,7 +280,7 @@ pub(crate) fn find(
     message: Identity,
 ) -> Result<Option<MessageDetails>, Refusal> {
     match context.find_message(message) {
-        MessageLookup::Unknown => Ok(None),
+        MessageLookup::Unknown | MessageLookup::Plans(_) => Ok(None),
         MessageLookup::Found(event) => Ok(Some(event.details())),
         MessageLookup::Deleted => {
             Err((Why::Unknown, text!("message-was-deleted", "that message was deleted")))

@@ -69,7 +69,7 @@ impl FeatureHandler for Pin {
                     MessageLookup::Missing | MessageLookup::Deleted => {
                         return Err(missing(&name, context));
                     }
-                    MessageLookup::Unknown => return Ok(()),
+                    MessageLookup::Unknown | MessageLookup::Plans(_) => return Ok(()),
                 }
             }
             let value = (self.author, self.place);

@@ -1,4 +1,4 @@
-//! Scheduling and cancelling messages, and setting reminders. `chat/scheduler.rs` acts on them when they are due.
+//! Scheduling and cancelling messages, and setting reminders. `chat/scheduler` acts on them when they are due.
 
 pub use chatty_protocol::features::timeline::plans::*;
 
@@ -12,7 +12,6 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::activity::{self, requests::can_show};
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::sessions::request::context::MessageLookup;
-use crate::chat::sessions::request::search::may_read;
 use crate::store::Query;
 use crate::store::plans::{FoundPlans, PlanQuery};
 use crate::text;
@@ -27,7 +26,9 @@ const DAY_MS: u64 = 86_400_000;
 
 /// The requester's plans, and the state of a message. `None` means that the request runs again after a disk read.
 fn own_plans(context: &mut RequestContext<'_>, message: Option<Identity>) -> Option<FoundPlans> {
-    let Some(found) = context.chat.scheduler.for_request.take() else {
+    let MessageLookup::Plans(found) =
+        std::mem::replace(&mut context.lookup, MessageLookup::Unknown)
+    else {
         context.look_up(Query::Plans(PlanQuery::Of(context.account(), message)));
         return None;
     };
@@ -279,12 +280,12 @@ impl FeatureHandler for ListPlans {
             let room = context
                 .name_of(plan.message.room)
                 .ok()
-                .filter(|_| may_read(context.chat, now_ms, account, plan.message.room));
+                .filter(|_| context.chat.access().may_read(now_ms, account, plan.message.room));
             let name = plan.content.to.map(|to| context.nick_of(to)).or(room).unwrap_or_default();
             plans.scheduled.push(Scheduled::new(plan.message, name, plan.content, plan.failure));
         }
         for (position, _, message) in found.reminders {
-            if !may_read(context.chat, now_ms, account, message.room) {
+            if !context.chat.access().may_read(now_ms, account, message.room) {
                 lost.push((message, Flag::Reminder(Mid::at(now_ms, 0), None)));
             }
             let line = found.lines.iter().find(|line| line.identity() == Some(message));

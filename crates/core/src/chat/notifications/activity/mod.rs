@@ -16,7 +16,9 @@ use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::chat::features::account::settings::Setting;
 use crate::chat::features::account::settings::settings_of;
+use crate::chat::history::read_markers::ReadMarkers;
 use crate::chat::registers;
+use crate::chat::rooms::Rooms;
 use crate::chat::sessions::request::write::Author;
 use crate::node::Node;
 use crate::store::Query;
@@ -37,14 +39,14 @@ const FLAG_MID: Mid = Mid::new(0x666c_6167);
 pub(crate) type NewFlag = (Identity, Flag);
 
 /// The event that marked the first use of Activity.
-fn first_use(chat: &Chat) -> Option<Key> {
-    chat.rooms.written_by(&registers::activity_used().raw())
+fn first_use(rooms: &Rooms) -> Option<Key> {
+    rooms.written_by(&registers::activity_used().raw())
 }
 
 /// Whether the cluster has begun to use Activity. Until then, the mentions that older servers stored are not indexed, so
 /// rooms count all mentions.
 pub(crate) fn has_begun(chat: &Chat) -> bool {
-    first_use(chat).is_some()
+    first_use(&chat.rooms).is_some()
 }
 
 /// Prepares to use Activity. The first time, it writes a marker that keeps older servers away from the cluster and its
@@ -64,18 +66,18 @@ pub(crate) fn begin_using(
 
 /// The query for an account's Activity in one conversation or in all.
 pub(super) fn query(
-    chat: &Chat,
+    rooms: &Rooms,
+    marks: &ReadMarkers,
     account: AccountId,
     room: Option<RoomId>,
     within: Arc<Vector>,
     detail: Detail,
 ) -> Query {
-    let rooms = &chat.rooms;
     let membership = |room: RoomId| {
         let is_direct = rooms.direct_with(room, account).is_some();
         let joined = rooms.membership(room, account).filter(|_| rooms.is_member(room, account));
         let joined = joined.map(|(key, _)| key).or(is_direct.then_some(Key::MIN))?;
-        let read = chat.marks.read_state(rooms, (account, room));
+        let read = marks.read_state(rooms, (account, room));
         Some((
             room,
             Membership { joined, read_upto: joined.max(read.since()), seen: read.to_vector() },
@@ -94,7 +96,7 @@ pub(super) fn query(
             Setting::Ignored(other) => Some(other),
             Setting::Muted(_) | Setting::Word(_) => None,
         });
-    let first_use = first_use(chat).unwrap_or(Key::MAX);
+    let first_use = first_use(rooms).unwrap_or(Key::MAX);
     Query::Activity(Arc::new(ActivityQuery {
         account,
         room,

@@ -8,17 +8,18 @@ use super::{NewFlag, all_read, begin_using, query, thread_read, unmark, write_fl
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
+use crate::chat::features::admin::audit::AuditFilter;
 use crate::chat::features::timeline::activity::{
     ActivityItem, GetThreads, ITEMS_MAX, ListActivity, REPLIERS_NAMED, ThreadSummaries,
 };
 use crate::chat::features::timeline::flags::{CHANGES_MAX, FlagChange, MarkAllRead, SetFlags};
 use crate::chat::features::{Refusal, RequestContext, Tell as _};
+use crate::chat::gate::Audit;
 use crate::chat::registers::FLAG;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::refusal;
-use crate::chat::sessions::request::search::may_read;
 use crate::node::Node;
 use crate::store::activity::{Detail, FoundActivity};
 use crate::store::is_retained;
@@ -56,7 +57,7 @@ fn read(context: &mut RequestContext<'_>, room: Option<RoomId>, detail: Detail, 
     let (account, RequestContext { chat, node, id, request, mid, raw_request, .. }) =
         (context.account(), context);
     let within = chat.withheld.shown(node.broadcast.durable());
-    let query = query(chat, account, room, Arc::clone(&within), detail);
+    let query = query(&chat.rooms, &chat.marks, account, room, Arc::clone(&within), detail);
     let pending = PendingActivity {
         request: *request,
         mid: *mid,
@@ -148,6 +149,7 @@ impl PendingActivity {
             mid: self.mid,
             raw_request,
             lookup,
+            audit_filter: AuditFilter::new(Audit::None),
         };
         let outcome = match step {
             Step::List { id, was_complete } => {
@@ -170,7 +172,7 @@ pub(crate) fn can_show(context: &mut RequestContext<'_>, entry: Line) -> Option<
     let is_shown = !entry.event.is_update()
         && !rooms.is_account_erased(entry.event.actor)
         && is_retained(&entry.event, rooms.cutoff_ms(room))
-        && (may_read(context.chat, context.clock_ms(), context.account(), room)
+        && (context.chat.access().may_read(context.clock_ms(), context.account(), room)
             || bug!(ActivityWithoutAccess));
     context
         .chat

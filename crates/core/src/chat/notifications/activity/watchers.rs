@@ -16,7 +16,6 @@ use crate::chat::features::timeline::activity::{
     ActivityUpdate, ITEMS_MAX, MarkedUnread, RoomActivity, UnreadItem,
 };
 use crate::chat::registers as kinds;
-use crate::chat::sessions::request::search::may_read;
 use crate::io::{Output, Severity};
 use crate::node::Node;
 use crate::store::activity::{ActivityKind, Detail, EVERYONE, FoundActivity};
@@ -264,7 +263,10 @@ fn start_reads(chat: &mut Chat, node: &mut Node) {
             None => (chat.withheld.shown(node.broadcast.durable()), Detail::Unread(ITEMS_MAX)),
         };
         let token = chat.sessions.read_token();
-        node.emit(Output::Read(token, query(chat, read.account, read.room, within, detail)));
+        node.emit(Output::Read(
+            token,
+            query(&chat.rooms, &chat.marks, read.account, read.room, within, detail),
+        ));
         chat.activity.reads.insert(token, read);
     }
 }
@@ -334,7 +336,9 @@ fn send_updates(
             .values_mut()
             .for_each(|it| it.unread.retain(|item| item.kind != ActivityKind::Mention));
     }
-    rooms.retain(|room, _| may_read(chat, now_ms, account, *room) || bug!(ActivityWithoutAccess));
+    rooms.retain(|room, _| {
+        chat.access().may_read(now_ms, account, *room) || bug!(ActivityWithoutAccess)
+    });
     let Some(watcher) = chat.activity.watchers.get_mut(&account) else { return };
     let is_emptied = |held: &RoomId, _: &mut u64| {
         room.is_none_or(|room| room == *held) && !rooms.contains_key(held)

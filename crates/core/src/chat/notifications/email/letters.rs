@@ -4,7 +4,6 @@
 use serde::Serialize;
 
 use super::{Draft, EmailContent, Job};
-use crate::chat::Chat;
 use crate::chat::features::RequestContext;
 use crate::chat::features::account::email::forgot::reset_secret;
 use crate::chat::features::account::email::{
@@ -13,6 +12,7 @@ use crate::chat::features::account::email::{
 use crate::chat::features::account::reset::ResetTarget;
 use crate::chat::features::invite::email::inviter;
 use crate::chat::features::profiles::profile::user_profile;
+use crate::chat::notifications::Context;
 use crate::chat::registers::values::StoredAddress;
 use crate::types::id::{AccountId, Mid};
 use crate::types::secret::Secret;
@@ -45,8 +45,13 @@ impl RequestContext<'_> {
 
 impl Letter {
     /// Returns `None` if there is no longer a reason for it.
-    pub(super) fn draft(self, chat: &Chat, key: &TokenKey, now_ms: u64) -> Option<(Job, Draft)> {
-        let rooms = &chat.rooms;
+    pub(super) fn draft(
+        self,
+        context: &Context<'_>,
+        key: &TokenKey,
+        now_ms: u64,
+    ) -> Option<(Job, Draft)> {
+        let rooms = context.rooms;
         let language_of = |account: &AccountId| email_preferences(rooms, *account).language;
         let name_of = |account: &AccountId| {
             let name =
@@ -72,8 +77,10 @@ impl Letter {
                 (confirmed_address(rooms, *account)?.address, language_of(account), content)
             }
             Self::Invitation { to, secret, language, .. } => {
-                let creator = inviter(chat, key, now_ms, secret).ok()?;
-                let inviter = user_profile(chat, now_ms, creator).label();
+                let creator =
+                    inviter(context.rooms, context.invitations, key, now_ms, secret).ok()?;
+                let inviter =
+                    user_profile(context.rooms, context.presence, now_ms, creator).label();
                 let content = EmailContent::Invitation { inviter, secret: secret.clone() };
                 (to.clone(), language.clone(), content)
             }

@@ -8,18 +8,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::Emails;
 use super::{Draft, EmailContent, Job, MissedMessage, retry_delay};
 use crate::bugs::bug;
 use crate::chat::features::account::email::{
     UNSUBSCRIPTIONS, confirmed_address, email_preferences,
 };
 use crate::chat::features::account::notifications::preferences_of;
+use crate::chat::notifications::Context;
+use crate::chat::notifications::Effect;
 use crate::chat::notifications::{activity, push};
+use crate::chat::registers;
 use crate::chat::registers::values::{SentEmails, StoredAddress};
 use crate::chat::registers::{EMAIL, NOTIFICATIONS};
 use crate::chat::rooms::Rooms;
-use crate::chat::sessions::request::write::Author;
-use crate::chat::{Chat, registers};
 use crate::io::Output;
 use crate::node::Node;
 use crate::node::setting_table::{EMAIL_DELAY, EMAIL_HOST, EMAIL_INCLUDE_TEXT};
@@ -142,143 +144,17 @@ fn addressees(rooms: &Rooms, message: &Event) -> Vec<AccountId> {
     }
 }
 
-/// Plans checks for new messages, and for users whose quiet hours have changed.
-pub(in crate::chat) fn on_persisted(chat: &mut Chat, node: &Node, now: Now, batch: &Batch) {
-    if node.settings.stored.get(EMAIL_HOST).is_none() {
-        return;
-    }
-    let (Chat { rooms, emails, .. }, now_ms) = (chat, node.clock.client_time_ms(now));
-    for event in batch.entries.iter().filter(|it| !it.log.origin.is_import()).map(|it| &it.event) {
-        let (accounts, wait_ms) = if event.identity().is_some() {
-            (addressees(rooms, event), (event.hlc.ms() + delay_ms(node)).saturating_sub(now_ms))
-        } else if event.kind == Change::KIND && Change::feature_of(&event.body) == NOTIFICATIONS {
-            (vec![event.actor], 0)
-        } else {
-            continue;
-        };
-        for account in accounts.into_iter().filter(|it| subscriber(rooms, *it).is_some()) {
-            emails.missed.plan_in(account, now, wait_ms);
-        }
-    }
-}
-
-/// Starts the first check, or leaves it to the servers that rank before this one.
-pub(super) fn check_next(chat: &mut Chat, node: &mut Node, now: Now) {
-    let missed = &mut chat.emails.missed;
-    let Some((_, account)) = missed.queue.pop_first() else { return };
-    let Some(check) = missed.checks.remove(&account) else { return };
-    let turn = check.due + Duration::from_millis(turn_ms(node, account));
-    if now.time < turn {
-        return missed.insert(account, Check { next: turn, ..check });
-    }
-    // The end of an attempt plans the next check.
-    if subscriber(&chat.rooms, account).is_none() || chat.emails.is_sending_missed(account) {
-        return;
-    }
-    let within = chat.withheld.shown(node.broadcast.durable());
-    let page = Detail::Page { filter: ActivityFilter::Unread, before: Key::MAX, limit: READ_MAX };
-    let (query, token) =
-        (activity::query(chat, account, None, within, page), chat.sessions.read_token());
-    chat.emails.missed.reading =
-        Some(Reading { token, account, failures: check.failures, mentions: Vec::new() });
-    node.emit(Output::Read(token, query));
-}
-
-fn direct_messages(chat: &mut Chat, node: &Node, account: AccountId) -> Query {
-    let groups = chat.rooms.memberships(account).filter(|room| room.is_conversation());
-    let read = |room| (room, chat.marks.read_state(&chat.rooms, (account, room)).to_vector());
+fn direct_messages(context: &mut Context<'_>, node: &Node, account: AccountId) -> Query {
+    let groups = context.rooms.memberships(account).filter(|room| room.is_conversation());
+    let read = |room| (room, context.marks.read_state(context.rooms, (account, room)).to_vector());
     Query::Waiting {
         account,
-        rooms: chat.rooms.directs(account).chain(groups).map(read).collect(),
-        within: chat.withheld.shown(node.broadcast.durable()),
+        rooms: context.rooms.directs(account).chain(groups).map(read).collect(),
+        within: context.withheld.shown(node.broadcast.durable()),
         limit: READ_MAX,
         bytes_max: READ_BYTES_MAX,
         scan_max: node.config.limits.waiting_scan,
     }
-}
-
-pub(in crate::chat) fn on_read(chat: &mut Chat, node: &mut Node, now: Now, rows: Rows) {
-    let Some(mut reading) = chat.emails.missed.reading.take() else { return };
-    let Reading { account, failures, .. } = reading;
-    match rows {
-        Rows::Activity(found) => {
-            let items = found.items.into_iter().zip(found.lines);
-            let mentions = items.filter(|(item, _)| item.kind != ActivityKind::Thread);
-            reading.mentions.extend(mentions.map(|(_, line)| line));
-            reading.token = chat.sessions.read_token();
-            let query = direct_messages(chat, node, account);
-            node.emit(Output::Read(reading.token, query));
-            chat.emails.missed.reading = Some(reading);
-        }
-        Rows::Waiting(mut lines, _) => {
-            lines.append(&mut reading.mentions);
-            if let Some((job, draft)) = draft(chat, node, now, account, lines) {
-                super::send(chat, node, job, failures, draft);
-            }
-        }
-        _ => {
-            if let Some(delay) = retry_delay(failures) {
-                chat.emails.missed.plan(account, now.time + delay, failures + 1);
-            }
-        }
-    }
-}
-
-/// The email about these messages if it is time for one. Otherwise plans the next check, if one is needed.
-fn draft(
-    chat: &mut Chat,
-    node: &Node,
-    now: Now,
-    account: AccountId,
-    mut lines: Vec<Line>,
-) -> Option<(Job, Draft)> {
-    let (rooms, now_ms) = (&chat.rooms, node.clock.client_time_ms(now));
-    let stored = subscriber(rooms, account)?;
-    let sent = rooms.get(registers::sent_emails(account)).unwrap_or_default();
-    let since_ms = rooms.written_ms(registers::email_address(account));
-    lines.retain(|line| line.event.hlc.ms() >= since_ms && !sent.covers(line.key()));
-    let quiet = preferences_of(rooms, account);
-    if !lines.is_empty() && quiet.is_quiet(now_ms) {
-        chat.emails.missed.plan_in(account, now, quiet.next_change_ms(now_ms)? - now_ms);
-        return None;
-    }
-
-    lines.retain(|line| push::is_missed(chat, now_ms, account, line));
-    lines.sort_by_key(Line::key);
-    lines.dedup_by_key(|line| line.key());
-    let (found, durable) = (lines.len(), node.broadcast.durable());
-    let lines = chat.withheld.filter_visible(node, lines);
-    if lines.len() < found || !Arc::ptr_eq(&chat.withheld.shown(durable), durable) {
-        chat.emails.missed.plan_in(account, now, TURN_MS);
-    }
-    let due_ms = (lines.first()?.event.hlc.ms() + delay_ms(node)).max(sent.at_ms + INTERVAL_MS);
-    // The turn may have been for an earlier message, which was read since.
-    if now_ms < due_ms + turn_ms(node, account) / 2 {
-        chat.emails.missed.plan_in(account, now, due_ms.saturating_sub(now_ms));
-        return None;
-    }
-
-    let preferences = email_preferences(&chat.rooms, account);
-    let includes_text =
-        preferences.includes_text && node.settings.stored.switch(EMAIL_INCLUDE_TEXT) != Some(false);
-    let describe = |line: &Line| {
-        let (author, text) = push::author_and_text(chat, now_ms, &line.event)?;
-        let room = Some(line.event.room).filter(|room| !room.is_conversation());
-        Some(MissedMessage {
-            message: line.identity()?,
-            room: room.and_then(|room| chat.rooms.name(room)).map(str::to_owned),
-            author,
-            text: includes_text.then_some(text),
-        })
-    };
-    let content = EmailContent::Missed {
-        messages: lines.iter().take(LISTED_MAX).filter_map(describe).collect(),
-        unlisted: lines.len().saturating_sub(LISTED_MAX),
-        unsubscribe: stored.secret(&node.config.token_key, UNSUBSCRIPTIONS, account),
-    };
-    let identity = to_bytes(&(account, BTreeSet::from_iter(lines.iter().map(Line::identity))));
-    let draft = Draft { to: stored.address, language: preferences.language, content, identity };
-    Some((Job::Missed(account, lines.iter().map(Line::key).collect()), draft))
 }
 
 impl SentEmails {
@@ -288,19 +164,172 @@ impl SentEmails {
     }
 }
 
-/// Records that these messages need no further attempt by any server.
-pub(super) fn record(chat: &mut Chat, node: &mut Node, now: Now, account: AccountId, keys: &[Key]) {
-    let (register, at_ms) = (registers::sent_emails(account), node.clock.client_time_ms(now));
-    let mut newest = [&chat.rooms.get(register).unwrap_or_default().newest, keys].concat();
-    newest.sort_unstable_by(|one, other| other.cmp(one));
-    let mut logs = BTreeSet::new();
-    newest.retain(|key| key.hlc.ms() + AGE_MAX_MS >= at_ms && logs.insert(key.origin));
-    newest.truncate(LOGS_MAX);
-    if !bug!(EmailUnrecorded) {
-        // If this fails, the next server sends a copy with the same `Message-ID`.
-        let (by, sent) = (Author::without_session(account), SentEmails { at_ms, newest });
-        _ = chat.write_change(node, now, by, register, &sent);
+impl Emails {
+    /// Plans checks for new messages, and for users whose quiet hours have changed.
+    pub(in crate::chat) fn on_persisted(
+        &mut self,
+        rooms: &Rooms,
+        node: &Node,
+        now: Now,
+        batch: &Batch,
+    ) {
+        if node.settings.stored.get(EMAIL_HOST).is_none() {
+            return;
+        }
+        let now_ms = node.clock.client_time_ms(now);
+        for event in
+            batch.entries.iter().filter(|it| !it.log.origin.is_import()).map(|it| &it.event)
+        {
+            let (accounts, wait_ms) = if event.identity().is_some() {
+                (addressees(rooms, event), (event.hlc.ms() + delay_ms(node)).saturating_sub(now_ms))
+            } else if event.kind == Change::KIND && Change::feature_of(&event.body) == NOTIFICATIONS
+            {
+                (vec![event.actor], 0)
+            } else {
+                continue;
+            };
+            for account in accounts.into_iter().filter(|it| subscriber(rooms, *it).is_some()) {
+                self.missed.plan_in(account, now, wait_ms);
+            }
+        }
     }
-    chat.emails.readiness.await_writes(node);
-    chat.emails.missed.plan_in(account, now, INTERVAL_MS);
+
+    /// Starts the first check, or leaves it to the servers that rank before this one.
+    pub(super) fn check_next(&mut self, context: &mut Context<'_>, node: &mut Node, now: Now) {
+        let missed = &mut self.missed;
+        let Some((_, account)) = missed.queue.pop_first() else { return };
+        let Some(check) = missed.checks.remove(&account) else { return };
+        let turn = check.due + Duration::from_millis(turn_ms(node, account));
+        if now.time < turn {
+            return missed.insert(account, Check { next: turn, ..check });
+        }
+        // The end of an attempt plans the next check.
+        if subscriber(context.rooms, account).is_none() || self.is_sending_missed(account) {
+            return;
+        }
+        let within = context.withheld.shown(node.broadcast.durable());
+        let page =
+            Detail::Page { filter: ActivityFilter::Unread, before: Key::MAX, limit: READ_MAX };
+        let (query, token) = (
+            activity::query(context.rooms, context.marks, account, None, within, page),
+            context.reads.next_token(),
+        );
+        self.missed.reading =
+            Some(Reading { token, account, failures: check.failures, mentions: Vec::new() });
+        node.emit(Output::Read(token, query));
+    }
+
+    pub(in crate::chat) fn on_read(
+        &mut self,
+        context: &mut Context<'_>,
+        interests: &push::Interests,
+        node: &mut Node,
+        now: Now,
+        rows: Rows,
+    ) {
+        let Some(mut reading) = self.missed.reading.take() else { return };
+        let Reading { account, failures, .. } = reading;
+        match rows {
+            Rows::Activity(found) => {
+                let items = found.items.into_iter().zip(found.lines);
+                let mentions = items.filter(|(item, _)| item.kind != ActivityKind::Thread);
+                reading.mentions.extend(mentions.map(|(_, line)| line));
+                reading.token = context.reads.next_token();
+                let query = direct_messages(context, node, account);
+                node.emit(Output::Read(reading.token, query));
+                self.missed.reading = Some(reading);
+            }
+            Rows::Waiting(mut lines, _) => {
+                lines.append(&mut reading.mentions);
+                if let Some((job, draft)) =
+                    self.draft(context, interests, node, now, account, lines)
+                {
+                    self.send(context, node, job, failures, draft);
+                }
+            }
+            _ => {
+                if let Some(delay) = retry_delay(failures) {
+                    self.missed.plan(account, now.time + delay, failures + 1);
+                }
+            }
+        }
+    }
+
+    /// The email about these messages if it is time for one. Otherwise plans the next check, if one is needed.
+    fn draft(
+        &mut self,
+        context: &mut Context<'_>,
+        interests: &push::Interests,
+        node: &Node,
+        now: Now,
+        account: AccountId,
+        mut lines: Vec<Line>,
+    ) -> Option<(Job, Draft)> {
+        let (rooms, now_ms) = (context.rooms, node.clock.client_time_ms(now));
+        let stored = subscriber(rooms, account)?;
+        let sent = rooms.get(registers::sent_emails(account)).unwrap_or_default();
+        let since_ms = rooms.written_ms(registers::email_address(account));
+        lines.retain(|line| line.event.hlc.ms() >= since_ms && !sent.covers(line.key()));
+        let quiet = preferences_of(rooms, account);
+        if !lines.is_empty() && quiet.is_quiet(now_ms) {
+            self.missed.plan_in(account, now, quiet.next_change_ms(now_ms)? - now_ms);
+            return None;
+        }
+
+        lines.retain(|line| push::is_missed(context, interests, now_ms, account, line));
+        lines.sort_by_key(Line::key);
+        lines.dedup_by_key(|line| line.key());
+        let (found, durable) = (lines.len(), node.broadcast.durable());
+        let lines = context.withheld.filter_visible(node, lines);
+        if lines.len() < found || !Arc::ptr_eq(&context.withheld.shown(durable), durable) {
+            self.missed.plan_in(account, now, TURN_MS);
+        }
+        let due_ms = (lines.first()?.event.hlc.ms() + delay_ms(node)).max(sent.at_ms + INTERVAL_MS);
+        // The turn may have been for an earlier message, which was read since.
+        if now_ms < due_ms + turn_ms(node, account) / 2 {
+            self.missed.plan_in(account, now, due_ms.saturating_sub(now_ms));
+            return None;
+        }
+
+        let preferences = email_preferences(context.rooms, account);
+        let includes_text = preferences.includes_text
+            && node.settings.stored.switch(EMAIL_INCLUDE_TEXT) != Some(false);
+        let describe = |line: &Line| {
+            let (author, text) = push::author_and_text(context, now_ms, &line.event)?;
+            let room = Some(line.event.room).filter(|room| !room.is_conversation());
+            Some(MissedMessage {
+                message: line.identity()?,
+                room: room.and_then(|room| context.rooms.name(room)).map(str::to_owned),
+                author,
+                text: includes_text.then_some(text),
+            })
+        };
+        let content = EmailContent::Missed {
+            messages: lines.iter().take(LISTED_MAX).filter_map(describe).collect(),
+            unlisted: lines.len().saturating_sub(LISTED_MAX),
+            unsubscribe: stored.secret(&node.config.token_key, UNSUBSCRIPTIONS, account),
+        };
+        let identity = to_bytes(&(account, BTreeSet::from_iter(lines.iter().map(Line::identity))));
+        let draft = Draft { to: stored.address, language: preferences.language, content, identity };
+        Some((Job::Missed(account, lines.iter().map(Line::key).collect()), draft))
+    }
+
+    /// Records that these messages need no further attempt by any server.
+    pub(super) fn record(
+        &mut self,
+        rooms: &Rooms,
+        node: &Node,
+        now: Now,
+        account: AccountId,
+        keys: &[Key],
+    ) -> Effect {
+        let (register, at_ms) = (registers::sent_emails(account), node.clock.client_time_ms(now));
+        let mut newest = [&rooms.get(register).unwrap_or_default().newest, keys].concat();
+        newest.sort_unstable_by(|one, other| other.cmp(one));
+        let mut logs = BTreeSet::new();
+        newest.retain(|key| key.hlc.ms() + AGE_MAX_MS >= at_ms && logs.insert(key.origin));
+        newest.truncate(LOGS_MAX);
+        self.missed.plan_in(account, now, INTERVAL_MS);
+        Effect::RecordEmail { account, sent: SentEmails { at_ms, newest } }
+    }
 }

@@ -11,9 +11,10 @@ pub(crate) mod missed;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use super::Effect;
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::features::admin::chat_name;
+use crate::chat::notifications::Context;
 use crate::chat::rooms::Rooms;
 use crate::chat::servers::readiness::Readiness;
 use crate::node::Node;
@@ -145,6 +146,11 @@ impl Emails {
         self.missed.expects(token)
     }
 
+    /// Holds back further emails until an [`Effect::RecordEmail`] is on disk.
+    pub(super) fn on_recorded(&mut self, node: &Node) {
+        self.readiness.await_writes(node);
+    }
+
     fn is_sending_missed(&self, account: AccountId) -> bool {
         self.in_flight.values().any(|(job, _)| matches!(job, Job::Missed(to, _) if *to == account))
     }
@@ -160,57 +166,68 @@ fn retry_delay(failures: u32) -> Option<Duration> {
     (failures < RETRIES_MAX).then(|| (RETRY_DELAY * 2_u32.pow(failures)).min(RETRY_DELAY_MAX))
 }
 
-pub(crate) fn handle_timeout(chat: &mut Chat, node: &mut Node, now: Now) {
-    let is_due = |at: Option<Time>| at.is_some_and(|at| at <= now.time);
-    if !is_due(chat.emails.next_deadline()) {
-        return;
-    }
-    // It may still lack deletions, read markers, and the record of another server's email.
-    if !chat.emails.readiness.is_ready(node, bug!(EmailWhileBehind)) {
-        chat.emails.held_until = now.time + RECHECK_DELAY;
-        return;
-    }
-    while is_due(chat.emails.next_deadline()) {
-        if !is_due(chat.emails.next_letter()) {
-            missed::check_next(chat, node, now);
-        } else if let Some((_, (letter, failures))) = chat.emails.letters.pop_first()
-            && let Some((job, draft)) =
-                letter.draft(chat, &node.config.token_key, node.clock.client_time_ms(now))
-        {
-            send(chat, node, job, failures, draft);
+impl Emails {
+    pub(crate) fn handle_timeout(&mut self, context: &mut Context<'_>, node: &mut Node, now: Now) {
+        let is_due = |at: Option<Time>| at.is_some_and(|at| at <= now.time);
+        if !is_due(self.next_deadline()) {
+            return;
+        }
+        // It may still lack deletions, read markers, and the record of another server's email.
+        if !self.readiness.is_ready(node, bug!(EmailWhileBehind)) {
+            self.held_until = now.time + RECHECK_DELAY;
+            return;
+        }
+        while is_due(self.next_deadline()) {
+            if !is_due(self.next_letter()) {
+                self.check_next(context, node, now);
+            } else if let Some((_, (letter, failures))) = self.letters.pop_first()
+                && let Some((job, draft)) =
+                    letter.draft(context, &node.config.token_key, node.clock.client_time_ms(now))
+            {
+                self.send(context, node, job, failures, draft);
+            }
         }
     }
-}
 
-fn send(chat: &mut Chat, node: &Node, job: Job, failures: u32, draft: Draft) {
-    let is_enabled = node.settings.stored.get(EMAIL_HOST).is_some();
-    let Some(web_address) = chat.listeners.main_web_address().filter(|_| is_enabled) else {
-        return;
-    };
-    let (emails, Draft { to, language, content, identity }) = (&mut chat.emails, draft);
-    emails.last_id += 1;
-    emails.in_flight.insert(emails.last_id, (job, failures));
-    emails.outbox.push_back(Email {
-        id: emails.last_id,
-        message_id: node.config.token_key.sign(MESSAGE_ID_CONTEXT, &identity),
-        to,
-        language,
-        chat_name: chat_name::name(&chat.rooms),
-        web_address: web_address.to_owned(),
-        content,
-    });
-}
+    fn send(&mut self, context: &Context<'_>, node: &Node, job: Job, failures: u32, draft: Draft) {
+        let is_enabled = node.settings.stored.get(EMAIL_HOST).is_some();
+        let Some(web_address) = context.listeners.main_web_address().filter(|_| is_enabled) else {
+            return;
+        };
+        let Draft { to, language, content, identity } = draft;
+        self.last_id += 1;
+        self.in_flight.insert(self.last_id, (job, failures));
+        self.outbox.push_back(Email {
+            id: self.last_id,
+            message_id: node.config.token_key.sign(MESSAGE_ID_CONTEXT, &identity),
+            to,
+            language,
+            chat_name: chat_name::name(context.rooms),
+            web_address: web_address.to_owned(),
+            content,
+        });
+    }
 
-pub(crate) fn on_sent(chat: &mut Chat, node: &mut Node, now: Now, id: u64, outcome: EmailOutcome) {
-    let emails = &mut chat.emails;
-    let Some((job, failures)) = emails.in_flight.remove(&id) else { return };
-    let retry = retry_delay(failures).filter(|_| outcome == EmailOutcome::Failed);
-    match (job, retry.map(|delay| now.time + delay)) {
-        (Job::Letter(letter), Some(due)) if emails.letters.len() < LETTERS_MAX => {
-            emails.letters.insert((due, id), (letter, failures + 1));
+    pub(crate) fn on_sent(
+        &mut self,
+        rooms: &Rooms,
+        node: &Node,
+        now: Now,
+        id: u64,
+        outcome: EmailOutcome,
+    ) -> Option<Effect> {
+        let (job, failures) = self.in_flight.remove(&id)?;
+        let retry = retry_delay(failures).filter(|_| outcome == EmailOutcome::Failed);
+        match (job, retry.map(|delay| now.time + delay)) {
+            (Job::Letter(letter), Some(due)) if self.letters.len() < LETTERS_MAX => {
+                self.letters.insert((due, id), (letter, failures + 1));
+            }
+            (Job::Letter(_), _) => {}
+            (Job::Missed(account, _), Some(due)) => self.missed.plan(account, due, failures + 1),
+            (Job::Missed(account, keys), None) => {
+                return Some(self.record(rooms, node, now, account, &keys));
+            }
         }
-        (Job::Letter(_), _) => {}
-        (Job::Missed(account, _), Some(due)) => emails.missed.plan(account, due, failures + 1),
-        (Job::Missed(account, keys), None) => missed::record(chat, node, now, account, &keys),
+        None
     }
 }

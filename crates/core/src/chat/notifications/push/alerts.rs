@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::Pushes;
 use super::RECHECK_DELAY;
 use super::rules::{Medium, Message, Reason};
-use crate::chat::Chat;
 use crate::chat::features::account::notifications::Alert;
+use crate::chat::notifications::Context;
+use crate::chat::notifications::Effect;
 use crate::node::Node;
 use crate::types::event::Identity;
 use crate::types::id::AccountId;
@@ -51,70 +53,84 @@ impl Alerts {
     }
 }
 
-/// Queues a new message or a reminder for [`send`], if it may concern a connected user.
-pub(super) fn queue(
-    chat: &mut Chat,
-    now_ms: u64,
-    message: &Message<'_>,
-    followers: &[AccountId],
-    round: u8,
-) {
-    let attention = &message.details.attention;
-    let is_watching = |account: &AccountId| !chat.activity.watchers_of(*account).is_empty();
-    let followers = Vec::from_iter(followers.iter().copied().filter(is_watching));
-    let concerns_someone = !followers.is_empty()
-        || attention.room_mention.is_some()
-        || message.urgent_for().any(|account| is_watching(&account))
-        || message.mentions.iter().any(is_watching);
-    let waiting = &mut chat.pushes.alerts.waiting;
-    if concerns_someone
-        && waiting.len() < WAITING_MAX
-        && !message.is_too_old(now_ms, Medium::Alert, attention.is_urgent())
-    {
-        waiting.push(Waiting { line: message.line.clone(), followers, round });
-    }
-}
-
-/// Sends the alerts that can be decided.
-pub(super) fn send(chat: &mut Chat, node: &mut Node, now: Now) {
-    let mut waiting = std::mem::take(&mut chat.pushes.alerts.waiting);
-    // A server that is behind may still lack deletions, removals and acknowledgements.
-    if !waiting.is_empty() && node.state() != ServerState::CatchingUp {
-        waiting.retain(|it| {
-            let is_ready = chat.withheld.has_all(node, &it.line.event.access_dependencies());
-            if is_ready {
-                deliver(chat, node, now, it);
-            }
-            !is_ready
-        });
-    }
-    let recheck_at = (!waiting.is_empty()).then(|| now.time + RECHECK_DELAY);
-    chat.pushes.alerts = Alerts { waiting, recheck_at };
-}
-
-fn deliver(chat: &mut Chat, node: &mut Node, now: Now, waiting: &Waiting) {
-    let Waiting { line, followers, round } = waiting;
-    let (message, room) = (Message::new(line), line.event.room);
-    let mut accounts = BTreeSet::from_iter(message.urgent_for());
-    if *round == 0 {
-        accounts.extend(followers.iter().chain(&message.mentions));
-        if message.details.attention.room_mention.is_some() {
-            let watching = chat.activity.watching_accounts();
-            accounts.extend(watching.filter(|account| chat.rooms.is_member(room, *account)));
+impl Pushes {
+    /// Queues a new message or a reminder for [`Self::due_alerts`], if it may concern a connected user.
+    pub(super) fn queue_alert(
+        &mut self,
+        context: &Context<'_>,
+        now_ms: u64,
+        message: &Message<'_>,
+        followers: &[AccountId],
+        round: u8,
+    ) {
+        let attention = &message.details.attention;
+        let is_watching = |account: &AccountId| !context.activity.watchers_of(*account).is_empty();
+        let followers = Vec::from_iter(followers.iter().copied().filter(is_watching));
+        let concerns_someone = !followers.is_empty()
+            || attention.room_mention.is_some()
+            || message.urgent_for().any(|account| is_watching(&account))
+            || message.mentions.iter().any(is_watching);
+        let waiting = &mut self.alerts.waiting;
+        if concerns_someone
+            && waiting.len() < WAITING_MAX
+            && !message.is_too_old(now_ms, Medium::Alert, attention.is_urgent())
+        {
+            waiting.push(Waiting { line: message.line.clone(), followers, round });
         }
     }
-    let now_ms = node.clock.client_time_ms(now);
-    let is_alerted = |account: &AccountId| {
-        let recipient = message.recipient(*account, followers, *round);
-        let reason = message.notifies(chat, now_ms, Medium::Alert, recipient, &[line.key()]);
-        matches!(reason, Some(Reason::Urgent | Reason::Activity))
-    };
-    let sessions =
-        accounts.into_iter().filter(is_alerted).flat_map(|it| chat.activity.watchers_of(it));
-    // A slow client loses the alert, not its connection. It still has the item in its Activity.
-    let sessions = Vec::from_iter(sessions.filter(|id| !chat.is_backlogged(node, *id)));
-    if !sessions.is_empty() {
-        let alert = Alert::new(line.clone(), chat.rooms.name(room).map(str::to_owned), *round);
-        chat.send_update(node, sessions, &alert);
+
+    /// Takes the alerts that can be decided.
+    pub(super) fn due_alerts(
+        &mut self,
+        context: &Context<'_>,
+        node: &Node,
+        now: Now,
+    ) -> Vec<Effect> {
+        let mut effects = Vec::new();
+        let mut waiting = std::mem::take(&mut self.alerts.waiting);
+        // A server that is behind may still lack deletions, removals and acknowledgements.
+        if !waiting.is_empty() && node.state() != ServerState::CatchingUp {
+            waiting.retain(|alert| {
+                let is_ready =
+                    context.withheld.has_all(node, &alert.line.event.access_dependencies());
+                if is_ready {
+                    effects.push(self.alert(context, node, now, alert));
+                }
+                !is_ready
+            });
+        }
+        let recheck_at = (!waiting.is_empty()).then(|| now.time + RECHECK_DELAY);
+        self.alerts = Alerts { waiting, recheck_at };
+        effects
+    }
+
+    fn alert(&self, context: &Context<'_>, node: &Node, now: Now, waiting: &Waiting) -> Effect {
+        let Waiting { line, followers, round } = waiting;
+        let (message, room) = (Message::new(line), line.event.room);
+        let mut accounts = BTreeSet::from_iter(message.urgent_for());
+        if *round == 0 {
+            accounts.extend(followers.iter().chain(&message.mentions));
+            if message.details.attention.room_mention.is_some() {
+                let watching = context.activity.watching_accounts();
+                accounts.extend(watching.filter(|account| context.rooms.is_member(room, *account)));
+            }
+        }
+        let now_ms = node.clock.client_time_ms(now);
+        let is_alerted = |account: &AccountId| {
+            let recipient = message.recipient(*account, followers, *round);
+            let reason = message.notifies(
+                context,
+                &self.interests,
+                now_ms,
+                Medium::Alert,
+                recipient,
+                &[line.key()],
+            );
+            matches!(reason, Some(Reason::Urgent | Reason::Activity))
+        };
+        let sessions =
+            accounts.into_iter().filter(is_alerted).flat_map(|it| context.activity.watchers_of(it));
+        let alert = Alert::new(line.clone(), context.rooms.name(room).map(str::to_owned), *round);
+        Effect::Alert { sessions: sessions.collect(), alert }
     }
 }

@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use chatty_protocol::types::push::PushFields;
 
+use super::Pushes;
 use super::reminders::round_at;
 use super::rules::{Medium, Message, Reason};
 use super::{PendingMessage, RECHECK_DELAY, Task, rank_delay};
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::features::account::push::subscriptions;
 use crate::chat::features::profiles::profile::user_profile;
+use crate::chat::notifications::Context;
 use crate::node::Node;
 use crate::types::event::{Body, Event};
 use crate::types::message_style::Manner;
@@ -24,66 +25,15 @@ pub(super) enum Decision {
     Drop,
 }
 
-pub(super) fn decide(chat: &Chat, node: &Node, now_ms: u64, task: &Task, id: PushId) -> Decision {
-    let Some(push) = wanted_push(chat, now_ms, task, id) else { return Decision::Drop };
-    let access =
-        chat.pushes.messages.get(&task.message).map(|it| it.entry.event.access_dependencies());
-    if !chat.withheld.has_all(node, &access.unwrap_or_default()) && !bug!(PushWithheld) {
-        return Decision::Wait(RECHECK_DELAY);
-    }
-    match chat.pushes.notices.pause_left(now_ms, task).filter(|_| !bug!(PushRetriesEarly)) {
-        Some(left) => Decision::Wait(left + rank_delay(node, task.recipient.account)),
-        None => Decision::Send(Box::new(push)),
-    }
-}
-
-/// The push, unless there is no longer a reason for it.
-fn wanted_push(chat: &Chat, now_ms: u64, task: &Task, id: PushId) -> Option<Push> {
-    let PendingMessage { entry, keys, .. } = chat.pushes.messages.get(&task.message)?;
-    let (event, recipient) = (&*entry.event, task.recipient);
-    let reason = Message::new(entry).notifies(chat, now_ms, Medium::Push, recipient, keys)?;
-    let urgent_round = recipient.round.filter(|_| reason == Reason::Urgent);
-    let is_superseded = urgent_round.is_some_and(|round| round < round_at(now_ms, task.key));
-    if is_superseded || chat.pushes.notices.was_sent(task, keys) {
-        return None;
-    }
-    let mut all = subscriptions(&chat.rooms, recipient.account).map(|(_, it)| it);
-    let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
-    let (author, text) = author_and_text(chat, now_ms, event)?;
-    let occasion = recipient.plan.map(|(occasion, _)| occasion);
-    Some(
-        PushFields {
-            id,
-            subscription,
-            message: task.message,
-            // The user may have lost the room of an unsent message.
-            room: chat
-                .rooms
-                .name(event.room)
-                .filter(|_| occasion != Some(Occasion::NotSent))
-                .map(str::to_owned),
-            author,
-            text,
-            file: event.details().file,
-            time_ms: recipient.plan.map_or(event.wall_ms, |(_, due_ms)| due_ms),
-            urgency: reason.urgency(),
-            urgent_round,
-            is_test: false,
-            occasion,
-        }
-        .build(),
-    )
-}
-
 /// A message as a notification shows it.
 pub(in crate::chat::notifications) fn author_and_text(
-    chat: &Chat,
+    context: &Context<'_>,
     now_ms: u64,
     event: &Event,
 ) -> Option<(String, String)> {
     let author = match event.body() {
         Some(Body::Msg(message)) if event.actor.is_webhook() => message.nick,
-        _ => user_profile(chat, now_ms, event.actor).label(),
+        _ => user_profile(context.rooms, context.presence, now_ms, event.actor).label(),
     };
     let (text, manner) = (event.text()?, event.besides().manner);
     let text = match (manner, manner.unmarked(text).unwrap_or(text)) {
@@ -91,4 +41,77 @@ pub(in crate::chat::notifications) fn author_and_text(
         (Manner::Said | Manner::Notice, text) => text.to_owned(),
     };
     Some((author, text))
+}
+
+impl Pushes {
+    pub(super) fn decide(
+        &self,
+        context: &Context<'_>,
+        node: &Node,
+        now_ms: u64,
+        task: &Task,
+        id: PushId,
+    ) -> Decision {
+        let Some(push) = self.wanted_push(context, now_ms, task, id) else { return Decision::Drop };
+        let access =
+            self.messages.get(&task.message).map(|it| it.entry.event.access_dependencies());
+        if !context.withheld.has_all(node, &access.unwrap_or_default()) && !bug!(PushWithheld) {
+            return Decision::Wait(RECHECK_DELAY);
+        }
+        match self.notices.pause_left(now_ms, task).filter(|_| !bug!(PushRetriesEarly)) {
+            Some(left) => Decision::Wait(left + rank_delay(node, task.recipient.account)),
+            None => Decision::Send(Box::new(push)),
+        }
+    }
+
+    /// The push, unless there is no longer a reason for it.
+    fn wanted_push(
+        &self,
+        context: &Context<'_>,
+        now_ms: u64,
+        task: &Task,
+        id: PushId,
+    ) -> Option<Push> {
+        let PendingMessage { entry, keys, .. } = self.messages.get(&task.message)?;
+        let (event, recipient) = (&*entry.event, task.recipient);
+        let reason = Message::new(entry).notifies(
+            context,
+            &self.interests,
+            now_ms,
+            Medium::Push,
+            recipient,
+            keys,
+        )?;
+        let urgent_round = recipient.round.filter(|_| reason == Reason::Urgent);
+        let is_superseded = urgent_round.is_some_and(|round| round < round_at(now_ms, task.key));
+        if is_superseded || self.notices.was_sent(task, keys) {
+            return None;
+        }
+        let mut all = subscriptions(context.rooms, recipient.account).map(|(_, it)| it);
+        let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
+        let (author, text) = author_and_text(context, now_ms, event)?;
+        let occasion = recipient.plan.map(|(occasion, _)| occasion);
+        Some(
+            PushFields {
+                id,
+                subscription,
+                message: task.message,
+                // The user may have lost the room of an unsent message.
+                room: context
+                    .rooms
+                    .name(event.room)
+                    .filter(|_| occasion != Some(Occasion::NotSent))
+                    .map(str::to_owned),
+                author,
+                text,
+                file: event.details().file,
+                time_ms: recipient.plan.map_or(event.wall_ms, |(_, due_ms)| due_ms),
+                urgency: reason.urgency(),
+                urgent_round,
+                is_test: false,
+                occasion,
+            }
+            .build(),
+        )
+    }
 }

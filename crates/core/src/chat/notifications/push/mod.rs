@@ -27,11 +27,11 @@ use std::time::Duration;
 
 use chatty_protocol::types::push::PushFields;
 
+use super::Effect;
 use crate::bugs::bug;
-use crate::chat::Chat;
-use crate::chat::features::account::push::{end_subscription, subscriptions};
+use crate::chat::features::account::push::subscriptions;
+use crate::chat::notifications::Context;
 use crate::chat::rooms::Rooms;
-use crate::chat::sessions::request::refuse::refusal;
 use crate::io::Severity;
 use crate::node::Node;
 use crate::store::{Batch, Committed, LoadedState, Outcome};
@@ -42,16 +42,17 @@ use crate::types::push::{
     Occasion, Push, PushId, PushOutcome, PushSettings, Subscription, SubscriptionId, Urgency,
 };
 use crate::types::time::{Key, Now, Time};
-use crate::wire::session::{Item, Line, Plain, ServerState, Why};
+use crate::wire::session::{Line, ServerState};
 
 use alerts::Alerts;
 use decision::Decision;
-use interests::Interests;
+
 use notices::{Notice, Notices};
 use reminders::Reminders;
 use rules::{Medium, Message, Recipient};
 
 pub(super) use decision::author_and_text;
+pub(super) use interests::Interests;
 pub(super) use rules::is_missed;
 
 /// How long the first-ranked server waits.
@@ -232,248 +233,292 @@ fn rank_delay(node: &Node, account: AccountId) -> Duration {
     if bug!(PushUnranked) { Duration::ZERO } else { RANK_DELAY * rank(node, account) }
 }
 
-/// Notifies users of a batch's new messages, and applies its edits, deletions and reactions to those that wait.
-pub(crate) fn on_persisted(
-    chat: &mut Chat,
-    node: &mut Node,
-    now: Now,
-    batch: &Batch,
-    committed: &Committed,
-) {
-    for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
-        let Some(message) = entry.event.identity() else { continue };
-        let line = Line { origin: entry.log.origin, event: entry.event.clone() };
-        if *outcome == Outcome::New && (!line.origin.is_import() || bug!(ImportPushed)) {
-            on_new_message(chat, node, now, &line, committed);
-            continue;
-        }
-        if let Some(pending) = chat.pushes.messages.get_mut(&message)
-            && pending.keys.len() < KEYS_MAX
-        {
-            pending.keys.push(line.key());
-        }
-        if matches!(outcome, Outcome::Moved { .. }) {
-            chat.pushes.reminders.moved(&message, line);
-        }
-    }
-    let Pushes { messages, reminders, alerts, .. } = &mut chat.pushes;
-    for (message, annotations) in committed.annotated.iter().filter(|_| !bug!(PushDeleted)) {
-        if annotations.is_deleted {
-            messages.remove(message);
-        } else if let Some(pending) = messages.get_mut(message) {
-            pending.entry = pending.entry.refreshed(annotations);
-        }
-    }
-    reminders.refresh(now.time, &committed.annotated);
-    reminders.plan_load(&chat.rooms, now.time);
-    alerts.refresh(&committed.annotated);
-    alerts::send(chat, node, now);
-}
-
-fn on_new_message(chat: &mut Chat, node: &mut Node, now: Now, line: &Line, committed: &Committed) {
-    let (message, now_ms) = (Message::new(line), node.clock.client_time_ms(now));
-    let is_urgent = message.details.attention.is_urgent();
-    if message.is_too_old(now_ms, Medium::Push, is_urgent) {
-        return;
-    }
-    let root = message.details.reply.map(|reply| reply.root.in_room(line.event.room));
-    let followers = root.and_then(|root| committed.thread_followers.get(&root));
-    let mut followers = followers.cloned().unwrap_or_default();
-    followers.sort_unstable();
-    alerts::queue(chat, now_ms, &message, &followers, 0);
-    // A message that arrives late joins the round that other servers may have pushed already.
-    let round = reminders::round_at(now_ms, line.key());
-    if is_urgent {
-        chat.pushes.reminders.track(node, now, line.clone(), round);
-    }
-    if chat.pushes.settings.is_some() && !chat.pushes.interests.is_empty() {
-        let accounts = chat.pushes.interests.candidates(&chat.rooms, &message, &followers);
-        let recipients = accounts.into_iter().map(|it| message.recipient(it, &followers, round));
-        schedule(chat, node, now, &message, recipients);
-    }
-}
-
-/// Schedules the pushes for a user's plan that is due at this position.
-pub(crate) fn remind(
-    chat: &mut Chat,
-    node: &mut Node,
-    now: Now,
-    line: &Line,
-    (account, occasion, due): (AccountId, Occasion, Key),
-) {
-    let recipient = Recipient {
-        account,
-        follows_thread: false,
-        round: None,
-        plan: Some((occasion, due.hlc.ms())),
-    };
-    schedule(chat, node, now, &Message::new(line), [recipient].into_iter());
-}
-
-/// Schedules a message's pushes to these users' subscriptions.
-fn schedule(
-    chat: &mut Chat,
-    node: &mut Node,
-    now: Now,
-    decoded: &Message<'_>,
-    recipients: impl Iterator<Item = Recipient>,
-) {
-    let Chat { pushes, rooms, .. } = chat;
-    let (entry, key) = (decoded.line, decoded.line.key());
-    let Some(message) = entry.identity().filter(|_| pushes.settings.is_some()) else { return };
-    let (mut tasks, mut paced) = (Vec::new(), Vec::new());
-    for recipient in recipients {
-        let Recipient { account, round, .. } = recipient;
-        let delay = rank_delay(node, account);
-        let tasks_max = ACCOUNT_TASKS_MAX * if round.is_some() { 2 } else { 1 };
-        let is_flooded = pushes.account_tasks.get(&account) >= Some(&tasks_max);
-        if is_flooded || (bug!(PushOnlyFirst) && !delay.is_zero()) {
-            continue;
-        }
-        // A server that catches up must not push what the others saw before the subscription.
-        let due_ms = recipient
-            .plan
-            .map_or_else(|| reminders::start_ms(key, round.unwrap_or(0)), |(_, ms)| ms);
-        let latest_ms = due_ms.saturating_add(node.config.timing.max_skew_ms);
-        for (since, subscription) in subscriptions(rooms, account) {
-            if since.ms() <= latest_ms || bug!(PushBeforeSubscription) {
-                let task =
-                    Task { key, message, recipient, subscription: subscription.id(), failures: 0 };
-                let is_paced =
-                    subscription.is_at_google() && round.is_none() && recipient.plan.is_none();
-                let list = if is_paced { &mut paced } else { &mut tasks };
-                list.push((now.time + FIRST_DELAY + delay, task));
+impl Pushes {
+    /// Notifies users of a batch's new messages, and applies its edits, deletions and reactions to those that wait.
+    pub(crate) fn on_persisted(
+        &mut self,
+        context: &Context<'_>,
+        node: &mut Node,
+        now: Now,
+        batch: &Batch,
+        committed: &Committed,
+    ) -> Vec<Effect> {
+        for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
+            let Some(message) = entry.event.identity() else { continue };
+            let line = Line { origin: entry.log.origin, event: entry.event.clone() };
+            if *outcome == Outcome::New && (!line.origin.is_import() || bug!(ImportPushed)) {
+                self.on_new_message(context, node, now, &line, committed);
+                continue;
+            }
+            if let Some(pending) = self.messages.get_mut(&message)
+                && pending.keys.len() < KEYS_MAX
+            {
+                pending.keys.push(line.key());
+            }
+            if matches!(outcome, Outcome::Moved { .. }) {
+                self.reminders.moved(&message, line);
             }
         }
-    }
-    let now_ms = node.clock.client_time_ms(now);
-    tasks.extend(paced.into_iter().filter(|(_, task)| pacing::admit(chat, now_ms, task, decoded)));
-    let pushes = &mut chat.pushes;
-    if tasks.is_empty() {
-        return;
-    }
-    let total = pushes.scheduled.len() + pushes.in_flight.len() + tasks.len();
-    if total > TASKS_MAX || pushes.messages.len() >= MESSAGES_MAX {
-        node.log(
-            Severity::Warn,
-            "too many push notifications are waiting; dropping new ones".into(),
-        );
-        return;
-    }
-    let new = || PendingMessage { entry: entry.clone(), keys: vec![key], tasks: 0 };
-    let pending = pushes.messages.entry(message).or_insert_with(new);
-    for (at, task) in tasks {
-        if pushes.scheduled.insert((at, task)) {
-            pending.tasks += 1;
-            *pushes.account_tasks.entry(task.recipient.account).or_default() += 1;
+        let Pushes { messages, reminders, alerts, .. } = self;
+        for (message, annotations) in committed.annotated.iter().filter(|_| !bug!(PushDeleted)) {
+            if annotations.is_deleted {
+                messages.remove(message);
+            } else if let Some(pending) = messages.get_mut(message) {
+                pending.entry = pending.entry.refreshed(annotations);
+            }
         }
+        reminders.refresh(now.time, &committed.annotated);
+        reminders.plan_load(context.rooms, now.time);
+        alerts.refresh(&committed.annotated);
+        self.due_alerts(context, node, now)
     }
-}
 
-/// Starts the reminders that are due, and sends, postpones or drops the alerts and pushes that are.
-pub(crate) fn handle_timeout(chat: &mut Chat, node: &mut Node, now: Now) {
-    reminders::handle_timeout(chat, node, now);
-    alerts::send(chat, node, now);
-    for _ in 0..TASKS_PER_TICK {
-        if chat.pushes.next_push().is_none_or(|at| at > now.time) {
+    fn on_new_message(
+        &mut self,
+        context: &Context<'_>,
+        node: &mut Node,
+        now: Now,
+        line: &Line,
+        committed: &Committed,
+    ) {
+        let (message, now_ms) = (Message::new(line), node.clock.client_time_ms(now));
+        let is_urgent = message.details.attention.is_urgent();
+        if message.is_too_old(now_ms, Medium::Push, is_urgent) {
             return;
         }
-        // It may still lack deletions, removals and read markers.
-        if node.state() == ServerState::CatchingUp && !bug!(PushWhileBehind) {
-            chat.pushes.held_until = now.time + RECHECK_DELAY;
-            return;
+        let root = message.details.reply.map(|reply| reply.root.in_room(line.event.room));
+        let followers = root.and_then(|root| committed.thread_followers.get(&root));
+        let mut followers = followers.cloned().unwrap_or_default();
+        followers.sort_unstable();
+        self.queue_alert(context, now_ms, &message, &followers, 0);
+        // A message that arrives late joins the round that other servers may have pushed already.
+        let round = reminders::round_at(now_ms, line.key());
+        if is_urgent {
+            self.reminders.track(node, now, line.clone(), round);
         }
-        let Some((_, task)) = chat.pushes.scheduled.pop_first() else { return };
-        let id = PushId(chat.pushes.last_id + 1);
-        let decision = decision::decide(chat, node, node.clock.client_time_ms(now), &task, id);
-        let pushes = &mut chat.pushes;
-        match decision {
-            Decision::Drop => pushes.finish(&task),
-            Decision::Wait(delay) => _ = pushes.scheduled.insert((now.time + delay, task)),
-            Decision::Send(push) => {
-                pushes.last_id += 1;
-                pushes.in_flight.insert(id, task);
-                pushes.outbox.push_back(*push);
-            }
+        if self.settings.is_some() && !self.interests.is_empty() {
+            let accounts = self.interests.candidates(context.rooms, &message, &followers);
+            let recipients =
+                accounts.into_iter().map(|it| message.recipient(it, &followers, round));
+            self.schedule(context, node, now, &message, recipients);
         }
     }
-}
 
-/// Handles the result of sending a push.
-pub(crate) fn on_sent(
-    chat: &mut Chat,
-    node: &mut Node,
-    now: Now,
-    id: PushId,
-    outcome: PushOutcome,
-) {
-    if let Some((session, request)) = chat.pushes.tests.remove(&id) {
-        let reason = match outcome {
-            PushOutcome::Accepted => {
-                return chat.answer(node, session, Item::Done(Plain { request }));
-            }
-            PushOutcome::Gone => {
-                text!(
-                    "push-gone",
-                    "the push service no longer knows this browser; turn notifications off and on"
-                )
-            }
-            PushOutcome::RetryAfter(_) => {
-                text!("push-busy", "the push service is busy; try again later")
-            }
-            PushOutcome::Failed => {
-                text!(
-                    "push-unreachable",
-                    "the server can't reach the push service; ask the operator to read its log"
-                )
-            }
-            _ => {
-                text!(
-                    "push-rejected",
-                    "the push service rejected it; ask the operator to read the server's log"
-                )
-            }
+    /// Schedules the pushes for a user's plan that is due at this position.
+    pub(crate) fn remind(
+        &mut self,
+        context: &Context<'_>,
+        node: &mut Node,
+        now: Now,
+        line: &Line,
+        (account, occasion, due): (AccountId, Occasion, Key),
+    ) {
+        let recipient = Recipient {
+            account,
+            follows_thread: false,
+            round: None,
+            plan: Some((occasion, due.hlc.ms())),
         };
-        return chat.refuse(node, session, refusal(request, Why::Conflict, reason));
+        self.schedule(context, node, now, &Message::new(line), [recipient].into_iter());
     }
-    let Some(task) = chat.pushes.in_flight.remove(&id) else { return };
-    let now_ms = node.clock.client_time_ms(now);
-    let Task { recipient: Recipient { account, round, .. }, subscription, message, key, .. } = task;
-    let mut announce = |notice: Notice| {
-        chat.pushes.notices.record(now_ms, account, notice);
-        chat.ephemeral_outbox.extend(Some(notice.to_event(account)).filter(|_| !bug!(PushUntold)));
-    };
-    let mut retry = None;
-    match outcome {
-        PushOutcome::Accepted => match (task.recipient.plan, round) {
-            (Some((_, due_ms)), _) => announce(Notice::Planned { subscription, message, due_ms }),
-            (None, Some(round)) => {
-                announce(Notice::Reminded { subscription, message, time_ms: key.hlc.ms(), round });
+
+    /// Schedules a message's pushes to these users' subscriptions.
+    fn schedule(
+        &mut self,
+        context: &Context<'_>,
+        node: &mut Node,
+        now: Now,
+        decoded: &Message<'_>,
+        recipients: impl Iterator<Item = Recipient>,
+    ) {
+        let (entry, key) = (decoded.line, decoded.line.key());
+        let Some(message) = entry.identity().filter(|_| self.settings.is_some()) else { return };
+        let (mut tasks, mut paced) = (Vec::new(), Vec::new());
+        for recipient in recipients {
+            let Recipient { account, round, .. } = recipient;
+            let delay = rank_delay(node, account);
+            let tasks_max = ACCOUNT_TASKS_MAX * if round.is_some() { 2 } else { 1 };
+            let is_flooded = self.account_tasks.get(&account) >= Some(&tasks_max);
+            if is_flooded || (bug!(PushOnlyFirst) && !delay.is_zero()) {
+                continue;
             }
-            (None, None) => {
-                for key in chat.pushes.messages.get(&message).into_iter().flat_map(|it| &it.keys) {
-                    announce(Notice::Sent { subscription, room: message.room, key: *key });
+            // A server that catches up must not push what the others saw before the subscription.
+            let due_ms = recipient
+                .plan
+                .map_or_else(|| reminders::start_ms(key, round.unwrap_or(0)), |(_, ms)| ms);
+            let latest_ms = due_ms.saturating_add(node.config.timing.max_skew_ms);
+            for (since, subscription) in subscriptions(context.rooms, account) {
+                if since.ms() <= latest_ms || bug!(PushBeforeSubscription) {
+                    let task = Task {
+                        key,
+                        message,
+                        recipient,
+                        subscription: subscription.id(),
+                        failures: 0,
+                    };
+                    let is_paced =
+                        subscription.is_at_google() && round.is_none() && recipient.plan.is_none();
+                    let list = if is_paced { &mut paced } else { &mut tasks };
+                    list.push((now.time + FIRST_DELAY + delay, task));
                 }
             }
-        },
-        PushOutcome::RetryAfter(delay) => {
-            let delay = delay.clamp(RECHECK_DELAY, Duration::from_millis(AGE_MAX_MS));
-            announce(Notice::Paused { subscription, until_ms: now_ms + delay.as_millis() as u64 });
-            retry = Some(if bug!(PushRetriesEarly) { RECHECK_DELAY } else { delay });
         }
-        PushOutcome::Failed if !bug!(PushNotRetried) => {
-            retry = Some(RETRY_DELAY.saturating_mul(2_u32.saturating_pow(task.failures)));
+        let now_ms = node.clock.client_time_ms(now);
+        tasks.extend(
+            paced.into_iter().filter(|(_, task)| self.admit(context, now_ms, task, decoded)),
+        );
+
+        if tasks.is_empty() {
+            return;
         }
-        PushOutcome::Gone if !bug!(PushToGone) => {
-            end_subscription(chat, node, now, account, subscription);
+        let total = self.scheduled.len() + self.in_flight.len() + tasks.len();
+        if total > TASKS_MAX || self.messages.len() >= MESSAGES_MAX {
+            node.log(
+                Severity::Warn,
+                "too many push notifications are waiting; dropping new ones".into(),
+            );
+            return;
         }
-        _ => {}
+        let new = || PendingMessage { entry: entry.clone(), keys: vec![key], tasks: 0 };
+        let pending = self.messages.entry(message).or_insert_with(new);
+        for (at, task) in tasks {
+            if self.scheduled.insert((at, task)) {
+                pending.tasks += 1;
+                *self.account_tasks.entry(task.recipient.account).or_default() += 1;
+            }
+        }
     }
-    match retry.filter(|delay| delay.as_millis() <= AGE_MAX_MS.into()) {
-        Some(delay) => {
-            let task = Task { failures: task.failures + 1, ..task };
-            chat.pushes.scheduled.insert((now.time + delay, task));
+
+    /// Starts the reminders that are due, and sends, postpones or drops the alerts and pushes that are.
+    pub(crate) fn handle_timeout(
+        &mut self,
+        context: &mut Context<'_>,
+        node: &mut Node,
+        now: Now,
+    ) -> Vec<Effect> {
+        self.start_rounds(context, node, now);
+        self.decide_due(context, node, now);
+        self.due_alerts(context, node, now)
+    }
+
+    fn decide_due(&mut self, context: &Context<'_>, node: &Node, now: Now) {
+        for _ in 0..TASKS_PER_TICK {
+            if self.next_push().is_none_or(|at| at > now.time) {
+                return;
+            }
+            // It may still lack deletions, removals and read markers.
+            if node.state() == ServerState::CatchingUp && !bug!(PushWhileBehind) {
+                self.held_until = now.time + RECHECK_DELAY;
+                return;
+            }
+            let Some((_, task)) = self.scheduled.pop_first() else { return };
+            let id = PushId(self.last_id + 1);
+            let decision = self.decide(context, node, node.clock.client_time_ms(now), &task, id);
+
+            match decision {
+                Decision::Drop => self.finish(&task),
+                Decision::Wait(delay) => _ = self.scheduled.insert((now.time + delay, task)),
+                Decision::Send(push) => {
+                    self.last_id += 1;
+                    self.in_flight.insert(id, task);
+                    self.outbox.push_back(*push);
+                }
+            }
         }
-        None => chat.pushes.finish(&task),
+    }
+
+    /// Handles the result of sending a push.
+    pub(crate) fn on_sent(
+        &mut self,
+        node: &Node,
+        now: Now,
+        id: PushId,
+        outcome: PushOutcome,
+    ) -> Vec<Effect> {
+        if let Some((session, request)) = self.tests.remove(&id) {
+            let reason = match outcome {
+                PushOutcome::Accepted => {
+                    return vec![Effect::Respond { session, request, result: Ok(()) }];
+                }
+                PushOutcome::Gone => {
+                    text!(
+                        "push-gone",
+                        "the push service no longer knows this browser; turn notifications off and on"
+                    )
+                }
+                PushOutcome::RetryAfter(_) => {
+                    text!("push-busy", "the push service is busy; try again later")
+                }
+                PushOutcome::Failed => {
+                    text!(
+                        "push-unreachable",
+                        "the server can't reach the push service; ask the operator to read its log"
+                    )
+                }
+                _ => {
+                    text!(
+                        "push-rejected",
+                        "the push service rejected it; ask the operator to read the server's log"
+                    )
+                }
+            };
+            return vec![Effect::Respond { session, request, result: Err(reason) }];
+        }
+        let Some(task) = self.in_flight.remove(&id) else { return Vec::new() };
+        let now_ms = node.clock.client_time_ms(now);
+        let Task {
+            recipient: Recipient { account, round, .. }, subscription, message, key, ..
+        } = task;
+        let mut effects = Vec::new();
+        let mut announce = |notice: Notice| {
+            self.notices.record(now_ms, account, notice);
+            if !bug!(PushUntold) {
+                effects.push(Effect::Broadcast(notice.to_event(account)));
+            }
+        };
+        let mut retry = None;
+        match outcome {
+            PushOutcome::Accepted => match (task.recipient.plan, round) {
+                (Some((_, due_ms)), _) => {
+                    announce(Notice::Planned { subscription, message, due_ms })
+                }
+                (None, Some(round)) => {
+                    announce(Notice::Reminded {
+                        subscription,
+                        message,
+                        time_ms: key.hlc.ms(),
+                        round,
+                    });
+                }
+                (None, None) => {
+                    for key in self.messages.get(&message).into_iter().flat_map(|it| &it.keys) {
+                        announce(Notice::Sent { subscription, room: message.room, key: *key });
+                    }
+                }
+            },
+            PushOutcome::RetryAfter(delay) => {
+                let delay = delay.clamp(RECHECK_DELAY, Duration::from_millis(AGE_MAX_MS));
+                announce(Notice::Paused {
+                    subscription,
+                    until_ms: now_ms + delay.as_millis() as u64,
+                });
+                retry = Some(if bug!(PushRetriesEarly) { RECHECK_DELAY } else { delay });
+            }
+            PushOutcome::Failed if !bug!(PushNotRetried) => {
+                retry = Some(RETRY_DELAY.saturating_mul(2_u32.saturating_pow(task.failures)));
+            }
+            PushOutcome::Gone if !bug!(PushToGone) => {
+                effects.push(Effect::EndSubscription { account, subscription });
+            }
+            _ => {}
+        }
+        match retry.filter(|delay| delay.as_millis() <= AGE_MAX_MS.into()) {
+            Some(delay) => {
+                let task = Task { failures: task.failures + 1, ..task };
+                self.scheduled.insert((now.time + delay, task));
+            }
+            None => self.finish(&task),
+        }
+        effects
     }
 }

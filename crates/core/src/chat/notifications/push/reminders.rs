@@ -4,11 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::Pushes;
 use super::rules::Message;
-use super::{alerts, schedule};
+use crate::chat::notifications::Context;
+use crate::chat::notifications::Effect;
+
 use crate::bugs::bug;
+use crate::chat::registers;
 use crate::chat::rooms::Rooms;
-use crate::chat::{Chat, registers};
 use crate::io::{Output, Severity};
 use crate::node::Node;
 use crate::store::{Query, Rows};
@@ -131,52 +134,68 @@ impl Reminders {
     }
 }
 
-/// Starts the rounds that are due, and the read.
-pub(super) fn handle_timeout(chat: &mut Chat, node: &mut Node, now: Now) {
-    let now_ms = node.clock.client_time_ms(now);
-    if matches!(chat.pushes.reminders.load, Load::Due(at) if at <= now.time) {
-        let token = chat.sessions.read_token();
-        chat.pushes.reminders.load = Load::Reading(token, BTreeMap::new());
-        let since_ms = now_ms.saturating_sub(u64::from(LAST_ROUND + 1) * INTERVAL_MS);
-        let within = node.broadcast.durable().clone();
-        node.emit(Output::Read(token, Query::Urgent { since_ms, within }));
+impl Pushes {
+    /// Starts the rounds that are due, and the read.
+    pub(super) fn start_rounds(&mut self, context: &mut Context<'_>, node: &mut Node, now: Now) {
+        let now_ms = node.clock.client_time_ms(now);
+        if matches!(self.reminders.load, Load::Due(at) if at <= now.time) {
+            let token = context.reads.next_token();
+            self.reminders.load = Load::Reading(token, BTreeMap::new());
+            let since_ms = now_ms.saturating_sub(u64::from(LAST_ROUND + 1) * INTERVAL_MS);
+            let within = node.broadcast.durable().clone();
+            node.emit(Output::Read(token, Query::Urgent { since_ms, within }));
+        }
+        while self.reminders.due.first().is_some_and(|(at, _)| *at <= now.time) {
+            let Reminders { due, messages, .. } = &mut self.reminders;
+            let Some((line, last)) = due.pop_first().and_then(|(_, it)| messages.remove(&it))
+            else {
+                continue;
+            };
+            let round = round_at(now_ms, line.key());
+            if round > last {
+                self.notify_of_round(context, node, now, &line, round);
+            }
+            self.reminders.track(node, now, line, round.max(last));
+        }
     }
-    while chat.pushes.reminders.due.first().is_some_and(|(at, _)| *at <= now.time) {
-        let Reminders { due, messages, .. } = &mut chat.pushes.reminders;
-        let Some((line, last)) = due.pop_first().and_then(|(_, it)| messages.remove(&it)) else {
-            continue;
+
+    /// Resumes the stored urgent messages. Their current rounds are repeated, unless another server has pushed them.
+    pub(crate) fn on_read(
+        &mut self,
+        context: &Context<'_>,
+        node: &mut Node,
+        now: Now,
+        rows: Rows,
+    ) -> Vec<Effect> {
+        let load = std::mem::replace(&mut self.reminders.load, Load::Done);
+        let (Load::Reading(_, changes), Rows::Page(lines, _)) = (load, rows) else {
+            self.reminders.load = Load::Due(now.time + REREAD_DELAY);
+            return Vec::new();
         };
-        let round = round_at(now_ms, line.key());
-        if round > last {
-            remind(chat, node, now, &line, round);
+        for mut line in lines {
+            line.refresh(|message| changes.get(message));
+            if line.identity().is_some_and(|it| !self.reminders.messages.contains_key(&it)) {
+                let round = round_at(node.clock.client_time_ms(now), line.key());
+                self.notify_of_round(context, node, now, &line, round);
+                self.reminders.track(node, now, line, round);
+            }
         }
-        chat.pushes.reminders.track(node, now, line, round.max(last));
+        self.due_alerts(context, node, now)
     }
-}
 
-/// Resumes the stored urgent messages. Their current rounds are repeated, unless another server has pushed them.
-pub(crate) fn on_read(chat: &mut Chat, node: &mut Node, now: Now, rows: Rows) {
-    let load = std::mem::replace(&mut chat.pushes.reminders.load, Load::Done);
-    let (Load::Reading(_, changes), Rows::Page(lines, _)) = (load, rows) else {
-        chat.pushes.reminders.load = Load::Due(now.time + REREAD_DELAY);
-        return;
-    };
-    for mut line in lines {
-        line.refresh(|message| changes.get(message));
-        if line.identity().is_some_and(|it| !chat.pushes.reminders.messages.contains_key(&it)) {
-            let round = round_at(node.clock.client_time_ms(now), line.key());
-            remind(chat, node, now, &line, round);
-            chat.pushes.reminders.track(node, now, line, round);
+    fn notify_of_round(
+        &mut self,
+        context: &Context<'_>,
+        node: &mut Node,
+        now: Now,
+        line: &Line,
+        round: u8,
+    ) {
+        let message = Message::new(line);
+        let recipients = message.urgent_for().map(|account| message.recipient(account, &[], round));
+        self.schedule(context, node, now, &message, recipients);
+        if round > 0 {
+            self.queue_alert(context, node.clock.client_time_ms(now), &message, &[], round);
         }
-    }
-    alerts::send(chat, node, now);
-}
-
-fn remind(chat: &mut Chat, node: &mut Node, now: Now, line: &Line, round: u8) {
-    let message = Message::new(line);
-    let recipients = message.urgent_for().map(|account| message.recipient(account, &[], round));
-    schedule(chat, node, now, &message, recipients);
-    if round > 0 {
-        alerts::queue(chat, node.clock.client_time_ms(now), &message, &[], round);
     }
 }

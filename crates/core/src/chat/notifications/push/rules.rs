@@ -1,15 +1,15 @@
 //! Whether a message notifies a user, judged by the state at that moment. Pushes, alerts and emails share this rule.
 
+use super::interests::Interests;
 use super::reminders::LATE_MAX_MS;
 use super::{AGE_MAX_MS, alerts};
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::features::account::push::notifies_all;
 use crate::chat::features::account::settings::{Setting, Settings, settings_of};
+use crate::chat::notifications::Context;
 use crate::chat::notifications::email::missed;
-use crate::chat::sessions::request::search::may_read;
 use crate::store::is_retained;
 use crate::types::attention::RoomMention;
 use crate::types::id::{AccountId, RoomId};
@@ -103,7 +103,8 @@ impl<'a> Message<'a> {
     /// Why it notifies a user now, if it does. `keys` are all those under which it may have been read.
     pub(super) fn notifies(
         &self,
-        chat: &Chat,
+        context: &Context<'_>,
+        interests: &Interests,
         now_ms: u64,
         medium: Medium,
         recipient: Recipient,
@@ -113,49 +114,51 @@ impl<'a> Message<'a> {
         if let Some((occasion, due_ms)) = recipient.plan {
             let is_wanted = match occasion {
                 Occasion::NotSent => {
-                    check_active(&chat.rooms, now_ms, account, Scope::Login).is_ok()
+                    check_active(context.rooms, now_ms, account, Scope::Login).is_ok()
                 }
                 _ => {
-                    is_retained(event, chat.rooms.cutoff_ms(event.room))
-                        && !chat.rooms.is_account_erased(event.actor)
-                        && check_active(&chat.rooms, now_ms, account, Scope::Login).is_ok()
-                        && may_read(chat, now_ms, account, event.room)
-                        && !chat.activity.has_ended_reminder(account, self.line, due_ms)
+                    is_retained(event, context.rooms.cutoff_ms(event.room))
+                        && !context.rooms.is_account_erased(event.actor)
+                        && check_active(context.rooms, now_ms, account, Scope::Login).is_ok()
+                        && context.access.may_read(now_ms, account, event.room)
+                        && !context.activity.has_ended_reminder(account, self.line, due_ms)
                 }
             };
-            let is_quiet = preferences_of(&chat.rooms, account).is_quiet(now_ms);
+            let is_quiet = preferences_of(context.rooms, account).is_quiet(now_ms);
             return (is_wanted && !is_quiet && now_ms <= due_ms + AGE_MAX_MS)
                 .then_some(Reason::Activity);
         }
         let is_reminder = round.is_some_and(|round| round > 0);
         if self.is_too_old(now_ms, medium, round.is_some())
-            || (!is_reminder && self.is_seen(chat, account, keys) && !bug!(PushRead))
-            || (!is_retained(event, chat.rooms.cutoff_ms(event.room)) && !bug!(PushExpired))
-            || (chat.rooms.is_account_erased(event.actor) && !bug!(PushDeleted))
-            || (!has_access(chat, now_ms, medium, account, event.room) && !bug!(PushWithoutAccess))
+            || (!is_reminder && self.is_seen(context, account, keys) && !bug!(PushRead))
+            || (!is_retained(event, context.rooms.cutoff_ms(event.room)) && !bug!(PushExpired))
+            || (context.rooms.is_account_erased(event.actor) && !bug!(PushDeleted))
+            || (!has_access(context, now_ms, medium, account, event.room)
+                && !bug!(PushWithoutAccess))
         {
             return None;
         }
-        let reason = self.reason(chat, now_ms, medium, recipient);
+        let reason = self.reason(context, interests, now_ms, medium, recipient);
         reason.filter(|reason| !is_reminder || *reason == Reason::Urgent)
     }
 
     /// What the user's settings make of it. A mention of their name notifies even in a muted room.
     pub(super) fn reason(
         &self,
-        chat: &Chat,
+        context: &Context<'_>,
+        interests: &Interests,
         now_ms: u64,
         medium: Medium,
         recipient: Recipient,
     ) -> Option<Reason> {
         let (event, account) = (&*self.line.event, recipient.account);
-        let Settings { settings } = settings_of(&chat.rooms, account);
+        let Settings { settings } = settings_of(context.rooms, account);
         let is_own = event.actor == account && !bug!(PushOwn);
         let is_blocked = settings.contains(&Setting::Ignored(event.actor)) && !bug!(PushBlocked);
         if is_own || is_blocked {
             return None;
         }
-        let preferences = preferences_of(&chat.rooms, account);
+        let preferences = preferences_of(context.rooms, account);
         let is_quiet = preferences.is_quiet(now_ms) && !bug!(PushQuiet);
         let is_muted = settings.contains(&Setting::Muted(event.room)) && !bug!(PushMuted);
         let attention = &self.details.attention;
@@ -174,35 +177,35 @@ impl<'a> Message<'a> {
         } else if is_muted {
             None
         } else if recipient.follows_thread
-            || (mentions_room && chat.rooms.is_member(event.room, account))
+            || (mentions_room && context.rooms.is_member(event.room, account))
         {
             Some(Reason::Activity)
-        } else if chat.rooms.has_direct(event.room)
-            || chat.pushes.interests.is_highlighted(event, &settings)
+        } else if context.rooms.has_direct(event.room) || interests.is_highlighted(event, &settings)
         {
             Some(Reason::Highlight)
         } else {
-            let wants_all = notifies_all(&chat.rooms, account, event.room) || bug!(PushUnwanted);
+            let wants_all = notifies_all(context.rooms, account, event.room) || bug!(PushUnwanted);
             (wants_all && !attention.is_thread_only).then_some(Reason::Room)
         }
     }
 
     /// Whether the user has seen it, or joined the room after it. Reading a room does not show the replies that stay
     /// in their threads.
-    fn is_seen(&self, chat: &Chat, account: AccountId, keys: &[Key]) -> bool {
+    fn is_seen(&self, context: &Context<'_>, account: AccountId, keys: &[Key]) -> bool {
         let room = self.line.event.room;
         let is_in_room = !self.details.attention.is_thread_only || bug!(ThreadReadWithRoom);
-        let membership = chat.rooms.membership(room, account);
-        let joined = membership.filter(|_| chat.rooms.is_member(room, account));
+        let membership = context.rooms.membership(room, account);
+        let joined = membership.filter(|_| context.rooms.is_member(room, account));
         joined.is_some_and(|(joined, _)| keys.iter().any(|key| *key <= joined))
-            || (is_in_room && is_read(chat, account, room, keys))
-            || chat.activity.has_seen(account, self.line)
+            || (is_in_room && is_read(context, account, room, keys))
+            || context.activity.has_seen(account, self.line)
     }
 }
 
 /// Whether an email to a user may list a message.
 pub(in crate::chat::notifications) fn is_missed(
-    chat: &Chat,
+    context: &Context<'_>,
+    interests: &Interests,
     now_ms: u64,
     account: AccountId,
     line: &Line,
@@ -210,27 +213,38 @@ pub(in crate::chat::notifications) fn is_missed(
     let recipient = Recipient { account, follows_thread: false, round: None, plan: None };
     line.identity().is_some()
         && !line.origin.is_import()
-        && may_read(chat, now_ms, account, line.event.room)
+        && context.access.may_read(now_ms, account, line.event.room)
         && Message::new(line)
-            .notifies(chat, now_ms, Medium::Email, recipient, &[line.key()])
+            .notifies(context, interests, now_ms, Medium::Email, recipient, &[line.key()])
             .is_some()
 }
 
 /// Whether the user's read marker covers any of these keys.
-pub(super) fn is_read(chat: &Chat, account: AccountId, room: RoomId, keys: &[Key]) -> bool {
-    let read = chat.marks.read_state(&chat.rooms, (account, room));
+pub(super) fn is_read(
+    context: &Context<'_>,
+    account: AccountId,
+    room: RoomId,
+    keys: &[Key],
+) -> bool {
+    let read = context.marks.read_state(context.rooms, (account, room));
     let seen = read.to_vector();
     keys.iter().any(|key| *key <= read.since() || seen.covers(key.event()))
 }
 
 /// A user who only has a room open gets its alerts, but no pushes.
-fn has_access(chat: &Chat, now_ms: u64, medium: Medium, account: AccountId, room: RoomId) -> bool {
+fn has_access(
+    context: &Context<'_>,
+    now_ms: u64,
+    medium: Medium,
+    account: AccountId,
+    room: RoomId,
+) -> bool {
     let is_in_room = || {
-        let is_watching = medium == Medium::Alert && chat.presence.is_in(room, account);
-        chat.rooms.name(room).is_some()
-            && (chat.rooms.is_member(room, account) || is_watching)
-            && chat.check_access(now_ms, account, room, Permission::Watch).is_ok()
+        let is_watching = medium == Medium::Alert && context.presence.is_in(room, account);
+        context.rooms.name(room).is_some()
+            && (context.rooms.is_member(room, account) || is_watching)
+            && context.access.check(now_ms, account, room, Permission::Watch).is_ok()
     };
-    check_active(&chat.rooms, now_ms, account, Scope::Login).is_ok()
-        && (chat.rooms.direct_with(room, account).is_some() || is_in_room())
+    check_active(context.rooms, now_ms, account, Scope::Login).is_ok()
+        && (context.rooms.direct_with(room, account).is_some() || is_in_room())
 }

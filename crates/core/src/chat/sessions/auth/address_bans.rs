@@ -15,6 +15,7 @@ use crate::chat::Chat;
 use crate::chat::accounts::cache::AccountCache;
 use crate::chat::rooms::bans::{ADDRESS_BAN_MS, AddressBan};
 use crate::chat::rooms::members;
+use crate::chat::sessions::rooms::live_access::LiveAccess;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::token::AddressHash;
 use crate::wire::frame::RawEphemeral;
@@ -85,28 +86,12 @@ fn address_event(account: AccountId, address: AddressHash, since_ms: u64) -> Raw
     RawEphemeral { account, room: RoomId::new(0), number: ADDRESS_EVENT, what: payload }
 }
 
-impl Chat {
-    /// The address part of a new ban. `None` if the address is shared or the user was not seen
-    /// recently. When a longer ban replaces a short one, accounts created since the first stay
-    /// excluded.
-    pub(crate) fn new_address_ban(
-        &self,
-        now_ms: u64,
-        room: RoomId,
-        account: AccountId,
-    ) -> Option<AddressBan> {
-        let now =
-            self.addresses.of(account).map(|address| AddressBan { address, since_ms: now_ms });
-        let before = AddressBan::stored(&self.rooms, now_ms, room, account);
-        let is_there = |before: &AddressBan| now.is_none_or(|now| now.address == before.address);
-        before.filter(|before| before.is_active(now_ms) && is_there(before)).or(now)
-    }
-
+impl LiveAccess<'_> {
     /// Whether a new account is excluded from a room because a user at the same address was banned.
     /// Admission by a moderator overrides this.
     pub(crate) fn is_address_banned(&self, now_ms: u64, room: RoomId, account: AccountId) -> bool {
         self.address_banned_since(now_ms, room, account).is_some()
-            && !members::was_admitted(&self.rooms, room, account)
+            && !members::was_admitted(self.rooms, room, account)
     }
 
     /// The time of the address ban that applies to the account, ignoring admission, in Unix
@@ -126,9 +111,27 @@ impl Chat {
             .rooms
             .address_bans
             .of(room, address)
-            .filter_map(|banned| AddressBan::stored(&self.rooms, now_ms, room, banned));
+            .filter_map(|banned| AddressBan::stored(self.rooms, now_ms, room, banned));
         let held = bans.filter(|address_ban| address_ban.applies_to(now_ms, address, account));
         held.map(|address_ban| address_ban.since_ms).max()
+    }
+}
+
+impl Chat {
+    /// The address part of a new ban. `None` if the address is shared or the user was not seen
+    /// recently. When a longer ban replaces a short one, accounts created since the first stay
+    /// excluded.
+    pub(crate) fn new_address_ban(
+        &self,
+        now_ms: u64,
+        room: RoomId,
+        account: AccountId,
+    ) -> Option<AddressBan> {
+        let now =
+            self.addresses.of(account).map(|address| AddressBan { address, since_ms: now_ms });
+        let before = AddressBan::stored(&self.rooms, now_ms, room, account);
+        let is_there = |before: &AddressBan| now.is_none_or(|now| now.address == before.address);
+        before.filter(|before| before.is_active(now_ms) && is_there(before)).or(now)
     }
 }
 

@@ -14,6 +14,7 @@ use crate::chat::features::account::app_passwords;
 use crate::chat::features::account::login::LoginWithCode;
 use crate::chat::features::account::login::with_code::complete_login;
 use crate::chat::features::account::register::check_device;
+use crate::chat::features::admin::audit::AuditFilter;
 use crate::chat::features::{self, Tell as _};
 use crate::chat::gate::Handler;
 use crate::chat::sessions::auth::login_cache::PasswordProof;
@@ -241,9 +242,9 @@ impl Chat {
             mid: Some(raw_request.mid),
             raw_request: &Request::Feature(raw_request.clone()),
             lookup: MessageLookup::Unknown,
+            audit_filter: AuditFilter::new(Handler::audit(login)),
         };
-        context
-            .with_audit(Handler::audit(login), |context| complete_login(login, context, account))
+        complete_login(login, &mut context, account)
             .map_err(|(code, reason)| refusal(*request, code, reason))?;
         self.record_login(now, account, Some(proof), from);
         Ok(())

@@ -65,7 +65,9 @@ impl RequestContext<'_> {
             MessageLookup::Unknown if !uncached.is_empty() => {
                 self.look_up(Query::Lines(uncached));
             }
-            MessageLookup::Unknown | MessageLookup::Missing => return false,
+            MessageLookup::Unknown | MessageLookup::Missing | MessageLookup::Plans(_) => {
+                return false;
+            }
         }
         true
     }

@@ -10,6 +10,8 @@ use super::disk_reads::ReadPurpose;
 use super::uncommitted::UncommittedKick;
 use crate::chat::access::Scope;
 use crate::chat::access::{self, BanRemaining, Denied, Permission, Removal};
+use crate::chat::features::admin::audit::AuditFilter;
+use crate::chat::features::admin::audit::describe_event;
 use crate::chat::features::{Open, Refusal};
 use crate::chat::history::retention::write_cutoff;
 use crate::chat::presence::Presence;
@@ -22,6 +24,7 @@ use crate::chat::sessions::delivery::pending::PendingResponse;
 use crate::chat::sessions::request::write::{Author, RegisterWrite};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
+use crate::store::plans::FoundPlans;
 use crate::store::register::RegisterKey;
 use crate::store::{Query, Selection};
 use crate::text;
@@ -49,6 +52,7 @@ pub(crate) struct RequestContext<'a> {
     pub(crate) raw_request: &'a Request,
     /// See [`Self::find_message`].
     pub(crate) lookup: MessageLookup,
+    pub(crate) audit_filter: AuditFilter,
 }
 
 /// Whether the message that a request refers to exists and is retained.
@@ -62,6 +66,8 @@ pub(crate) enum MessageLookup {
     Deleted,
     /// It does not exist.
     Missing,
+    /// The request read its user's plans, and the message with them.
+    Plans(Box<FoundPlans>),
 }
 
 impl RequestContext<'_> {
@@ -201,7 +207,7 @@ impl RequestContext<'_> {
     /// Since when an address ban applies to the requester in a room, in Unix milliseconds, even if
     /// they were admitted since.
     pub(crate) fn address_banned_since(&self, room: RoomId) -> Option<u64> {
-        self.chat.address_banned_since(self.clock_ms(), room, self.account())
+        self.chat.access().address_banned_since(self.clock_ms(), room, self.account())
     }
 
     /// Whether this server has everything that the requester saw elsewhere. If not, the local state
@@ -227,6 +233,13 @@ impl RequestContext<'_> {
     ) -> Result<(), Refusal> {
         self.check_not_superseded(&register)?;
         let write = RegisterWrite { register, room, mid: self.mid };
+        let body = body.into();
+        Chat::check_writable(self.node, RequestId(0))?;
+        let record = describe_event(self.account(), room, body.0, &body.1);
+        if let Some(record) = record.and_then(|record| self.audit_filter.pass(record)) {
+            let seen = self.chat.sessions.seen(self.id);
+            record.write(&self.chat.rooms, self.node, self.now, self.mid, seen);
+        }
         self.chat.write(self.node, self.now, self.id, write, body)
     }
 
@@ -262,7 +275,10 @@ impl RequestContext<'_> {
         register: TypedKey<V>,
         value: &V,
     ) -> Result<Key, Refusal> {
-        let key = self.chat.write_change(self.node, self.now, by, register, value)?;
+        let change = register.change(value);
+        let filter = Some(&mut self.audit_filter);
+        let key =
+            self.chat.append_change(self.node, self.now, by, register.room(), change, filter)?;
         self.chat.sessions.await_own(self.id, key);
         Ok(key)
     }

@@ -91,7 +91,7 @@ impl PendingReads {
     }
 
     /// The next read token. It is odd, while those of `node/` are even.
-    const fn next_token(&mut self) -> ReadToken {
+    pub(crate) const fn next_token(&mut self) -> ReadToken {
         self.last += 2;
         ReadToken(self.last)
     }
@@ -282,9 +282,14 @@ impl Chat {
             }
             (ReadPurpose::Line(request), Rows::Plans(found)) => {
                 if let Some(handler) = feature(&request) {
-                    self.scheduler.for_request = Some(found);
-                    self.run_feature(node, now, id, *request, &*handler, MessageLookup::Unknown);
-                    self.scheduler.for_request = None;
+                    self.run_feature(
+                        node,
+                        now,
+                        id,
+                        *request,
+                        &*handler,
+                        MessageLookup::Plans(found),
+                    );
                 }
             }
             (ReadPurpose::Expiring(request), Rows::Expiring(expiring)) => {

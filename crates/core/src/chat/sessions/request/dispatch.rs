@@ -14,6 +14,7 @@ use crate::chat::access::Scope;
 use crate::chat::features;
 use crate::chat::features::account::gateway::{Quit, Synchronize};
 use crate::chat::features::account::login::{Login, LoginWithCode};
+use crate::chat::features::admin::audit::AuditFilter;
 use crate::chat::features::apps::SendAsApp;
 use crate::chat::features::timeline::files::SendFile;
 use crate::chat::features::timeline::replies::SendReply;
@@ -265,6 +266,7 @@ impl Chat {
             mid,
             raw_request: whole,
             lookup: sought,
+            audit_filter: AuditFilter::new(handler.audit()),
         };
         if let Some(key) = made {
             context.report_change(key);

@@ -116,7 +116,7 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
     if let Some(room) = rooms.first().copied().filter(|_| search.within.is_some()) {
         rooms.extend(readable_history(context, room));
     }
-    rooms.retain(|room| may_read(context.chat, now_ms, account, *room));
+    rooms.retain(|room| context.chat.access().may_read(now_ms, account, *room));
     if let Some(nick) = search.from.as_deref().filter(|nick| nick.ends_with(webhooks::NAME_SUFFIX))
     {
         if !webhooks::pay_scan(context) {
@@ -171,16 +171,10 @@ fn visible_conversations(chat: &Chat, account: AccountId) -> BTreeSet<RoomId> {
 /// Those of the requester's visible conversations that they can read.
 pub(crate) fn readable_conversations(context: &RequestContext<'_>) -> BTreeSet<RoomId> {
     let mut rooms = visible_conversations(context.chat, context.account());
-    rooms.retain(|room| may_read(context.chat, context.clock_ms(), context.account(), *room));
+    rooms.retain(|room| {
+        context.chat.access().may_read(context.clock_ms(), context.account(), *room)
+    });
     rooms
-}
-
-/// Whether a user can read a room or a direct conversation now.
-pub(crate) fn may_read(chat: &Chat, now_ms: u64, account: AccountId, room: RoomId) -> bool {
-    chat.rooms.direct_with(room, account).is_some()
-        || (chat.rooms.name(room).is_some()
-            && (chat.check_access(now_ms, account, room, Permission::Read).is_ok()
-                || bug!(SearchInAllRooms)))
 }
 
 impl PendingSearch {
@@ -194,7 +188,7 @@ impl PendingSearch {
         found: Found,
     ) {
         let (account, now_ms) = (chat.sessions.account(session), node.clock.client_time_ms(now));
-        if !self.query.rooms.iter().all(|room| may_read(chat, now_ms, account, *room)) {
+        if !self.query.rooms.iter().all(|room| chat.access().may_read(now_ms, account, *room)) {
             // Dropping that room's hits is not enough, because `next` would still reveal them.
             return chat.sessions.requeue_front(session, self.raw_request);
         }

@@ -6,7 +6,7 @@ use serde::Serialize;
 use super::refuse::{BUSY_MS, RequestRejection, busy, refusal};
 use crate::chat::Chat;
 use crate::chat::features::Refusal;
-use crate::chat::features::admin::audit::{describe_change, describe_event};
+use crate::chat::features::admin::audit::{AuditFilter, describe_change};
 use crate::chat::registers::TypedKey;
 use crate::chat::sessions::Sessions;
 use crate::node::{Node, Unwritable};
@@ -88,9 +88,7 @@ impl Chat {
         let (account, seen) = (session.account, session.causal.seen);
         let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
         let EncodedBody(kind, bytes) = body.into();
-        if let Some(record) = describe_event(account, room, kind, &bytes) {
-            self.audit(node, now, record, mid, seen);
-        }
+
         let identity = Identity { room, account, mid: name };
         let key = self
             .append_write(node, now, seen, register, identity, EncodedBody(kind, bytes))
@@ -113,24 +111,30 @@ impl Chat {
         register: TypedKey<V>,
         value: &V,
     ) -> Result<Key, Refusal> {
-        self.append_change(node, now, author, register.room(), register.change(value))
+        self.append_change(node, now, author, register.room(), register.change(value), None)
     }
 
-    fn append_change(
+    /// `filter` is that of the request that causes the change, if one does.
+    pub(super) fn append_change(
         &mut self,
         node: &mut Node,
         now: Now,
         author: Author,
         room: RoomId,
         change: Change,
+        filter: Option<&mut AuditFilter>,
     ) -> Result<Key, Refusal> {
         let Author { account, mid, seen } = author;
         let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
         Self::check_writable(node, RequestId(0))?;
         let register = RegisterKey::Feature(change.feature, room, change.about);
         let change = Change { nick: self.nick_of(account), ..change };
-        if let Some(record) = describe_change(&self.rooms, account, room, &change) {
-            self.audit(node, now, record, mid, seen);
+        let mut record = describe_change(&self.rooms, account, room, &change);
+        if let Some(filter) = filter {
+            record = record.and_then(|record| filter.pass(record));
+        }
+        if let Some(record) = record {
+            record.write(&self.rooms, node, now, mid, seen);
         }
         let identity = Identity { room, account, mid: name };
         let body = EncodedBody(Change::KIND, change.encode());

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use super::live_access::LiveAccess;
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Denied, Permission, Removal};
@@ -18,8 +19,7 @@ use crate::types::time::Now;
 use crate::wire::session::ClosedWhy;
 
 impl Chat {
-    /// Checks a permission, including removals that are not on disk yet, so that no event of the
-    /// user follows their removal in this log.
+    /// See [`LiveAccess::check`].
     pub(crate) fn check_access(
         &self,
         now_ms: u64,
@@ -27,25 +27,15 @@ impl Chat {
         room: RoomId,
         permission: Permission,
     ) -> Result<(), Denied> {
-        let uncommitted = self
-            .sessions
-            .uncommitted
-            .kicking
-            .get(&(room, account))
-            .map(|kick| kick.removal.clone());
-        access::check_permission(&self.rooms, now_ms, account, room, uncommitted, permission)?;
-        let is_participating = matches!(
-            permission,
-            Permission::Join
-                | Permission::Watch
-                | Permission::Say
-                | Permission::React
-                | Permission::SetTopic
-        );
-        if is_participating && self.is_address_banned(now_ms, room, account) {
-            return Err(Denied::AddressBanned);
+        self.access().check(now_ms, account, room, permission)
+    }
+
+    pub(crate) const fn access(&self) -> LiveAccess<'_> {
+        LiveAccess {
+            rooms: &self.rooms,
+            uncommitted: &self.sessions.uncommitted,
+            addresses: &self.addresses,
         }
-        Ok(())
     }
 
     /// Describes a room from a member's point of view.

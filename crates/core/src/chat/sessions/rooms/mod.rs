@@ -3,6 +3,7 @@
 pub(crate) mod authorize;
 pub(crate) mod create;
 pub(crate) mod legacy_ids;
+pub(crate) mod live_access;
 pub(crate) mod modes;
 pub(crate) mod open_close;
 pub(crate) mod resolve;

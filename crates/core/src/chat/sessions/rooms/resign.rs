@@ -4,12 +4,14 @@ use chatty_protocol::features::room::policy::{Door, RoomRules};
 
 use crate::bugs::bug;
 use crate::chat::features::Refusal;
+use crate::chat::features::admin::audit::Draft;
 use crate::chat::sessions::request::write::{Author, RegisterWrite};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
+use crate::types::audit::AuditAction;
 use crate::types::event::{Body, Rank, Role};
-use crate::types::id::{RoomId, SessionId};
+use crate::types::id::{RequestId, RoomId, SessionId};
 use crate::types::time::Now;
 
 /// Writes what precedes a user's leave. Only the leave carries the change ID, so that a retry
@@ -38,8 +40,18 @@ pub(super) fn before_leave(
         && let Some(heir) = chat.rooms.next_founder(room)
     {
         set_role(chat, node, heir, Rank::Founder)?;
-        let (by, founder) = (Author::without_session(leaver), registers::founder(room));
-        chat.write_change(node, now, by, founder, &heir)?;
+        chat.write_change(
+            node,
+            now,
+            Author::without_session(leaver),
+            registers::founder(room),
+            &heir,
+        )?;
+    } else {
+        // A leave has one entry in the audit log, which for a founder is the transfer.
+        Chat::check_writable(node, RequestId(0))?;
+        let record = Draft::new(AuditAction::ModeratorRemoved, leaver).target(leaver).room(room);
+        record.write(&chat.rooms, node, now, None, chat.sessions.seen(id));
     }
     set_role(chat, node, leaver, Rank::Member)
 }

@@ -6,10 +6,10 @@ use super::AuditAction;
 use crate::chat::access::is_public;
 use crate::chat::features::RequestContext;
 use crate::chat::gate::Audit;
+use crate::chat::registers;
 use crate::chat::registers::{AUDIT, CLUSTER_SETTING};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::owner;
-use crate::chat::{Chat, registers};
 use crate::io::Severity;
 use crate::node::setting_table::AUDIT_DAYS;
 use crate::node::{Node, Unwritable};
@@ -212,7 +212,7 @@ impl AuditFilter {
         Self { declared, detail: None }
     }
 
-    fn pass(&mut self, draft: Draft) -> Option<Draft> {
+    pub(crate) fn pass(&mut self, draft: Draft) -> Option<Draft> {
         match self.declared {
             Audit::One(actions) if actions.contains(&draft.action) => self.declared = Audit::None,
             Audit::Each(actions) if actions.contains(&draft.action) => {}
@@ -225,28 +225,10 @@ impl AuditFilter {
     }
 }
 
-impl Chat {
-    /// Writes a record, unless it is a side effect of a request.
-    pub(crate) fn audit(
-        &mut self,
-        node: &mut Node,
-        now: Now,
-        draft: Draft,
-        change_id: Option<Mid>,
-        seen: Hlc,
-    ) {
-        let draft = match &mut self.audit_filter {
-            Some(filter) => filter.pass(draft),
-            None => Some(draft),
-        };
-        draft.into_iter().for_each(|draft| draft.write(&self.rooms, node, now, change_id, seen));
-    }
-}
-
 impl RequestContext<'_> {
     /// Gives the request's entry a detail that covers all of its writes.
     pub(crate) fn describe_as(&mut self, detail: String) {
-        self.chat.audit_filter.iter_mut().for_each(|filter| filter.detail = Some(detail.clone()));
+        self.audit_filter.detail = Some(detail);
     }
 
     /// Records an action of the requester that `describe.rs` can't tell from its writes.
@@ -255,6 +237,8 @@ impl RequestContext<'_> {
         // `self.mid` is not set for a request that only reads.
         let change_id =
             if let Request::Feature(request) = self.raw_request { Some(request.mid) } else { None };
-        self.chat.audit(self.node, self.now, draft, change_id, seen);
+        if let Some(draft) = self.audit_filter.pass(draft) {
+            draft.write(&self.chat.rooms, self.node, self.now, change_id, seen);
+        }
     }
 }

@@ -1,0 +1,153 @@
+//! Executes the plans that the scheduler has found to be due.
+
+use super::{LATE_MAX_MS, Pass, TURN_MS, WAIT_MAX_MS};
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::{Credential, Permission};
+use crate::chat::features::Refusal;
+use crate::chat::features::timeline::plans::{NotSent, PlansChanged};
+use crate::chat::features::timeline::previews;
+use crate::chat::gate::check_credential;
+use crate::chat::notifications::Notifiers;
+use crate::chat::notifications::{activity, push};
+use crate::chat::sessions::messages::attention::Draft;
+use crate::node::Node;
+use crate::store::Committed;
+use crate::store::plans::{FoundPlans, FoundScheduled};
+use crate::types::event::{Body, Direct, Event, Identity, Msg};
+use crate::types::flag::Flag;
+use crate::types::message::Extras;
+use crate::types::push::Occasion;
+use crate::types::time::{Key, Now};
+use crate::wire::session::{Line, Why};
+
+/// Tells users whose plans have changed.
+pub(crate) fn announce_changes(chat: &mut Chat, node: &mut Node, committed: &Committed) {
+    for account in &committed.plans {
+        let sessions = chat.activity.watchers_of(*account);
+        if !sessions.is_empty() {
+            chat.send_update(node, sessions, &PlansChanged::default());
+        }
+    }
+}
+
+pub(crate) fn run(chat: &mut Chat, node: &mut Node, now: Now, due: &FoundPlans) -> Pass {
+    let first_seq = node.broadcast.next_seq();
+    let mut revisit_ms = None;
+    for plan in &due.scheduled {
+        if plan.failure.is_some() {
+            let line = unsent_line(chat, plan);
+            let Notifiers { pushes, context, .. } = Notifiers::of(chat);
+            pushes.remind(
+                &context,
+                node,
+                now,
+                &line,
+                (plan.message.account, Occasion::NotSent, plan.position),
+            );
+        } else if let Some(later_ms) = handle_due(chat, node, now, plan) {
+            revisit_ms = revisit_ms.into_iter().chain([later_ms]).min();
+        }
+    }
+    let Notifiers { pushes, context, .. } = Notifiers::of(chat);
+    for (position, account, message) in &due.reminders {
+        if let Some(line) = due.lines.iter().find(|line| line.identity() == Some(*message)) {
+            pushes.remind(&context, node, now, line, (*account, Occasion::Reminder, *position));
+        }
+    }
+    Pass { has_written: node.broadcast.next_seq() > first_seq, revisit_ms }
+}
+
+/// Sends a message or records its failure. Otherwise returns when to consider it again.
+fn handle_due(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled) -> Option<u64> {
+    let (members, now_ms, message) = (node.members(), node.clock.client_time_ms(now), plan.message);
+    let is_of_site =
+        |name| members.site(name) == plan.content.site.as_ref() || bug!(ScheduledAtEverySite);
+    // Any server takes over from a site that was removed.
+    if !is_of_site(&members.me) && members.all.iter().any(|server| is_of_site(&server.name)) {
+        return Some(now_ms + WAIT_MAX_MS);
+    }
+    let own = push::rank_score(message.account, &members.me);
+    let before = node
+        .local_links()
+        .filter(|(_, peer)| push::rank_score(message.account, &peer.slot) > own)
+        .count();
+    let turn_ms = message.mid.unix_ms() + TURN_MS * before as u64;
+    if now_ms < turn_ms {
+        return Some(turn_ms);
+    }
+    let failure = match check_credential(
+        &chat.rooms,
+        now_ms,
+        message.account,
+        Credential::of_ticket(plan.login),
+    ) {
+        _ if now_ms > message.mid.unix_ms() + LATE_MAX_MS => NotSent::Late,
+        Err((Why::NotReady, _)) => return Some(now_ms + TURN_MS),
+        Err(_) if !bug!(ScheduledUnchecked) => NotSent::LoggedOut,
+        _ if !can_post(chat, now_ms, plan) && !bug!(ScheduledUnchecked) => NotSent::Refused,
+        _ => match send(chat, node, now, plan) {
+            Ok(()) => return None,
+            Err((Why::Full | Why::Invalid, _)) => NotSent::TooManyMentions,
+            Err(_) => return Some(now_ms + TURN_MS),
+        },
+    };
+    let written = activity::write_flags(
+        chat,
+        node,
+        now,
+        message.account,
+        &[(message, Flag::NotSent(failure))],
+    );
+    written.is_err().then_some(now_ms + TURN_MS)
+}
+
+fn can_post(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> bool {
+    let Identity { room, account, .. } = plan.message;
+    match plan.content.to {
+        Some(to) => {
+            !chat.rooms.is_account_deleted(to) && chat.rooms.check_direct(account, to).is_ok()
+        }
+        None => {
+            chat.rooms.name(room).is_some()
+                && chat.check_access(now_ms, account, room, Permission::Say).is_ok()
+        }
+    }
+}
+
+fn body(chat: &Chat, plan: &FoundScheduled) -> Body {
+    let (nick, text) = (chat.nick_of(plan.message.account), plan.content.text.clone());
+    match plan.content.to {
+        Some(to) => Body::Direct(Direct { nick, to, to_nick: chat.nick_of(to), text }),
+        None => Body::Msg(Msg { nick, text }),
+    }
+}
+
+fn send(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled) -> Result<(), Refusal> {
+    let (Identity { room, account: author, mid }, body) = (plan.message, body(chat, plan));
+    let mut extras = Extras::new(plan.content.reply, None);
+    extras.is_thread_only = plan.content.is_thread_only;
+    if !extras.is_empty() {
+        chat.begin_using_annotations(node, now, author)?;
+    }
+    Draft { room, author, body: &body, extras: &extras }.append(chat, node, now, mid)?;
+    previews::request(chat, node, plan.message, &plan.content.text, mid);
+    Ok(())
+}
+
+/// Stands for a message that was not sent, in its author's notification.
+fn unsent_line(chat: &Chat, plan: &FoundScheduled) -> Line {
+    let (Identity { room, account: actor, mid }, Key { hlc, origin, seq }, body) =
+        (plan.message, plan.position, body(chat, plan));
+    let event = Event {
+        seq,
+        hlc,
+        wall_ms: hlc.ms(),
+        room,
+        actor,
+        mid,
+        kind: body.kind(),
+        body: body.encode(),
+    };
+    Line { origin, event: event.into() }
+}
