@@ -39,6 +39,7 @@ mod security;
 mod setting;
 mod snapshot;
 
+pub(crate) use account::PasswordChange;
 pub use account::{
     AccountAction, AccountState, DeviceSummary, ReadOnlyStatus, RequestStatus, ResetSummary,
     RoomSummary, UserSummary,

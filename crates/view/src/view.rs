@@ -1,8 +1,6 @@
 //! The view: inputs in, outputs out, and [`View::snapshot`] for what is on the screen.
 
-mod apps;
 mod attention;
-mod calls;
 mod execute;
 mod external;
 mod submit;
@@ -17,9 +15,7 @@ mod rooms;
 mod pages;
 mod people;
 mod plans;
-mod polls;
 mod quotations;
-mod reports;
 mod user_groups;
 mod offline;
 mod unsent;
@@ -36,7 +32,9 @@ use chatty_protocol::types::secret::Secret;
 use chatty_protocol::types::secret_link::LinkPurpose;
 
 use crate::account::Account;
+use crate::apps::Apps;
 use crate::attention::Attention;
+use crate::calls::Calls;
 use crate::composer::Composer;
 use crate::conversations::Conversations;
 use crate::files::Destination;
@@ -50,10 +48,13 @@ use crate::model::{
 use crate::navigation::Navigation;
 use crate::offline::cache::Cache;
 use crate::people::People;
+use crate::plans::Plans;
+use crate::polls::Polls;
 use crate::preferences::Preferences;
 use crate::push::Push;
 use crate::reading::Reading;
 pub use crate::released::{Call, Sees};
+use crate::reports::Reports;
 use crate::rooms::Rooms;
 use crate::saved_state::SavedState;
 use crate::search::Searcher;
@@ -123,11 +124,11 @@ pub struct View {
     search: Searcher,
     typists: Typists,
     push: Push,
-    calls: calls::Calls,
-    apps: apps::Apps,
-    plans: plans::Plans,
-    polls: polls::Polls,
-    reports: reports::Reports,
+    calls: Calls,
+    apps: Apps,
+    plans: Plans,
+    polls: Polls,
+    reports: Reports,
     quotations: quotations::Quotations,
     user_groups: UserGroupsState,
     outputs: VecDeque<Output>,
@@ -159,11 +160,11 @@ impl View {
             search: Searcher::default(),
             typists: Typists::default(),
             push: Push::default(),
-            calls: calls::Calls::default(),
-            apps: apps::Apps::default(),
-            plans: plans::Plans::default(),
-            polls: polls::Polls::default(),
-            reports: reports::Reports::default(),
+            calls: Calls::default(),
+            apps: Apps::default(),
+            plans: Plans::default(),
+            polls: Polls::default(),
+            reports: Reports::default(),
             quotations: quotations::Quotations::default(),
             user_groups: UserGroupsState::default(),
             outputs: VecDeque::new(),
@@ -179,6 +180,40 @@ impl View {
     pub fn on_device(mut self, name: String) -> Self {
         self.account.set_device(name);
         self
+    }
+
+    /// Adds [reports](crate::Snapshot::reports). It needs [Activity](Self::with_activity).
+    #[must_use]
+    pub const fn with_reports(mut self) -> Self {
+        self.reports.is_wanted = true;
+        self
+    }
+
+    /// Adds the commands of [apps](crate::Snapshot::apps).
+    #[must_use]
+    pub const fn with_apps(mut self) -> Self {
+        self.apps.is_wanted = true;
+        self
+    }
+
+    /// Adds [plans](crate::Snapshot::plans) and [quotations](crate::TimelineEntry::quotation). It needs
+    /// [Activity](Self::with_activity).
+    #[must_use]
+    pub const fn with_plans(mut self) -> Self {
+        self.plans.is_wanted = true;
+        self
+    }
+
+    /// Adds the [calls](crate::Snapshot::calls) to snapshots.
+    #[must_use]
+    pub const fn with_calls(mut self) -> Self {
+        self.calls.is_wanted = true;
+        self
+    }
+
+    /// Whether this device is in a call, and so must notice a failure at once even if it is hidden.
+    pub const fn is_in_call(&self) -> bool {
+        self.calls.is_in_call()
     }
 
     /// Shows the user a response from the front end itself.
@@ -275,8 +310,8 @@ impl View {
         }
         self.messages.refresher.handle_timeout(now);
         self.changed |= self.typists.expire(now);
-        self.expire_interactions(now);
-        self.notify_of_plans();
+        self.apps.expire(now, &mut self.conversations, &self.session);
+        self.changed |= self.plans.handle_timeout(&self.preferences, &mut self.session);
         self.drain();
     }
 
@@ -379,8 +414,12 @@ impl View {
     /// Does what follows from an input.
     fn drain(&mut self) {
         self.process_client_outputs();
+        self.outputs.extend(self.plans.take_notifications().into_iter().map(Output::Notify));
         self.advance_jump();
-        self.open_linked_call();
+        if let Some(conv) = self.calls.take_linked(&self.conversations, &self.session) {
+            self.changed = true;
+            self.go_to(conv);
+        }
         self.advance_attention();
         self.push.sync(self.follower.latest_request(), self.account.renewals(), &mut self.session);
         self.rooms.panel.advance(

@@ -25,6 +25,7 @@ use crate::commands::format::{listed, people};
 use crate::commands::grammar::{incomplete, optional_target, required_nick, split};
 use crate::composer::Composer;
 use crate::conversations::Conversations;
+use crate::model::PasswordChange;
 use crate::model::{ConversationId, DeviceSummary, EntryKind, Presence};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
@@ -61,17 +62,6 @@ pub enum AccountCommand {
     Verify(Option<Secret>),
     /// Look up the device that shows this code, or approve it with `yes`.
     Approve(String),
-}
-
-/// The progress of a password change.
-#[derive(Clone, Debug, PartialEq, Eq, Default)]
-pub(crate) enum PasswordChange {
-    #[default]
-    Nothing,
-    /// The current password has been entered.
-    Old(Secret),
-    /// The new one has been entered too, and must be repeated because it is masked.
-    New { old: Secret, new: Secret },
 }
 
 /// Parses a command of this group with its arguments, or returns an error message.

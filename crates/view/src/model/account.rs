@@ -14,7 +14,7 @@ use super::{
     EmailAction, EmailState, ExternalTerms, IdentitySummary, InvitationSummary, NewCredential,
     Presence, RestrictionKind, Role, RoomRestrictions, SecurityAction, SecurityState,
 };
-use crate::account::user_commands::PasswordChange;
+
 use crate::tr;
 
 /// A request about the user's account, or about the cluster.
@@ -400,4 +400,15 @@ impl From<Place> for RoomSummary {
     fn from(Place { room, name, members, ops }: Place) -> Self {
         Self { id: room, name, members, moderators: ops }
     }
+}
+
+/// The progress of a password change.
+#[derive(Clone, Debug, PartialEq, Eq, Default)]
+pub(crate) enum PasswordChange {
+    #[default]
+    Nothing,
+    /// The current password has been entered.
+    Old(Secret),
+    /// The new one has been entered too, and must be repeated because it is masked.
+    New { old: Secret, new: Secret },
 }

@@ -48,10 +48,10 @@ impl View {
                 self.messages.retry_unanswered(&mut self.conversations);
                 self.files.tickets.renew();
                 self.rooms.panel.reload();
-                self.watch_calls();
-                self.load_apps();
-                self.load_plans();
-                self.load_reports();
+                self.calls.watch(&mut self.session);
+                self.apps.load(&mut self.session);
+                self.plans.load(&mut self.session);
+                self.reports.load(&mut self.session);
                 self.resume_after_login();
                 self.account.login_step.on_attached(
                     &mut self.composer,
@@ -175,10 +175,15 @@ impl View {
         } else if !self.preferences.on_update(update)
             && !self.rooms.panel.on_update(update, &mut self.conversations)
             && !self.push.on_update(update)
-            && !self.on_call_update(update)
-            && !self.on_app_update(update)
-            && !self.on_plan_update(update)
-            && !self.on_report_update(update)
+            && !self.calls.on_update(update, &self.session)
+            && !self.apps.on_update(update, &mut self.conversations, &self.session)
+            && !self.plans.on_update(
+                update,
+                &self.preferences,
+                &self.conversations,
+                &mut self.session,
+            )
+            && !self.reports.on_update(update, &mut self.session)
             && !self.on_user_group_update(update)
             && !self.polls.on_update(update)
             && !self.route_message_update(update)
@@ -206,7 +211,7 @@ impl View {
         self.rooms.panel.on_entry(conv, &entry);
         if entry.target.as_ref().is_some_and(|target| target.0 == me) {
             // A kick or a new role changes which reports the user has.
-            self.load_reports();
+            self.reports.load(&mut self.session);
         }
         if line.event.actor == me
             && entry.mid.is_some()

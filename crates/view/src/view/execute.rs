@@ -13,12 +13,14 @@ use chatty_protocol::types::message_style::Manner;
 
 use crate::account::invitations::run_invitations;
 use crate::account::user_commands::AccountCommand;
+use crate::attention::sending::SendOptions;
 use crate::commands::grammar::{self, ParsedInput};
 use crate::commands::moderation::run_moderation;
 use crate::commands::rooms::{rename_room, run_new_room};
 use crate::commands::{help, restrictions, typed};
 use crate::messages::actions::{delete_entry, pin_entry, pinned_text, react, show_link};
 use crate::messages::thread::load_older_replies;
+use crate::model::PollAction;
 use crate::model::{Action, ConversationId, EntryKind, Request};
 use crate::preferences::commands::highlight;
 use crate::reading::send_marks;
@@ -48,7 +50,7 @@ impl View {
                 if text.starts_with('/')
                     && !self.composer.draft(&self.conversations).starts_with('/')
                 {
-                    self.load_apps();
+                    self.apps.load(&mut self.session);
                 }
                 self.typists.on_draft_typed(
                     &text,
@@ -94,13 +96,25 @@ impl View {
                 self.preferences.mute(conv, Switch::Off, &mut self.conversations, &mut self.session)
             }
             Action::TestPush => self.push.send_test(&mut self.session),
-            Action::Apps(action) => self.act_on_app(action),
+            Action::Apps(action) => {
+                self.apps.act(action, &mut self.conversations, &mut self.session)
+            }
             Action::Plans(action) => self.act_on_plans(action),
-            Action::Poll(action) => self.act_on_poll(action),
-            Action::Reports(action) => self.act_on_reports(action),
+            Action::Poll(PollAction::Create(question, options, is_multiple)) => {
+                self.send_poll(&question, &options, is_multiple)
+            }
+            Action::Poll(action) => self.polls.act(action, &self.conversations, &mut self.session),
+            Action::Reports(action) => self.reports.act(action, &mut self.session),
             Action::Link(action) => self.act_on_link(action),
             Action::UserGroups(action) => self.act_on_user_groups(action),
-            Action::Call(action) => self.act_on_call(action),
+            Action::Call(action) => {
+                if let Some((conv, text)) =
+                    self.calls.announcement(&action, &self.conversations, &self.session)
+                {
+                    self.send_part(conv, &text, SendOptions::default(), None);
+                }
+                self.calls.act(action, &mut self.session);
+            }
             Action::LoadPushKey => self.push.load_key(),
             Action::SubscribePush(endpoint, p256dh, auth) => {
                 self.push.subscribe(&endpoint, &p256dh, &auth);

@@ -47,10 +47,10 @@ impl View {
             search: self.search.render(&self.preferences),
             clock_ms: self.session.clock_ms(),
             push: self.push.render(&self.session),
-            calls: self.render_calls(),
-            apps: self.render_apps(),
-            plans: self.render_plans(),
-            reports: self.render_reports(),
+            calls: self.calls.render(&self.preferences, &self.conversations, &self.session),
+            apps: self.apps.render(&self.composer, &self.conversations),
+            plans: self.plans.render(&self.messages, &self.conversations, &self.session),
+            reports: self.reports.render(&self.messages, &self.session),
             email: self.account.state().email.clone(),
             user_groups: self.user_groups.clone(),
             uploads: self.files.render_uploads(),
@@ -284,7 +284,7 @@ impl View {
             rich_text: entry.markup.as_ref().and_then(|markup| markup.rich_spans(matcher)),
             unformatted,
             pending,
-            app: super::apps::render_entry(entry),
+            app: crate::apps::render_entry(entry),
             groups: Some(groups).filter(|groups| !groups.is_empty()),
             file: self.files.render(conv, entry, &self.session),
             ..TimelineEntry::default()
@@ -296,7 +296,7 @@ impl View {
         self.add_message_details(conv, entry, &mut shown);
         self.add_attention(conv, entry, &mut shown);
         self.add_mentioned(entry, &mut shown);
-        self.add_poll(conv, entry, matcher, &mut shown);
+        self.polls.render(conv, entry, matcher, &mut shown, &self.session);
         self.add_links(entry, &mut shown);
         shown.reminder_ms = entry
             .message()

@@ -242,9 +242,11 @@ impl View {
                 self.account.on_directory(list.rooms);
                 self.account.mark_default_rooms(self.rooms.defaults());
             }
-            (RequestPurpose::ChangeApp, _) => self.on_app_changed(None),
+            (RequestPurpose::ChangeApp, _) => self.apps.on_changed(None, &mut self.session),
             (RequestPurpose::Plan(request), _) => self.on_plan_response(conv, request, None),
-            (RequestPurpose::Report(request), _) => self.on_report_response(request, None),
+            (RequestPurpose::Report(request), _) => {
+                self.reports.on_response(request, None, &mut self.session)
+            }
             (RequestPurpose::Vote(poll, choices), _) => self.polls.on_answered(poll, choices),
             (RequestPurpose::Quotation(message), answer) => {
                 self.quotations.on_read(message, Some(&answer), &self.session)
@@ -527,13 +529,17 @@ impl View {
             }
             RequestPurpose::Restrictions if is_too_old => return,
             RequestPurpose::Background => return,
-            RequestPurpose::Interaction(id) => return self.on_interaction_refused(id, failure),
-            RequestPurpose::ChangeApp => return self.on_app_changed(Some(failure)),
+            RequestPurpose::Interaction(id) => {
+                return self.apps.on_refused(id, failure, &mut self.conversations, &self.session);
+            }
+            RequestPurpose::ChangeApp => {
+                return self.apps.on_changed(Some(failure), &mut self.session);
+            }
             RequestPurpose::Plan(request) => {
                 return self.on_plan_response(conv, request, Some(failure));
             }
             RequestPurpose::Report(request) => {
-                return self.on_report_response(request, Some(failure));
+                return self.reports.on_response(request, Some(failure), &mut self.session);
             }
             RequestPurpose::Vote(poll, choices) => {
                 self.polls.on_answered(poll, choices);

@@ -8,6 +8,7 @@ use chatty_protocol::session::{Target, id_and_name};
 use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::message::{Extras, Reply};
 use chatty_protocol::types::message_style::Manner;
+use chatty_protocol::types::poll::Poll;
 
 use crate::attention::sending::{SendOptions, needs_recipients};
 use crate::commands::grammar::ParsedInput;
@@ -18,6 +19,7 @@ use crate::files::Destination;
 use crate::messages::thread::jump_to_latest_reply;
 use crate::model::{ConversationId, DeliveryState, EntryId, EntryKind, FileMessage};
 use crate::tr;
+use crate::translation::translate;
 use crate::view::View;
 
 impl View {
@@ -72,6 +74,14 @@ impl View {
             options.is_urgent = false;
         }
         true
+    }
+
+    pub(super) fn send_poll(&mut self, question: &str, options: &[String], is_multiple: bool) {
+        let Some(conv) = self.conversations.active_id() else { return };
+        match Poll::text(question, options, is_multiple) {
+            Ok(text) => _ = self.send_message(conv, &text),
+            Err(reason) => self.trouble(translate(&reason)),
+        }
     }
 
     /// Sends one message. With a file, the text is its caption.

@@ -95,7 +95,13 @@ impl View {
         if self.composer.awaits().is_some() && input != ParsedInput::Quit {
             return self.composer.submit_ahead();
         }
-        if self.submit_to_app(active, &draft) {
+        if self.apps.submit(
+            active,
+            &draft,
+            &mut self.composer,
+            &mut self.conversations,
+            &mut self.session,
+        ) {
             return;
         }
         if let ParsedInput::Text(_) | ParsedInput::Marked(..) = input

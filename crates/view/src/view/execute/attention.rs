@@ -57,7 +57,7 @@ impl View {
         match action {
             AttentionAction::Shown(shown) => self.attention.screen.set(shown),
             AttentionAction::OpenActivity(filter) => {
-                self.load_reports();
+                self.reports.load(&mut self.session);
                 self.search.close();
                 self.attention.panel = Some(Panel::new(filter, now));
             }

@@ -98,7 +98,13 @@ impl View {
                 )?;
                 react(id, qualified, Some(add), &mut self.conversations, &mut self.session);
             }
-            MessageCommand::Vote(choices) => self.vote_in_last_poll(conv, choices)?,
+            MessageCommand::Vote(choices) => self.polls.vote_in_last(
+                conv,
+                choices,
+                &self.preferences,
+                &self.conversations,
+                &mut self.session,
+            )?,
             MessageCommand::ClearReaction { emoji, words } => {
                 let qualified =
                     |emoji: &str| crate::emoji::lookup(emoji).unwrap_or(emoji).to_owned();

@@ -14,7 +14,9 @@ impl View {
     pub(in crate::view) fn render_activity(&self) -> Option<ActivityState> {
         let (items, panel) = (&self.attention.items, self.attention.panel.as_ref());
         self.session.has_activity().then(|| ActivityState {
-            unread: items.total() + self.due_plans() + self.reports.count(),
+            unread: items.total()
+                + self.plans.count_due(&self.messages, &self.conversations)
+                + self.reports.count(),
             panel: panel.map(|it| {
                 it.render(items, self.messages.deleted(), &self.preferences, &self.session)
             }),

@@ -14,15 +14,16 @@ use chatty_protocol::types::call::{
     CALLS_SINCE, CallEnd, Sending, Throttle, Viewing, announcement,
 };
 
-use super::View;
 use crate::account::NO_CONVERSATION;
-use crate::attention::sending::SendOptions;
+use crate::conversations::Conversations;
 use crate::conversations::state::room_of;
 use crate::model::{
     Author, CallAction, CallMedia, CallMember, CallOutcome, CallResponse, CallSummary, CallsState,
     ConversationId,
 };
+use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
+use crate::session::Session;
 use crate::tr;
 use crate::translation::translate;
 
@@ -30,8 +31,8 @@ use crate::translation::translate;
 const RING_MS: u64 = 45_000;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Calls {
-    is_wanted: bool,
+pub(crate) struct Calls {
+    pub(crate) is_wanted: bool,
     is_enabled: bool,
     attachment: u32,
     all: BTreeMap<RoomId, KnownCall>,
@@ -50,8 +51,29 @@ struct KnownCall {
     declined: Vec<AccountId>,
 }
 
+fn end_text(reason: CallEnd) -> Option<String> {
+    Some(match reason {
+        CallEnd::Moved => tr!("view-call-moved", "You have joined the call on another device."),
+        CallEnd::Removed => tr!("view-call-removed", "You no longer have access to this call."),
+        CallEnd::Disabled => tr!("view-call-disabled", "Calls have been turned off."),
+        CallEnd::NoAddress => tr!(
+            "view-call-no-address",
+            "This server has no address for calls. Tell your administrator."
+        ),
+        CallEnd::BadOffer => tr!(
+            "view-call-bad-offer",
+            "Calls don't work in this browser. Use Chrome, Edge or Firefox."
+        ),
+        _ => return None,
+    })
+}
+
+const fn sending(media: CallMedia) -> Sending {
+    Sending::new(media.has_voice, media.has_camera, media.has_screen)
+}
+
 impl Calls {
-    pub(super) fn on_refused(&mut self, attempt: u32, failure: &Failure) {
+    pub(crate) fn on_refused(&mut self, attempt: u32, failure: &Failure) {
         let outcome = if failure.is_certain() {
             CallOutcome::Ended(translate(failure))
         } else {
@@ -89,65 +111,29 @@ impl Calls {
             }
         }
     }
-}
 
-fn end_text(reason: CallEnd) -> Option<String> {
-    Some(match reason {
-        CallEnd::Moved => tr!("view-call-moved", "You have joined the call on another device."),
-        CallEnd::Removed => tr!("view-call-removed", "You no longer have access to this call."),
-        CallEnd::Disabled => tr!("view-call-disabled", "Calls have been turned off."),
-        CallEnd::NoAddress => tr!(
-            "view-call-no-address",
-            "This server has no address for calls. Tell your administrator."
-        ),
-        CallEnd::BadOffer => tr!(
-            "view-call-bad-offer",
-            "Calls don't work in this browser. Use Chrome, Edge or Firefox."
-        ),
-        _ => return None,
-    })
-}
-
-const fn sending(media: CallMedia) -> Sending {
-    Sending::new(media.has_voice, media.has_camera, media.has_screen)
-}
-
-impl View {
-    /// Adds the [calls](crate::Snapshot::calls) to snapshots.
-    #[must_use]
-    pub const fn with_calls(mut self) -> Self {
-        self.calls.is_wanted = true;
-        self
-    }
-
-    /// Whether this device is in a call, and so must notice a failure at once even if it is hidden.
-    pub const fn is_in_call(&self) -> bool {
-        self.calls.own.is_some()
-    }
-
-    pub(super) fn watch_calls(&mut self) {
-        self.calls.attachment += 1;
-        if self.calls.is_wanted && self.session.server_minor() >= Some(CALLS_SINCE) {
-            self.session.request_feature(
+    pub(crate) fn watch(&mut self, session: &mut Session) {
+        self.attachment += 1;
+        if self.is_wanted && session.server_minor() >= Some(CALLS_SINCE) {
+            session.request_feature(
                 NO_CONVERSATION,
                 RequestPurpose::Background,
                 &WatchCalls::default(),
             );
         } else {
-            self.calls.on_list(CallList::new(false, true, Vec::new()), self.session.me());
+            self.on_list(CallList::new(false, true, Vec::new()), session.me());
         }
     }
 
     /// Handles an update if it is about calls, and returns whether it was.
-    pub(super) fn on_call_update(&mut self, update: &Fact) -> bool {
+    pub(crate) fn on_update(&mut self, update: &Fact, session: &Session) -> bool {
         if let Some(list) = CallList::read(update) {
-            self.calls.on_list(list, self.session.me());
+            self.on_list(list, session.me());
         } else if let Some(CallConnection { attempt, answer, .. }) = CallConnection::read(update) {
             let ended = |reason| end_text(reason).map_or(CallOutcome::Failed, CallOutcome::Ended);
-            self.calls.respond(attempt, answer.map_or_else(ended, CallOutcome::Answer));
+            self.respond(attempt, answer.map_or_else(ended, CallOutcome::Answer));
         } else if let Some(CallDeclined { room, account, .. }) = CallDeclined::read(update) {
-            let known =
-                self.calls.all.get_mut(&room).filter(|known| !known.declined.contains(&account));
+            let known = self.all.get_mut(&room).filter(|known| !known.declined.contains(&account));
             known.into_iter().for_each(|known| known.declined.push(account));
         } else {
             return false;
@@ -155,90 +141,104 @@ impl View {
         true
     }
 
-    pub(super) fn act_on_call(&mut self, action: CallAction) {
-        let (me, background) = (self.session.me(), RequestPurpose::Background);
+    pub(crate) fn act(&mut self, action: CallAction, session: &mut Session) {
+        let (me, background) = (session.me(), RequestPurpose::Background);
         match action {
-            CallAction::Join { conversation, origin, device, media, attempt, offer } => {
+            CallAction::Join { conversation, device, media, attempt, offer, .. } => {
                 let room = room_of(conversation, me);
-                let resumed = self.calls.own.filter(|(own, _)| *own == room);
-                if resumed.is_none()
-                    && !self.calls.all.contains_key(&room)
-                    && self.conversations.read_only_reason(conversation).is_none()
-                {
-                    self.send_part(
-                        conversation,
-                        &announcement(&origin, room),
-                        SendOptions::default(),
-                        None,
-                    );
-                }
-                let (_, started_ms) = *self.calls.own.insert(resumed.unwrap_or((room, None)));
+                let resumed = self.own.filter(|(own, _)| *own == room);
+
+                let (_, started_ms) = *self.own.insert(resumed.unwrap_or((room, None)));
                 let request =
                     JoinCall::new(room, device, started_ms, sending(media), attempt, offer);
-                self.session.request_feature(
-                    NO_CONVERSATION,
-                    RequestPurpose::Call(attempt),
-                    &request,
-                );
+                session.request_feature(NO_CONVERSATION, RequestPurpose::Call(attempt), &request);
             }
             CallAction::Test { attempt, offer } => {
-                self.session.request_feature(
+                session.request_feature(
                     NO_CONVERSATION,
                     RequestPurpose::Call(attempt),
                     &TestCall::new(attempt, offer),
                 );
             }
             CallAction::Update { media, screen, cameras, is_large } => {
-                self.calls
-                    .response
+                self.response
                     .take_if(|response| matches!(response.outcome, CallOutcome::Answer(_)));
                 let mut viewing = Viewing::default();
                 (viewing.screen, viewing.is_large) = (screen, is_large);
                 viewing.cameras.iter_mut().zip(cameras).for_each(|(slot, account)| *slot = account);
-                self.session.request_feature(
+                session.request_feature(
                     NO_CONVERSATION,
                     background,
                     &UpdateCall::new(sending(media), viewing),
                 );
             }
             CallAction::Leave => {
-                (self.calls.own, self.calls.response) = (None, None);
-                self.session.request_feature(NO_CONVERSATION, background, &LeaveCall::default());
+                (self.own, self.response) = (None, None);
+                session.request_feature(NO_CONVERSATION, background, &LeaveCall::default());
             }
             CallAction::Decline(conversation) => {
                 let room = room_of(conversation, me);
-                self.calls.all.entry(room).and_modify(|known| known.was_answered = true);
-                self.session.request_feature(NO_CONVERSATION, background, &DeclineCall::new(room));
+                self.all.entry(room).and_modify(|known| known.was_answered = true);
+                session.request_feature(NO_CONVERSATION, background, &DeclineCall::new(room));
             }
-            CallAction::Open(room) => self.calls.linked = room.parse().ok(),
+            CallAction::Open(room) => self.linked = room.parse().ok(),
         }
     }
 
-    pub(super) fn open_linked_call(&mut self) {
-        if let Some(conversation) =
-            self.calls.linked.and_then(|room| self.conversations.in_room(room, &self.session))
-        {
-            (self.calls.linked, self.changed) = (None, true);
-            self.go_to(conversation);
-        }
+    /// The conversation of a link to a call, once it is listed.
+    pub(crate) fn take_linked(
+        &mut self,
+        conversations: &Conversations,
+        session: &Session,
+    ) -> Option<ConversationId> {
+        let conversation = conversations.in_room(self.linked?, session)?;
+        self.linked = None;
+        Some(conversation)
     }
 
-    fn rings(&self, conversation: ConversationId, known: &KnownCall) -> bool {
+    pub(crate) const fn is_in_call(&self) -> bool {
+        self.own.is_some()
+    }
+
+    /// The message that must precede an action, if that starts a call.
+    pub(crate) fn announcement(
+        &self,
+        action: &CallAction,
+        conversations: &Conversations,
+        session: &Session,
+    ) -> Option<(ConversationId, String)> {
+        let CallAction::Join { conversation, origin, .. } = action else { return None };
+        let room = room_of(*conversation, session.me());
+        let is_new = self.own.is_none_or(|(own, _)| own != room) && !self.all.contains_key(&room);
+        let can_post = conversations.read_only_reason(*conversation).is_none();
+        (is_new && can_post).then(|| (*conversation, announcement(origin, room)))
+    }
+
+    fn rings(
+        conversation: ConversationId,
+        known: &KnownCall,
+        preferences: &Preferences,
+        session: &Session,
+    ) -> bool {
         let is_direct = conversation.is_group_conversation()
             || matches!(conversation, ConversationId::Person(_));
-        let is_calling =
-            |it: &CallParticipant| !it.is_lost && !self.preferences.is_ignored(it.account);
+        let is_calling = |it: &CallParticipant| !it.is_lost && !preferences.is_ignored(it.account);
         is_direct
             && !known.was_answered
-            && !known.declined.contains(&self.session.me())
+            && !known.declined.contains(&session.me())
             && known.call.participants.iter().any(is_calling)
-            && !self.preferences.is_silenced(conversation, &self.session)
-            && !self.preferences.notifications.is_quiet(&self.session)
+            && !preferences.is_silenced(conversation, session)
+            && !preferences.notifications.is_quiet(session)
     }
 
-    pub(super) fn render_calls(&self) -> CallsState {
+    pub(crate) fn render(
+        &self,
+        preferences: &Preferences,
+        conversations: &Conversations,
+        session: &Session,
+    ) -> CallsState {
         let member = |it: &CallParticipant| CallMember {
-            user: Author::new(it.account, &it.nick, it.account == self.session.me()),
+            user: Author::new(it.account, &it.nick, it.account == session.me()),
             speaker: it.speaker,
             can_speak: it.can_speak,
             media: CallMedia {
@@ -256,22 +256,24 @@ impl View {
         };
         let summary = |known: &KnownCall| {
             let Call { room, started_ms, ref participants, .. } = known.call;
-            let conversation = self.conversations.in_room(room, &self.session)?;
+            let conversation = conversations.in_room(room, session)?;
             let rings_until_ms = Some(started_ms.saturating_add(RING_MS));
             Some(CallSummary {
                 conversation,
                 started_ms,
-                rings_until_ms: rings_until_ms
-                    .filter(|ms| self.session.clock_ms() < *ms && self.rings(conversation, known)),
+                rings_until_ms: rings_until_ms.filter(|ms| {
+                    session.clock_ms() < *ms
+                        && Self::rings(conversation, known, preferences, session)
+                }),
                 members: participants.iter().map(member).collect(),
                 declined: known.declined.clone(),
             })
         };
         CallsState {
-            is_enabled: self.calls.is_enabled,
-            attachment: self.session.client().server().map(|_| self.calls.attachment),
-            calls: self.calls.all.values().filter_map(summary).collect(),
-            connection: self.calls.response.clone(),
+            is_enabled: self.is_enabled,
+            attachment: session.client().server().map(|_| self.attachment),
+            calls: self.all.values().filter_map(summary).collect(),
+            connection: self.response.clone(),
         }
     }
 }

@@ -16,9 +16,10 @@ use chatty_protocol::session::Fact;
 use chatty_protocol::time::Time;
 use chatty_protocol::types::button::{Button, ButtonStyle};
 
-use super::View;
 use crate::account::NO_CONVERSATION;
 use crate::commands::grammar::is_built_in;
+use crate::composer::Composer;
+use crate::conversations::Conversations;
 use crate::conversations::state::room_of;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{
@@ -26,6 +27,7 @@ use crate::model::{
     RequestStatus,
 };
 use crate::requests::RequestPurpose;
+use crate::session::Session;
 use crate::tr;
 use crate::translation::translate;
 
@@ -33,8 +35,8 @@ use crate::translation::translate;
 const ACKNOWLEDGEMENT_LIMIT: Duration = Duration::from_millis(INTERACTION_MS + 1000);
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Apps {
-    is_wanted: bool,
+pub(crate) struct Apps {
+    pub(crate) is_wanted: bool,
     all: Vec<AppInfo>,
     /// Whether the administration area shows them.
     is_shown: bool,
@@ -60,8 +62,27 @@ fn first_word(text: &str) -> (&str, &str) {
     (word, rest.trim())
 }
 
+fn clicks(entry: &RawEntry) -> impl Iterator<Item = (Click, &Button)> {
+    (0..=u8::MAX)
+        .map(|index| Click { entry: entry.id, index, edit: entry.edit })
+        .zip(&entry.buttons)
+}
+
+pub(crate) fn render_entry(entry: &RawEntry) -> Option<AppEntry> {
+    let button = |(click, button): (Click, &Button)| AppButton {
+        label: button.label.clone(),
+        is_primary: button.style == ButtonStyle::Primary,
+        is_dangerous: button.style == ButtonStyle::Danger,
+        question: Some(button.question.clone()).filter(|question| !question.is_empty()),
+        click,
+    };
+    let is_private = entry.private.is_some();
+    (is_private || !entry.buttons.is_empty())
+        .then(|| AppEntry { is_private, buttons: clicks(entry).map(button).collect() })
+}
+
 impl Apps {
-    pub(super) fn deadline(&self) -> Option<Time> {
+    pub(crate) fn deadline(&self) -> Option<Time> {
         self.pending.values().map(|(.., deadline)| *deadline).min()
     }
 
@@ -86,7 +107,7 @@ impl Apps {
         (name.is_some() || !apps.is_empty()).then_some(AppInput::Command(apps, command, text))
     }
 
-    pub(super) fn complete(&self, before: &str) -> impl Iterator<Item = String> {
+    pub(crate) fn complete(&self, before: &str) -> impl Iterator<Item = String> {
         let typed = before.strip_prefix('/').map(str::to_lowercase);
         let commands =
             self.all.iter().flat_map(|app| &app.commands).filter(|command| !is_built_in(command));
@@ -94,38 +115,10 @@ impl Apps {
             .filter(move |command| typed.as_ref().is_some_and(|typed| command.starts_with(typed)))
             .map(|command| format!("/{command}"))
     }
-}
 
-fn clicks(entry: &RawEntry) -> impl Iterator<Item = (Click, &Button)> {
-    (0..=u8::MAX)
-        .map(|index| Click { entry: entry.id, index, edit: entry.edit })
-        .zip(&entry.buttons)
-}
-
-pub(super) fn render_entry(entry: &RawEntry) -> Option<AppEntry> {
-    let button = |(click, button): (Click, &Button)| AppButton {
-        label: button.label.clone(),
-        is_primary: button.style == ButtonStyle::Primary,
-        is_dangerous: button.style == ButtonStyle::Danger,
-        question: Some(button.question.clone()).filter(|question| !question.is_empty()),
-        click,
-    };
-    let is_private = entry.private.is_some();
-    (is_private || !entry.buttons.is_empty())
-        .then(|| AppEntry { is_private, buttons: clicks(entry).map(button).collect() })
-}
-
-impl View {
-    /// Adds the commands of [apps](crate::Snapshot::apps).
-    #[must_use]
-    pub const fn with_apps(mut self) -> Self {
-        self.apps.is_wanted = true;
-        self
-    }
-
-    pub(super) fn load_apps(&mut self) {
-        if self.apps.is_wanted && self.session.server_minor() >= Some(APPS_SINCE) {
-            self.session.request_feature(
+    pub(crate) fn load(&mut self, session: &mut Session) {
+        if self.is_wanted && session.server_minor() >= Some(APPS_SINCE) {
+            session.request_feature(
                 NO_CONVERSATION,
                 RequestPurpose::Background,
                 &ListApps::default(),
@@ -134,26 +127,35 @@ impl View {
     }
 
     /// Handles an update if it is about apps, and returns whether it was.
-    pub(super) fn on_app_update(&mut self, update: &Fact) -> bool {
+    pub(crate) fn on_update(
+        &mut self,
+        update: &Fact,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) -> bool {
         if let Some(list) = AppList::read(update) {
-            self.apps.all = list.apps;
+            self.all = list.apps;
         } else if let Some(credentials) = AppCredentials::read(update) {
-            self.apps.environment = Some(credentials.environment());
+            self.environment = Some(credentials.environment());
         } else if let Some(handled) = InteractionHandled::read(update) {
-            self.apps.pending.remove(&handled.id);
+            self.pending.remove(&handled.id);
         } else if let Some(reply) = PrivateReply::read(update) {
-            self.show_private_reply(reply);
+            Self::show_private_reply(reply, conversations, session);
         } else {
             return false;
         }
         true
     }
 
-    fn show_private_reply(&mut self, reply: PrivateReply) {
-        let (id, time_ms) = (self.conversations.next_entry_id(), self.session.clock_ms());
-        let conv = self.conversations.in_room(reply.room, &self.session);
+    fn show_private_reply(
+        reply: PrivateReply,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        let (id, time_ms) = (conversations.next_entry_id(), session.clock_ms());
+        let conv = conversations.in_room(reply.room, session);
         let Some(timeline) =
-            conv.and_then(|conv| self.conversations.get_mut(&conv)).map(|it| &mut it.timeline)
+            conv.and_then(|conv| conversations.get_mut(&conv)).map(|it| &mut it.timeline)
         else {
             return;
         };
@@ -178,20 +180,24 @@ impl View {
     }
 
     /// Executes the draft if it is for an app, and returns whether it is. One that can't be sent stays.
-    pub(super) fn submit_to_app(&mut self, conv: ConversationId, draft: &str) -> bool {
-        let outcome = match self.apps.parse(draft) {
+    pub(crate) fn submit(
+        &mut self,
+        conv: ConversationId,
+        draft: &str,
+        composer: &mut Composer,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) -> bool {
+        let outcome = match self.parse(draft) {
             None => return false,
             Some(AppInput::Click(label)) => {
-                let entries = self
-                    .conversations
-                    .get(&conv)
-                    .into_iter()
-                    .flat_map(|it| it.timeline.newest_first());
+                let entries =
+                    conversations.get(&conv).into_iter().flat_map(|it| it.timeline.newest_first());
                 let found = entries
                     .flat_map(clicks)
                     .find(|(_, button)| button.label.to_lowercase() == label.to_lowercase());
                 match found.map(|(click, _)| click) {
-                    Some(click) => self.click(conv, click, false),
+                    Some(click) => self.click(conv, click, false, conversations, session),
                     None => Err(tr!(
                         "view-no-such-button",
                         "No message here has that button. Type /click and its label."
@@ -200,15 +206,14 @@ impl View {
             }
             Some(AppInput::Command(apps, command, text)) => match apps[..] {
                 [app] => {
-                    let (account, name, room, text) = (
-                        app.app,
-                        app.name.clone(),
-                        room_of(conv, self.session.me()),
-                        text.to_owned(),
-                    );
-                    self.interact(conv, name, |trigger| {
-                        UseCommand::new(trigger, account, room, command, text)
-                    })
+                    let (account, name, room, text) =
+                        (app.app, app.name.clone(), room_of(conv, session.me()), text.to_owned());
+                    self.interact(
+                        conv,
+                        name,
+                        |trigger| UseCommand::new(trigger, account, room, command, text),
+                        session,
+                    )
                 }
                 _ => Err(tr!(
                     "view-app-command-usage",
@@ -217,10 +222,8 @@ impl View {
             },
         };
         match outcome {
-            Ok(()) => {
-                self.composer.set_draft(String::new(), &mut self.conversations, &self.session)
-            }
-            Err(text) => self.show_note(conv, EntryKind::Error, text),
+            Ok(()) => composer.set_draft(String::new(), conversations, session),
+            Err(text) => conversations.show_note(conv, EntryKind::Error, text, session),
         }
         true
     }
@@ -230,19 +233,20 @@ impl View {
         conv: ConversationId,
         click: Click,
         is_confirmed: bool,
+        conversations: &Conversations,
+        session: &mut Session,
     ) -> Result<(), String> {
         let changed = || {
             tr!("view-button-changed", "That message has changed. Read it again before you click.")
         };
-        let entry = self
-            .conversations
+        let entry = conversations
             .get(&conv)
             .and_then(|it| it.timeline.get(click.entry))
             .ok_or_else(changed)?;
         let (_, button) = clicks(entry).find(|(it, _)| *it == click).ok_or_else(changed)?;
         if !button.question.is_empty()
             && !is_confirmed
-            && self.apps.confirming.replace(click) != Some(click)
+            && self.confirming.replace(click) != Some(click)
         {
             return Err(tr!(
                 "view-button-confirm",
@@ -250,16 +254,16 @@ impl View {
                 question = button.question
             ));
         }
-        self.apps.confirming = None;
+        self.confirming = None;
         let source = match (&entry.private, entry.message()) {
             (Some(reply), _) => ButtonSource::Private(reply.clone()),
             (None, message) => ButtonSource::Message(
-                message.ok_or_else(changed)?.in_room(room_of(conv, self.session.me())),
+                message.ok_or_else(changed)?.in_room(room_of(conv, session.me())),
                 click.edit,
             ),
         };
         let name = entry.who.as_ref().map(|(_, nick)| nick.clone()).unwrap_or_default();
-        self.interact(conv, name, |trigger| ClickButton::new(trigger, source, click.index))
+        self.interact(conv, name, |trigger| ClickButton::new(trigger, source, click.index), session)
     }
 
     fn interact<F: Feature>(
@@ -267,15 +271,16 @@ impl View {
         conv: ConversationId,
         name: String,
         request: impl FnOnce(Trigger) -> F,
+        session: &mut Session,
     ) -> Result<(), String> {
         let offline = || tr!("view-app-offline", "You are not connected, so nothing was sent.");
         let (server, now_ms) =
-            (self.session.client().server().cloned().ok_or_else(offline)?, self.session.clock_ms());
+            (session.client().server().cloned().ok_or_else(offline)?, session.clock_ms());
         // All of the user's devices get the acknowledgement, so the number must differ from theirs.
-        let id = (self.apps.last_id + 1).max(now_ms * 1000);
-        self.apps.last_id = id;
-        self.apps.pending.insert(id, (conv, name, self.session.now() + ACKNOWLEDGEMENT_LIMIT));
-        self.session.request_feature(
+        let id = (self.last_id + 1).max(now_ms * 1000);
+        self.last_id = id;
+        self.pending.insert(id, (conv, name, session.now() + ACKNOWLEDGEMENT_LIMIT));
+        session.request_feature(
             conv,
             RequestPurpose::Interaction(id),
             &request(Trigger::new(id, server, now_ms + INTERACTION_MS)),
@@ -283,75 +288,97 @@ impl View {
         Ok(())
     }
 
-    pub(super) fn on_interaction_refused(&mut self, id: u64, failure: &Failure) {
-        if let Some((conv, ..)) = self.apps.pending.remove(&id) {
-            self.show_note(conv, EntryKind::Error, translate(failure));
+    pub(crate) fn on_refused(
+        &mut self,
+        id: u64,
+        failure: &Failure,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
+        if let Some((conv, ..)) = self.pending.remove(&id) {
+            conversations.show_note(conv, EntryKind::Error, translate(failure), session);
         }
     }
 
-    pub(super) fn expire_interactions(&mut self, now: Time) {
+    pub(crate) fn expire(
+        &mut self,
+        now: Time,
+        conversations: &mut Conversations,
+        session: &Session,
+    ) {
         for (_, (conv, name, _)) in
-            Vec::from_iter(self.apps.pending.extract_if(.., |_, (.., deadline)| *deadline <= now))
+            Vec::from_iter(self.pending.extract_if(.., |_, (.., deadline)| *deadline <= now))
         {
             let text = tr!(
                 "view-app-timeout",
                 "{name} didn't answer in time. It may have done it already, but won't do it later.",
                 name
             );
-            self.show_note(conv, EntryKind::Error, text);
+            conversations.show_note(conv, EntryKind::Error, text, session);
         }
     }
 
-    pub(super) fn act_on_app(&mut self, action: AppAction) {
-        match (action, self.conversations.active_id()) {
+    pub(crate) fn act(
+        &mut self,
+        action: AppAction,
+        conversations: &mut Conversations,
+        session: &mut Session,
+    ) {
+        match (action, conversations.active_id()) {
             (
                 ref action @ (AppAction::Click(click) | AppAction::ClickConfirmed(click)),
                 Some(conv),
             ) => {
-                if let Err(text) =
-                    self.click(conv, click, matches!(action, AppAction::ClickConfirmed(_)))
-                {
-                    self.show_note(conv, EntryKind::Error, text);
+                if let Err(text) = self.click(
+                    conv,
+                    click,
+                    matches!(action, AppAction::ClickConfirmed(_)),
+                    conversations,
+                    session,
+                ) {
+                    conversations.show_note(conv, EntryKind::Error, text, session);
                 }
             }
             (AppAction::Dismiss(entry), _) => {
-                let timeline = self.conversations.active_mut().map(|it| &mut it.timeline);
+                let timeline = conversations.active_mut().map(|it| &mut it.timeline);
                 timeline
                     .filter(|it| it.get(entry).is_some_and(|entry| entry.private.is_some()))
                     .and_then(|it| it.remove(entry));
             }
             (AppAction::Load, _) => {
-                self.apps.is_shown = true;
-                self.load_apps();
+                self.is_shown = true;
+                self.load(session);
             }
-            (AppAction::Create(name, commands, url), _) => self
-                .change_app(&CreateApp::new(name.trim().into(), AppSetup::parse(&commands, &url))),
+            (AppAction::Create(name, commands, url), _) => self.change(
+                &CreateApp::new(name.trim().into(), AppSetup::parse(&commands, &url)),
+                session,
+            ),
             (AppAction::Change(app, commands, url), _) => {
-                self.change_app(&ChangeApp::new(app, AppSetup::parse(&commands, &url)))
+                self.change(&ChangeApp::new(app, AppSetup::parse(&commands, &url)), session)
             }
-            (AppAction::AddTo(app, conv), _) => self.change_app(&AddMember::new(
-                room_of(conv, self.session.me()),
-                UserRef::Account(app),
-            )),
-            (AppAction::ReplaceTokens(app), _) => self.change_app(&ReplaceAppTokens::new(app)),
-            (AppAction::Remove(app), _) => self.change_app(&RemoveApp::new(app)),
-            (AppAction::Close, _) => (self.apps.environment, self.apps.status) = Default::default(),
+            (AppAction::AddTo(app, conv), _) => self.change(
+                &AddMember::new(room_of(conv, session.me()), UserRef::Account(app)),
+                session,
+            ),
+            (AppAction::ReplaceTokens(app), _) => self.change(&ReplaceAppTokens::new(app), session),
+            (AppAction::Remove(app), _) => self.change(&RemoveApp::new(app), session),
+            (AppAction::Close, _) => (self.environment, self.status) = Default::default(),
             (AppAction::Click(_) | AppAction::ClickConfirmed(_), None) => {}
         }
     }
 
-    fn change_app(&mut self, request: &impl Feature) {
-        self.apps.status = RequestStatus::Pending;
-        self.session.request_feature(NO_CONVERSATION, RequestPurpose::ChangeApp, request);
+    fn change(&mut self, request: &impl Feature, session: &mut Session) {
+        self.status = RequestStatus::Pending;
+        session.request_feature(NO_CONVERSATION, RequestPurpose::ChangeApp, request);
     }
 
-    pub(super) fn on_app_changed(&mut self, failure: Option<&Failure>) {
-        self.apps.status = failure
+    pub(crate) fn on_changed(&mut self, failure: Option<&Failure>, session: &mut Session) {
+        self.status = failure
             .map_or(RequestStatus::Done, |failure| RequestStatus::Failed(translate(failure)));
-        self.load_apps();
+        self.load(session);
     }
 
-    pub(super) fn render_apps(&self) -> AppsState {
+    pub(crate) fn render(&self, composer: &Composer, conversations: &Conversations) -> AppsState {
         let summary = |app: &AppInfo| {
             let details = app.details.clone()?;
             Some(AppSummary {
@@ -368,14 +395,14 @@ impl View {
                 refusal: details.refusal,
             })
         };
-        let draft_recipient = match self.apps.parse(self.composer.draft(&self.conversations)) {
+        let draft_recipient = match self.parse(composer.draft(conversations)) {
             Some(AppInput::Command(apps, ..)) if apps.len() == 1 => Some(apps[0].name.clone()),
             _ => None,
         };
         AppsState {
-            apps: self.apps.is_shown.then(|| self.apps.all.iter().filter_map(summary).collect()),
-            status: self.apps.status.clone(),
-            environment: self.apps.environment.clone(),
+            apps: self.is_shown.then(|| self.all.iter().filter_map(summary).collect()),
+            status: self.status.clone(),
+            environment: self.environment.clone(),
             draft_recipient,
         }
     }

@@ -14,14 +14,15 @@ use chatty_protocol::features::moderation::reports::{
 use chatty_protocol::features::timeline::annotations::DeleteMessage;
 use chatty_protocol::session::{Fact, by_id};
 
-use super::View;
 use crate::account::NO_CONVERSATION;
+use crate::messages::Messages;
 use crate::messages::link;
 use crate::model::{
     Author, ReportAction, ReportRecipients, ReportSummary, ReportedMessage, ReportsState,
     RequestStatus,
 };
 use crate::requests::{ReportRequest, RequestPurpose};
+use crate::session::Session;
 use crate::translation::translate;
 
 const RECIPIENTS: [(Recipients, ReportRecipients); 3] = [
@@ -31,8 +32,8 @@ const RECIPIENTS: [(Recipients, ReportRecipients); 3] = [
 ];
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Reports {
-    is_wanted: bool,
+pub(crate) struct Reports {
+    pub(crate) is_wanted: bool,
     /// `None` until a server has listed them.
     received: Option<Vec<Report>>,
     /// The queue's messages that the user has deleted. They need not be in the room to see that.
@@ -50,82 +51,68 @@ pub(super) struct Reports {
 }
 
 impl Reports {
-    pub(super) fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         *self = Self { is_wanted: self.is_wanted, ..Self::default() };
     }
 
     /// How many messages are in the queue.
-    pub(super) fn count(&self) -> u32 {
+    pub(crate) fn count(&self) -> u32 {
         let messages =
             BTreeSet::from_iter(self.received.iter().flatten().map(|report| report.message));
         u32::try_from(messages.len()).unwrap_or(0)
     }
-}
 
-impl View {
-    /// Adds [reports](crate::Snapshot::reports). It needs [Activity](Self::with_activity).
-    #[must_use]
-    pub const fn with_reports(mut self) -> Self {
-        self.reports.is_wanted = true;
-        self
-    }
-
-    pub(super) fn load_reports(&mut self) {
-        let reports = &mut self.reports;
-        reports.is_stale = reports.is_loading;
-        if reports.is_wanted
-            && !reports.is_loading
-            && self.session.server_minor() >= Some(REPORTS_SINCE)
-        {
-            reports.is_loading = true;
+    pub(crate) fn load(&mut self, session: &mut Session) {
+        self.is_stale = self.is_loading;
+        if self.is_wanted && !self.is_loading && session.server_minor() >= Some(REPORTS_SINCE) {
+            self.is_loading = true;
             let purpose = RequestPurpose::Report(ReportRequest::List);
-            self.session.request_feature(NO_CONVERSATION, purpose, &ListReports::default());
+            session.request_feature(NO_CONVERSATION, purpose, &ListReports::default());
         }
     }
 
     /// Handles an update if it is about reports, and returns whether it was.
-    pub(super) fn on_report_update(&mut self, update: &Fact) -> bool {
+    pub(crate) fn on_update(&mut self, update: &Fact, session: &mut Session) -> bool {
         if let Some(list) = reports::Reports::read(update) {
-            self.reports
-                .deleted
+            self.deleted
                 .retain(|message| list.reports.iter().any(|report| report.message == *message));
-            self.reports.received = Some(list.reports);
+            self.received = Some(list.reports);
         } else if let Some(found) = reports::ReportRecipients::read(update) {
-            if self.reports.prepared == Some(found.message) {
+            if self.prepared == Some(found.message) {
                 let known = |choice| {
                     RECIPIENTS.iter().find(|(sent, _)| sent == choice).map(|(_, shown)| *shown)
                 };
-                self.reports.choices = Some(found.choices.iter().filter_map(known).collect());
+                self.choices = Some(found.choices.iter().filter_map(known).collect());
             }
         } else if ReportsChanged::read(update).is_some() {
-            self.load_reports();
+            self.load(session);
         } else {
             if let Some(status) = AdministratorStatus::read(update)
-                && status.is_administrator != self.reports.is_administrator
+                && status.is_administrator != self.is_administrator
             {
-                self.reports.is_administrator = status.is_administrator;
-                self.load_reports();
+                self.is_administrator = status.is_administrator;
+                self.load(session);
             }
             return false;
         }
         true
     }
 
-    pub(super) fn act_on_reports(&mut self, action: ReportAction) {
+    pub(crate) fn act(&mut self, action: ReportAction, session: &mut Session) {
         match action {
             ReportAction::Prepare(link) => {
-                self.reports.prepared = link::parse(&link);
-                (self.reports.choices, self.reports.filing) = Default::default();
-                self.load_report_recipients();
+                self.prepared = link::parse(&link);
+                (self.choices, self.filing) = Default::default();
+                self.load_recipients(session);
             }
             ReportAction::File(choice, reason) => {
                 let recipients = RECIPIENTS.iter().find(|(_, shown)| *shown == choice);
-                let Some((message, (recipients, _))) = self.reports.prepared.zip(recipients) else {
+                let Some((message, (recipients, _))) = self.prepared.zip(recipients) else {
                     return;
                 };
-                self.reports.filing = RequestStatus::Pending;
+                self.filing = RequestStatus::Pending;
                 let purpose = RequestPurpose::Report(ReportRequest::File(message));
-                self.session.request_feature(
+                session.request_feature(
                     NO_CONVERSATION,
                     purpose,
                     &ReportMessage::new(message, *recipients, reason),
@@ -134,11 +121,7 @@ impl View {
             ReportAction::Delete(link) => {
                 let Some(Report { message, .. }) = self.start_handling(&link) else { return };
                 let purpose = RequestPurpose::Report(ReportRequest::Delete(message));
-                self.session.request_feature(
-                    NO_CONVERSATION,
-                    purpose,
-                    &DeleteMessage::new(message),
-                );
+                session.request_feature(NO_CONVERSATION, purpose, &DeleteMessage::new(message));
             }
             ReportAction::Kick(link) => {
                 let Some(Report { message, author: (_, nick), context, .. }) =
@@ -148,7 +131,7 @@ impl View {
                 };
                 let room = by_id(message.room, &context.room_name.unwrap_or_default());
                 let purpose = RequestPurpose::Report(ReportRequest::Handle(message));
-                self.session.request(
+                session.request(
                     NO_CONVERSATION,
                     purpose,
                     Ask::Kick { room, nick, reason: String::new() },
@@ -160,7 +143,7 @@ impl View {
                     return;
                 };
                 let suspend = Suspend { account, term: Term::ForGood, reason: String::new() };
-                self.session.request_feature(
+                session.request_feature(
                     NO_CONVERSATION,
                     RequestPurpose::Report(ReportRequest::Handle(message)),
                     &suspend,
@@ -169,64 +152,62 @@ impl View {
             ReportAction::Close(link) => {
                 let Some(Report { message, .. }) = self.start_handling(&link) else { return };
                 let purpose = RequestPurpose::Report(ReportRequest::Handle(message));
-                self.session.request_feature(NO_CONVERSATION, purpose, &CloseReports::new(message));
+                session.request_feature(NO_CONVERSATION, purpose, &CloseReports::new(message));
             }
         }
     }
 
     fn start_handling(&mut self, link: &str) -> Option<Report> {
-        self.reports.failure = None;
+        self.failure = None;
         let message = link::parse(link)?;
-        self.reports.received.iter().flatten().find(|report| report.message == message).cloned()
+        self.received.iter().flatten().find(|report| report.message == message).cloned()
     }
 
-    fn load_report_recipients(&mut self) {
-        if let Some(message) = self.reports.prepared {
+    fn load_recipients(&mut self, session: &mut Session) {
+        if let Some(message) = self.prepared {
             let purpose = RequestPurpose::Report(ReportRequest::Prepare(message));
-            self.session.request_feature(
-                NO_CONVERSATION,
-                purpose,
-                &GetReportRecipients::new(message),
-            );
+            session.request_feature(NO_CONVERSATION, purpose, &GetReportRecipients::new(message));
         }
     }
 
-    pub(super) fn on_report_response(&mut self, request: ReportRequest, failure: Option<&Failure>) {
+    pub(crate) fn on_response(
+        &mut self,
+        request: ReportRequest,
+        failure: Option<&Failure>,
+        session: &mut Session,
+    ) {
         let status = failure
             .map_or(RequestStatus::Done, |failure| RequestStatus::Failed(translate(failure)));
-        let is_prepared = |message| self.reports.prepared == Some(message);
+        let is_prepared = |message| self.prepared == Some(message);
         match request {
             ReportRequest::List => {
-                self.reports.is_loading = false;
-                if self.reports.is_stale {
-                    self.load_reports();
+                self.is_loading = false;
+                if self.is_stale {
+                    self.load(session);
                 }
             }
             ReportRequest::Prepare(message) if failure.is_some() && is_prepared(message) => {
-                self.reports.filing = status;
+                self.filing = status;
             }
             ReportRequest::File(message) if is_prepared(message) => {
-                self.reports.filing = status;
+                self.filing = status;
                 if failure.is_some() {
-                    self.load_report_recipients();
+                    self.load_recipients(session);
                 }
             }
             ReportRequest::Prepare(_) | ReportRequest::File(_) => {}
-            ReportRequest::Delete(message) if failure.is_none() => {
-                _ = self.reports.deleted.insert(message)
-            }
+            ReportRequest::Delete(message) if failure.is_none() => _ = self.deleted.insert(message),
             ReportRequest::Delete(message) | ReportRequest::Handle(message) => {
-                self.reports.failure = failure.map(|failure| (message, translate(failure)));
-                self.load_reports();
+                self.failure = failure.map(|failure| (message, translate(failure)));
+                self.load(session);
             }
         }
     }
 
-    pub(super) fn render_reports(&self) -> Option<ReportsState> {
-        let Reports { received, deleted, failure, choices, filing, .. } = &self.reports;
-        let user = |(account, nick): &(_, String)| {
-            Author::new(*account, nick, *account == self.session.me())
-        };
+    pub(crate) fn render(&self, messages: &Messages, session: &Session) -> Option<ReportsState> {
+        let Reports { received, deleted, failure, choices, filing, .. } = self;
+        let user =
+            |(account, nick): &(_, String)| Author::new(*account, nick, *account == session.me());
         let mut queue: Vec<ReportedMessage> = Vec::new();
         for Report { message, author, text, reporter, reason, at_ms, context, .. } in
             received.as_ref()?
@@ -242,7 +223,7 @@ impl View {
                 earlier.reports.push(summary);
                 continue;
             }
-            let is_deleted = deleted.contains(message) || self.messages.deleted().contains(message);
+            let is_deleted = deleted.contains(message) || messages.deleted().contains(message);
             queue.push(ReportedMessage {
                 link,
                 author: user(author),

@@ -9,65 +9,64 @@ use chatty_protocol::session::Fact;
 use chatty_protocol::types::message::Reaction;
 use chatty_protocol::types::text::{MentionMatcher, spans};
 
-use super::View;
 use crate::commands::messages::choose;
+use crate::conversations::Conversations;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{
     Author, ConversationId, EntryKind, PollAction, PollOption, PollSummary, TimelineEntry,
 };
+use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
+use crate::session::Session;
 use crate::tr;
-use crate::translation::translate;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Polls {
+pub(crate) struct Polls {
     /// The user's votes that no server has answered yet.
     pending: BTreeMap<Identity, u16>,
     /// The list that was requested last.
     voters: Option<Voters>,
 }
 
-impl Polls {
-    /// Handles an update if it is about polls, and returns whether it was.
-    pub(super) fn on_update(&mut self, update: &Fact) -> bool {
-        Voters::read(update).map(|voters| self.voters = Some(voters)).is_some()
-    }
-
-    pub(super) fn on_answered(&mut self, poll: Identity, choices: u16) {
-        self.pending.retain(|held, latest| (*held, *latest) != (poll, choices));
-    }
-}
-
 fn poll_of(entry: &RawEntry) -> Option<Poll<'_>> {
     Poll::parse(&entry.text).filter(|_| entry.kind == EntryKind::Message && entry.file.is_none())
 }
 
-impl View {
-    fn own_choices(&self, poll: Option<Identity>, entry: &RawEntry) -> u16 {
+impl Polls {
+    /// Handles an update if it is about polls, and returns whether it was.
+    pub(crate) fn on_update(&mut self, update: &Fact) -> bool {
+        Voters::read(update).map(|voters| self.voters = Some(voters)).is_some()
+    }
+
+    pub(crate) fn on_answered(&mut self, poll: Identity, choices: u16) {
+        self.pending.retain(|held, latest| (*held, *latest) != (poll, choices));
+    }
+
+    fn own_choices(&self, poll: Option<Identity>, entry: &RawEntry, session: &Session) -> u16 {
         let stored = || {
             entry
                 .notes
                 .votes
                 .iter()
                 .rev()
-                .fold(0, |all, option| all << 1 | u16::from(option.includes(self.session.me())))
+                .fold(0, |all, option| all << 1 | u16::from(option.includes(session.me())))
         };
-        poll.and_then(|poll| self.polls.pending.get(&poll).copied()).unwrap_or_else(stored)
+        poll.and_then(|poll| self.pending.get(&poll).copied()).unwrap_or_else(stored)
     }
 
-    pub(super) fn add_poll(
+    pub(crate) fn render(
         &self,
         conv: ConversationId,
         entry: &RawEntry,
         names: &MentionMatcher,
         shown: &mut TimelineEntry,
+        session: &Session,
     ) {
         let Some(poll) = poll_of(entry) else { return };
-        let (message, notes) =
-            (entry.message().map(|it| self.session.identity(conv, it)), &entry.notes);
+        let (message, notes) = (entry.message().map(|it| session.identity(conv, it)), &entry.notes);
         let (choices, listed) = (
-            self.own_choices(message, entry),
-            self.polls.voters.as_ref().filter(|it| Some(it.message) == message),
+            self.own_choices(message, entry, session),
+            self.voters.as_ref().filter(|it| Some(it.message) == message),
         );
         let option = |(nth, text): (usize, &&str)| {
             let current = notes.votes.get(nth);
@@ -88,7 +87,7 @@ impl View {
                 count: u32::try_from(current.map_or(0, Reaction::count)).unwrap_or(u32::MAX),
                 is_mine: choices >> nth & 1 == 1,
                 voters: users
-                    .map(|(user, nick)| Author::new(*user, nick, *user == self.session.me()))
+                    .map(|(user, nick)| Author::new(*user, nick, *user == session.me()))
                     .collect(),
             }
         };
@@ -105,45 +104,45 @@ impl View {
         });
     }
 
-    fn vote(&mut self, conv: ConversationId, poll: Identity, choices: u16) {
-        self.polls.pending.insert(poll, choices);
-        self.session.request_feature(
+    fn vote(&mut self, conv: ConversationId, poll: Identity, choices: u16, session: &mut Session) {
+        self.pending.insert(poll, choices);
+        session.request_feature(
             conv,
             RequestPurpose::Vote(poll, choices),
             &Vote::new(poll, choices),
         );
     }
 
-    pub(super) fn vote_in_last_poll(
+    pub(crate) fn vote_in_last(
         &mut self,
         conv: ConversationId,
         choices: u16,
+        preferences: &Preferences,
+        conversations: &Conversations,
+        session: &mut Session,
     ) -> Result<(), String> {
         let is_open = |_, entry: &RawEntry| poll_of(entry).is_some() && !entry.notes.is_closed;
-        let found = choose("", is_open, &self.preferences, &self.conversations, &self.session).ok();
+        let found = choose("", is_open, preferences, conversations, session).ok();
         let (_, message, _) = found
-            .and_then(|id| self.conversations.target(id))
+            .and_then(|id| conversations.target(id))
             .ok_or_else(|| tr!("view-no-open-poll", "There is no open poll here."))?;
-        self.vote(conv, self.session.identity(conv, message), choices);
+        self.vote(conv, session.identity(conv, message), choices, session);
         Ok(())
     }
 
-    pub(super) fn act_on_poll(&mut self, action: PollAction) {
-        let id = match action {
-            PollAction::Create(question, options, is_multiple) => {
-                return match (
-                    Poll::text(&question, &options, is_multiple),
-                    self.conversations.active_id(),
-                ) {
-                    (Ok(text), Some(conv)) => _ = self.send_message(conv, &text),
-                    (Err(reason), _) => self.show_in_active(EntryKind::Error, translate(&reason)),
-                    (_, None) => {}
-                };
-            }
-            PollAction::Toggle(id, _) | PollAction::Close(id) | PollAction::ListVoters(id) => id,
+    pub(crate) fn act(
+        &mut self,
+        action: PollAction,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        let (PollAction::Toggle(id, _) | PollAction::Close(id) | PollAction::ListVoters(id)) =
+            action
+        else {
+            return;
         };
-        let Some((conv, message, entry)) = self.conversations.target(id) else { return };
-        let (message, Some(poll)) = (self.session.identity(conv, message), poll_of(entry)) else {
+        let Some((conv, message, entry)) = conversations.target(id) else { return };
+        let (message, Some(poll)) = (session.identity(conv, message), poll_of(entry)) else {
             return;
         };
         match action {
@@ -152,17 +151,16 @@ impl View {
                 self.vote(
                     conv,
                     message,
-                    (self.own_choices(Some(message), entry) ^ 1 << nth) & kept,
+                    (self.own_choices(Some(message), entry, session) ^ 1 << nth) & kept,
+                    session,
                 );
             }
             PollAction::Close(_) => {
-                self.session.request_feature(conv, RequestPurpose::Quiet, &ClosePoll::new(message))
+                session.request_feature(conv, RequestPurpose::Quiet, &ClosePoll::new(message))
             }
-            PollAction::ListVoters(_) => self.session.request_feature(
-                conv,
-                RequestPurpose::Background,
-                &ListVoters::new(message),
-            ),
+            PollAction::ListVoters(_) => {
+                session.request_feature(conv, RequestPurpose::Background, &ListVoters::new(message))
+            }
             _ => {}
         }
     }

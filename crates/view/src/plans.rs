@@ -1,0 +1,382 @@
+//! Reminders, scheduled messages and the list of drafts. The servers only list plans, and this decides when one is due.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use chatty_protocol::client::Failure;
+use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::plans::{
+    self, CancelScheduled, Cancellation, ListPlans, PLANS_SINCE, PlansChanged, Reminder,
+    ScheduleMessage, Scheduled,
+};
+use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::session::{Fact, Target, by_id};
+use chatty_protocol::time::Time;
+
+use crate::conversations::Conversations;
+use crate::messages::Messages;
+use crate::preferences::Preferences;
+use crate::session::Session;
+
+use crate::account::NO_CONVERSATION;
+use crate::commands::grammar::password_at;
+use crate::conversations::entry_text;
+use crate::messages::link;
+use crate::model::{
+    ConversationId, DraftItem, EntryId, Notification, PlansState, ReminderItem, RequestStatus,
+    ScheduledItem,
+};
+use crate::requests::{PlanRequest, RequestPurpose};
+use crate::tr;
+use crate::translation::translate;
+
+/// A reminder that is older than this when it is first listed makes no notification.
+const NOTIFY_WITHIN_MS: u64 = 5 * 60_000;
+/// The longest wait for a reminder, because a computer that sleeps stops its timers.
+const WAIT_MAX_MS: u64 = 60_000;
+/// The first wait before an unconfirmed cancellation is repeated. It doubles, up to [`WAIT_MAX_MS`].
+const CONFIRM_WAIT_MS: u64 = 100;
+/// How much of a draft is listed.
+const DRAFT_CHARS_MAX: usize = 200;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Plans {
+    pub(crate) is_wanted: bool,
+    /// `None` until a server has listed them.
+    scheduled: Option<Vec<Scheduled>>,
+    reminders: Vec<(Identity, ReminderItem)>,
+    /// The due reminders of which the user has been told.
+    notified: BTreeSet<(Identity, u64)>,
+    check_at: Option<Time>,
+    is_loading: bool,
+    /// Whether they have changed since that request.
+    is_stale: bool,
+    status: RequestStatus,
+    may_still_be_sent: bool,
+    cancellation: Option<PendingCancellation>,
+    /// The view takes these after each input.
+    notifications: Vec<Notification>,
+}
+
+/// The latest cancellation. A server answers once a majority has it, so only a repetition can confirm it.
+#[derive(Clone, Debug)]
+struct PendingCancellation {
+    request: CancelScheduled,
+    wait_ms: u64,
+    repeat_at: Option<Time>,
+}
+
+fn conversation_of(scheduled: &Scheduled) -> ConversationId {
+    scheduled
+        .content
+        .to
+        .map_or(ConversationId::Room(scheduled.message.room), ConversationId::Person)
+}
+
+impl Plans {
+    pub(crate) fn deadline(&self) -> Option<Time> {
+        let repeat_at = self.cancellation.as_ref().and_then(|pending| pending.repeat_at);
+        self.check_at.into_iter().chain(repeat_at).min()
+    }
+
+    pub(crate) fn reset(&mut self) {
+        *self = Self { is_wanted: self.is_wanted, ..Self::default() };
+    }
+
+    pub(crate) fn reminder_ms(&self, message: Identity) -> Option<u64> {
+        self.reminders.iter().find(|(held, _)| *held == message).map(|(_, item)| item.at_ms)
+    }
+
+    pub(crate) fn take_notifications(&mut self) -> Vec<Notification> {
+        std::mem::take(&mut self.notifications)
+    }
+
+    pub(crate) fn clear_status(&mut self) {
+        self.status = RequestStatus::default();
+    }
+
+    pub(crate) fn on_response(
+        &mut self,
+        request: &PlanRequest,
+        failure: Option<&Failure>,
+        session: &mut Session,
+    ) {
+        if *request == PlanRequest::List {
+            self.is_loading = false;
+            if self.is_stale {
+                self.load(session);
+            }
+        } else {
+            self.status = failure
+                .map_or(RequestStatus::Done, |failure| RequestStatus::Failed(translate(failure)));
+        }
+    }
+
+    /// The conversation of the scheduled message with this link.
+    pub(crate) fn conversation(&self, link: &str) -> Option<ConversationId> {
+        self.find(link).map(conversation_of)
+    }
+
+    fn find(&self, link: &str) -> Option<&Scheduled> {
+        self.scheduled.iter().flatten().find(|it| Some(it.message) == link::parse(link))
+    }
+
+    pub(crate) fn load(&mut self, session: &mut Session) {
+        self.is_stale = self.is_loading;
+        if self.is_wanted && !self.is_loading && session.server_minor() >= Some(PLANS_SINCE) {
+            self.is_loading = true;
+            session.request_feature(
+                NO_CONVERSATION,
+                RequestPurpose::Plan(PlanRequest::List),
+                &ListPlans::default(),
+            );
+        }
+    }
+
+    /// Handles an update if it is about plans, and returns whether it was.
+    pub(crate) fn on_update(
+        &mut self,
+        update: &Fact,
+        preferences: &Preferences,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) -> bool {
+        if let Some(list) = plans::Plans::read(update) {
+            self.on_list(list, preferences, conversations, session);
+        } else if let Some(cancellation) = Cancellation::read(update) {
+            self.on_cancellation(cancellation.is_confirmed, session);
+        } else if PlansChanged::read(update).is_some() {
+            self.load(session);
+        } else {
+            return false;
+        }
+        true
+    }
+
+    fn on_cancellation(&mut self, is_confirmed: bool, session: &Session) {
+        self.may_still_be_sent = !is_confirmed;
+        if let Some(pending) = &mut self.cancellation {
+            let wait = Duration::from_millis(pending.wait_ms);
+            pending.repeat_at = (!is_confirmed).then(|| session.now() + wait);
+            pending.wait_ms = (2 * pending.wait_ms).min(WAIT_MAX_MS);
+        }
+    }
+
+    fn repeat_cancellation(&mut self, now: Time, session: &mut Session) {
+        if let Some(pending) = &mut self.cancellation
+            && pending.repeat_at.take_if(|at| *at <= now).is_some()
+        {
+            let purpose = RequestPurpose::Background;
+            session.request_feature(NO_CONVERSATION, purpose, &pending.request);
+        }
+    }
+
+    fn on_list(
+        &mut self,
+        list: plans::Plans,
+        preferences: &Preferences,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        let item = |Reminder { at_ms, line, room_name, .. }: Reminder| {
+            let (message, conversation) = (line.identity()?, session.conversation_of(&line)?);
+            let entry = entry_text::entry(EntryId::default(), &line, None)?;
+            let (name, author) = (
+                conversations.name_or(room_name, conversation, &line, session),
+                session.author_of(&entry)?,
+            );
+            let (link, time_ms, text) = (link::format(message), entry.time_ms, entry.preview());
+            Some((
+                message,
+                ReminderItem {
+                    at_ms,
+                    is_due: false,
+                    link,
+                    conversation,
+                    name,
+                    author,
+                    time_ms,
+                    text,
+                },
+            ))
+        };
+        self.reminders = list.reminders.into_iter().filter_map(item).collect();
+        let waited = self.scheduled.iter().flatten().filter(|it| it.failure.is_none());
+        let waited = BTreeSet::from_iter(waited.map(|it| it.message));
+        for failed in
+            list.scheduled.iter().filter(|it| it.failure.is_some() && waited.contains(&it.message))
+        {
+            self.notifications.push(Notification {
+                conversation: conversation_of(failed),
+                name: failed.name.clone(),
+                author: session.my_name().to_owned(),
+                text: tr!("view-scheduled-not-sent", "Your scheduled message was not sent."),
+                time_ms: session.clock_ms(),
+                ..Notification::default()
+            });
+        }
+        self.scheduled = Some(list.scheduled);
+        self.check_at = Some(session.now());
+        self.handle_timeout(preferences, session);
+    }
+
+    /// Marks the reminders that have become due, and repeats an unconfirmed cancellation. Returns whether any became due.
+    pub(crate) fn handle_timeout(
+        &mut self,
+        preferences: &Preferences,
+        session: &mut Session,
+    ) -> bool {
+        let (now, now_ms) = (session.now(), session.clock_ms());
+        self.repeat_cancellation(now, session);
+        if self.check_at.is_none_or(|at| now < at) {
+            return false;
+        }
+        let mut has_changed = false;
+        let notified = std::mem::take(&mut self.notified);
+        for (message, item) in self.reminders.iter_mut().filter(|(_, item)| item.at_ms <= now_ms) {
+            has_changed |= !std::mem::replace(&mut item.is_due, true);
+            self.notified.insert((*message, item.at_ms));
+            let is_news = !notified.contains(&(*message, item.at_ms))
+                && now_ms < item.at_ms + NOTIFY_WITHIN_MS;
+            if is_news && !preferences.notifications.is_quiet(session) {
+                self.notifications.push(Notification {
+                    conversation: item.conversation,
+                    name: item.name.clone(),
+                    author: item.author.label(),
+                    text: tr!("view-reminder", "Reminder: {text}", text = item.text),
+                    time_ms: item.at_ms,
+                    link: Some(item.link.clone()),
+                    ..Notification::default()
+                });
+            }
+        }
+        let next_ms = self
+            .reminders
+            .iter()
+            .filter(|(_, item)| !item.is_due)
+            .map(|(_, item)| item.at_ms)
+            .min();
+        self.check_at = next_ms.map(|at_ms| {
+            now + Duration::from_millis(at_ms.saturating_sub(now_ms).min(WAIT_MAX_MS))
+        });
+        has_changed
+    }
+
+    /// The reminders whose messages the user still has.
+    fn reminders(
+        &self,
+        messages: &Messages,
+        conversations: &Conversations,
+    ) -> impl Iterator<Item = &ReminderItem> {
+        let kept = self.reminders.iter().filter(|(message, item)| {
+            !messages.deleted().contains(message)
+                && conversations.removal_reason(item.conversation).is_none()
+        });
+        kept.map(|(_, item)| item)
+    }
+
+    /// How many plans need the user's attention.
+    pub(crate) fn count_due(&self, messages: &Messages, conversations: &Conversations) -> u32 {
+        let failed = self.scheduled.iter().flatten().filter(|it| it.failure.is_some()).count();
+        u32::try_from(
+            failed + self.reminders(messages, conversations).filter(|item| item.is_due).count(),
+        )
+        .unwrap_or(0)
+    }
+
+    pub(crate) fn change(
+        &mut self,
+        conv: ConversationId,
+        purpose: PlanRequest,
+        request: &impl Feature,
+        session: &mut Session,
+    ) {
+        self.status = RequestStatus::Pending;
+        session.request_feature(conv, RequestPurpose::Plan(purpose), request);
+    }
+
+    pub(crate) fn cancel(
+        &mut self,
+        link: &str,
+        replacement: Option<(String, u64)>,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        let Some(old) = self.find(link).cloned() else {
+            self.status = RequestStatus::Failed(tr!(
+                "view-scheduled-gone",
+                "That message no longer waits. It may have been sent."
+            ));
+            return;
+        };
+        let (conv, content) = (conversation_of(&old), &old.content);
+        let next = replacement.map(|(text, at_ms)| {
+            Box::new(ScheduleMessage::new(
+                target_of(conv, conversations),
+                text,
+                at_ms,
+                content.reply,
+                content.is_thread_only,
+            ))
+        });
+        // Its text would have nowhere to go if the new one were refused.
+        if next.is_some() && !conversations.contains_key(&conv) {
+            self.status = RequestStatus::Failed(tr!(
+                "view-scheduled-no-conversation",
+                "Open that conversation first, or copy the text."
+            ));
+            return;
+        }
+        let request = CancelScheduled::new(old.message, old.content.site);
+        self.change(conv, PlanRequest::Cancel(next), &request, session);
+        self.cancellation =
+            Some(PendingCancellation { request, wait_ms: CONFIRM_WAIT_MS, repeat_at: None });
+    }
+
+    pub(crate) fn render(
+        &self,
+        messages: &Messages,
+        conversations: &Conversations,
+        session: &Session,
+    ) -> Option<PlansState> {
+        let scheduled = self.scheduled.as_ref()?.iter().map(|it| ScheduledItem {
+            at_ms: it.message.mid.unix_ms(),
+            link: link::format(it.message),
+            conversation: conversation_of(it),
+            name: it.name.clone(),
+            text: it.content.text.clone(),
+            failure: it.failure.map(|reason| translate(&reason.text())),
+        });
+        let drafts = conversations.iter().flat_map(|(conv, conversation)| {
+            let threads = conversation
+                .thread_drafts
+                .iter()
+                .map(|(root, draft)| (Some(*root), draft.text.as_str()));
+            let all = [(None, conversation.lasting_draft())].into_iter().chain(threads);
+            all.filter(|(_, text)| !text.trim().is_empty() && password_at(text).is_none()).map(
+                |(root, text)| DraftItem {
+                    conversation: *conv,
+                    name: conversation.name.clone(),
+                    thread: root.map(|root| link::format(session.identity(*conv, root))),
+                    text: text.chars().take(DRAFT_CHARS_MAX).collect(),
+                },
+            )
+        });
+        Some(PlansState {
+            reminders: self.reminders(messages, conversations).cloned().collect(),
+            scheduled: scheduled.collect(),
+            drafts: drafts.collect(),
+            status: self.status.clone(),
+            may_still_be_sent: self.may_still_be_sent,
+        })
+    }
+}
+
+pub(crate) fn target_of(conv: ConversationId, conversations: &Conversations) -> Target {
+    match conv {
+        ConversationId::Room(room) => {
+            Target::Room(by_id(room, conversations.get(&conv).map_or("", |it| &it.name)))
+        }
+        ConversationId::Person(account) => Target::Account(account),
+    }
+}
