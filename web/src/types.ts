@@ -139,7 +139,8 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "open_by_name": string } | "next_unread"
   | { "leave": ConversationId }
   | { "mute": ConversationId }
-  | { "unmute": ConversationId } | "load_push_key" | "test_push"
+  | { "unmute": ConversationId }
+  | { "set_covered": boolean } | "load_push_key" | "test_push"
   | { "subscribe_push": [string, string, string] }
   | { "unsubscribe_push": string }
   | { "mark_read": EntryId } | "load_older" | "load_first_unread"
@@ -864,6 +865,8 @@ nick: string,
 role: Role,
 /** Whether they are online. */
 presence: Presence,
+/** See [`Author::tag`](super::Author::tag). */
+tag?: string,
 };
 
 export type MemberList = {
@@ -1139,6 +1142,14 @@ room: string | null,
 time_ms: number,
 /** Its text. */
 text: Array<TextSpan>,
+/** Its file. */
+file: FileSummary | null,
+/** Whether it is forwarded. The entry's text is then only the comment. */
+is_forward: boolean,
+/** What to show instead of a forwarded message that is not loaded. */
+placeholder: string | null,
+/** The URL in a forward without a mark, which may have been pasted from another chat. */
+url: string | null,
 };
 
 export type Quote = {
@@ -1527,7 +1538,7 @@ export type TextSpan = { "text": string }
   | { "labelled_link": {
 /** What to show. It contains no links. */
 label: Array<TextSpan>,
-/** The complete target. It starts with `http://`, `https://` or `mailto:`, or is `#` and a [`TimelineEntry::link`]. */
+/** The complete target. It starts with `http://`, `https://` or `mailto:`, or is `#` and a `TimelineEntry::link`. */
 url: string, } }
   | { "block_quote": Array<TextSpan> }
   | { "list": {
@@ -1649,11 +1660,15 @@ target?: Author,
 mentioned?: Array<Author>,
 /** Its buttons, if it has any or is an app's private reply. */
 app?: AppEntry,
+/** What it says in a few words, unless it is text. */
+summary?: string,
 /** Its poll. */
 poll?: PollSummary,
+/** Whether it says that a call has started. Its text then has the link to join. */
+is_call?: boolean,
 /** The preview of its first link. */
 preview?: PagePreviewCard,
-/** The message that it links to, if the view has [quotations](crate::View::with_plans). */
+/** The message that it forwards or links to, if the view has [quotations](crate::Capability::Quotations). */
 quotation?: Quotation,
 /** The user groups that it mentions. */
 groups?: Array<string>,

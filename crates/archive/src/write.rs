@@ -1,6 +1,6 @@
 //! Writes an export's folder.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, BufWriter, Seek as _, Write};
@@ -11,22 +11,29 @@ use chatty_protocol::event::{Body, Direct, Event, Msg};
 use chatty_protocol::features::room::export::RoomOutline;
 use chatty_protocol::features::room::export_details::{ExportDetails, ExportedUser};
 use chatty_protocol::id::{AccountId, ClusterId};
+use chatty_protocol::types::content::{Content, Kind};
 use chatty_protocol::types::file::{Attachment, Hash, safe_name, sniff};
 use chatty_protocol::types::message::{MessageRef, Reaction};
 use chatty_protocol::types::strings::hex;
 use serde::Serialize;
 
+use crate::additions::{Additions, ExportedContent, VOTE_EMOJI};
 use crate::record::{self, FILES_FOLDER, RECORDS_FILE, Record, RoomKind, Timestamp, VERSION};
-use chatty_protocol::types::poll::OPTIONS_MAX;
 
 /// The name of the records until the export is complete, so that half of one is never imported.
 const PARTIAL_RECORDS: &str = "export.jsonl.partial";
 /// The name of the file that is being written.
 const PARTIAL_FILE: &str = "file.partial";
 
-/// A vote is exported as a reaction with its option's number, which other chats can import too.
-const VOTE_EMOJI: [&str; OPTIONS_MAX] =
-    ["1️⃣", "2️⃣", "3️⃣", "4️⃣", "5️⃣", "6️⃣", "7️⃣", "8️⃣", "9️⃣", "🔟"];
+/// What no export has.
+const ALWAYS_LEFT_OUT: [&str; 4] = [
+    "credentials, invitations, apps and webhooks",
+    "administrators, moderators, user groups and the end dates of external members",
+    "settings, reports and the audit log",
+    "scheduled messages, reminders, saved messages and read positions",
+];
+
+const SUSPENSIONS: &str = "who is suspended, so check the list before you send invitations";
 
 /// The error for a page of history that is empty although more follows.
 pub const STILL_ERASING: &str =
@@ -109,6 +116,10 @@ pub struct Writer {
     users: BTreeMap<AccountId, record::User>,
     /// The pinned messages of the last room.
     pins: Vec<MessageRef>,
+    external: BTreeSet<AccountId>,
+    has_left_out_buttons: bool,
+    /// Whether the exporting user can't see who is suspended or deactivated.
+    lacks_suspensions: bool,
     summary: ExportSummary,
 }
 
@@ -129,16 +140,36 @@ impl Writer {
             history: BufWriter::new(tempfile::tempfile_in(folder)?),
             users: BTreeMap::new(),
             pins: Vec::new(),
+            external: BTreeSet::new(),
+            has_left_out_buttons: false,
+            lacks_suspensions: false,
             summary: ExportSummary::default(),
         };
         let header = record::Header { version: VERSION, source: crate::source_of(cluster) };
-        write(&mut writer.records, &Record::Export(header))?;
+        let additions = Additions {
+            left_out: ALWAYS_LEFT_OUT.map(String::from).into(),
+            ..Additions::default()
+        };
+        write(&mut writer.records, &additions, &Record::Export(header))?;
         Ok(writer)
     }
 
     /// What has been written so far.
     pub const fn summary(&self) -> ExportSummary {
         self.summary
+    }
+
+    /// Records that deactivated users may not be marked as such.
+    pub const fn leave_out_suspensions(&mut self) {
+        self.lacks_suspensions = true;
+    }
+
+    /// Tells the user what the export lacks, besides the restrictions of rooms.
+    pub fn left_out(&self) -> String {
+        let buttons = if self.has_left_out_buttons { "; apps' buttons" } else { "" };
+        let suspensions =
+            if self.lacks_suspensions { format!("; {SUSPENSIONS}") } else { String::new() };
+        format!("not in the export: {}{buttons}{suspensions}", ALWAYS_LEFT_OUT.join("; "))
     }
 
     /// Writes a conversation, which must precede its messages.
@@ -153,10 +184,17 @@ impl Writer {
     ) -> io::Result<()> {
         let members = self.user_ids(members);
         let name = room.name.clone().filter(|_| !details.is_direct);
+        let mut additions = Additions::default();
+        let (has_writers, has_restricted_users) = details.restrictions;
+        additions.left_out.extend(has_writers.then(|| "who can post".into()));
+        additions
+            .left_out
+            .extend(has_restricted_users.then(|| "who is banned or read-only".into()));
         self.pins = details.pins;
         self.summary.rooms += 1;
         write(
             &mut self.history,
+            &additions,
             &Record::Room(record::Room {
                 id: room.id.to_string(),
                 kind: match (&name, room.is_public) {
@@ -203,10 +241,35 @@ impl Writer {
         };
         let details = event.details();
         let annotations = details.annotations.clone().unwrap_or_default();
-        let votes =
-            VOTE_EMOJI.into_iter().zip(&annotations.notes.votes).filter(|(_, it)| it.count() > 0);
-        let reactions = votes.chain(annotations.reactions.iter().map(|it| (&*it.emoji, it)));
-        let reactions = reactions.map(|(emoji, it)| self.reaction(emoji, it, candidates)).collect();
+        let notes = annotations.notes;
+        let votes = VOTE_EMOJI.into_iter().zip(&notes.votes);
+        let mut reactions =
+            Vec::from_iter(votes.map(|(emoji, voters)| self.reaction(emoji, voters, candidates)));
+        let content = match Content::new(event.message_kind(), &text) {
+            Content::Text(text) => Kind::Text.mark_for(text).map(|_| ExportedContent::Text),
+            Content::Poll(_) => Some(ExportedContent::Poll {
+                votes: reactions.iter().map(|vote| vote.users.clone()).collect(),
+                closed: notes.is_closed,
+            }),
+            Content::Forward { original, .. } => Some(ExportedContent::Forward {
+                room: original.room.to_string(),
+                message: message_id(original.into()),
+            }),
+            Content::Call => Some(ExportedContent::Call),
+        };
+        reactions.retain(|vote| !vote.users.is_empty());
+        reactions.extend(
+            annotations
+                .reactions
+                .iter()
+                .map(|reaction| self.reaction(&reaction.emoji, reaction, candidates)),
+        );
+        let mut additions =
+            Additions { content, preview: notes.preview.map(|page| *page), ..Additions::default() };
+        if !details.buttons.is_empty() {
+            self.has_left_out_buttons = true;
+            additions.left_out.push("apps' buttons".into());
+        }
         let reference = MessageRef::new(event.actor, event.mid);
         let message = record::Message {
             room: event.room.to_string(),
@@ -227,7 +290,7 @@ impl Writer {
             ..Default::default()
         };
         self.summary.messages += 1;
-        write(&mut self.history, &Record::Message(message))
+        write(&mut self.history, &additions, &Record::Message(message))
     }
 
     fn reaction(
@@ -279,7 +342,7 @@ impl Writer {
         let user = self.users.entry(account).or_insert_with(|| record::User {
             id: account.to_string(),
             name: name.into(),
-            bot: account.is_webhook(),
+            bot: account.is_bot(),
             ..Default::default()
         });
         user.id.clone()
@@ -296,6 +359,7 @@ impl Writer {
     /// The write failed.
     pub fn profile(&mut self, user: ExportedUser, photo: Option<Vec<u8>>) -> io::Result<()> {
         let profile = user.profile;
+        self.external.extend(user.is_external.then_some(profile.account));
         let photo = if profile.photo.is_some() { self.image(photo)? } else { None };
         if let Some(record) = self.users.get_mut(&profile.account) {
             record.bot |= user.is_bot;
@@ -315,7 +379,11 @@ impl Writer {
     /// The write failed.
     pub fn emoji(&mut self, name: String, image: Option<Vec<u8>>) -> io::Result<()> {
         let Some(path) = self.image(image)? else { return Ok(()) };
-        write(&mut self.records, &Record::Emoji(record::Emoji { name, path, ..Default::default() }))
+        write(
+            &mut self.records,
+            &Additions::default(),
+            &Record::Emoji(record::Emoji { name, path, ..Default::default() }),
+        )
     }
 
     /// Saves a photo or an emoji and returns its path, or counts it as missing.
@@ -336,8 +404,15 @@ impl Writer {
     /// # Errors
     /// The write failed.
     pub fn finish(mut self) -> io::Result<ExportSummary> {
-        for user in self.users.into_values() {
-            write(&mut self.records, &Record::User(user))?;
+        for (account, user) in self.users {
+            let additions = Additions {
+                external: self.external.contains(&account),
+                left_out: Vec::from_iter(
+                    std::mem::take(&mut self.lacks_suspensions).then(|| SUSPENSIONS.to_owned()),
+                ),
+                ..Additions::default()
+            };
+            write(&mut self.records, &additions, &Record::User(user))?;
         }
         let mut history = self.history.into_inner()?;
         history.rewind()?;
@@ -351,8 +426,15 @@ impl Writer {
     }
 }
 
-fn write(to: &mut impl Write, record: &Record) -> io::Result<()> {
-    serde_json::to_writer(&mut *to, record)?;
+fn write(to: &mut impl Write, additions: &Additions, record: &Record) -> io::Result<()> {
+    #[derive(Serialize)]
+    struct Line<'a> {
+        #[serde(flatten)]
+        record: &'a Record,
+        #[serde(flatten)]
+        additions: &'a Additions,
+    }
+    serde_json::to_writer(&mut *to, &Line { record, additions })?;
     to.write_all(b"\n")
 }
 

@@ -11,8 +11,12 @@ use chatty_protocol::features::timeline::typing::Typing;
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::{Line, Target, by_id};
 use chatty_protocol::types::attention::{ACKNOWLEDGEMENT, Attention};
+use chatty_protocol::types::button::Button;
+use chatty_protocol::types::content::{Content, Kind};
 use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::message::{MessageRef, MessageUpdate, Reaction, Reply};
+use chatty_protocol::types::note::Notes;
+use chatty_protocol::types::poll::Poll;
 
 use crate::events::{Event, Message};
 
@@ -66,6 +70,11 @@ pub struct DetailedMessage {
     pub file: Option<Box<Attachment>>,
     /// Whether it is urgent, mentions the whole room, or stays in its thread.
     pub attention: Attention,
+    /// Its votes and its link preview.
+    pub notes: Notes,
+    /// Its buttons, if an app sent it.
+    pub buttons: Vec<Button>,
+    kind: Kind,
 }
 
 impl DetailedMessage {
@@ -90,7 +99,21 @@ impl DetailedMessage {
             replies: annotations.replies,
             file: details.file,
             attention: details.attention,
+            notes: annotations.notes,
+            buttons: details.buttons,
+            kind: entry.event.message_kind(),
         })
+    }
+
+    /// What it says.
+    #[doc(hidden)]
+    pub fn content(&self) -> Content<'_> {
+        Content::new(self.kind, &self.text)
+    }
+
+    /// Its question and options, if it is a poll.
+    pub fn poll(&self) -> Option<Poll<'_>> {
+        if let Content::Poll(poll) = self.content() { Some(poll) } else { None }
     }
 
     /// Its text without the label of its file, such as `[file: deck.jpg, 1.2 MB]`.

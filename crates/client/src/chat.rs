@@ -386,7 +386,8 @@ impl Chat {
     }
 
     /// Sends the request of a feature that was added after the first release.
-    async fn request_feature<F: Feature + Send + 'static>(
+    #[doc(hidden)]
+    pub async fn request_feature<F: Feature + Send + 'static>(
         &self,
         feature: F,
     ) -> Result<Answer, Failure> {

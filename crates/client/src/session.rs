@@ -3,6 +3,8 @@
 //! A front end reports what the user does ([`ViewSession::act`]), waits for updates ([`ViewSession::next`]) and draws
 //! [`ViewSession::snapshot`]. It needs no chat state of its own.
 
+mod details;
+
 use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -12,8 +14,8 @@ use chatty_protocol::session::Why;
 use chatty_protocol::time::Time;
 use chatty_protocol::types::file::Attachment;
 use chatty_view::{
-    AccountState, Action, Destination, EntryId, Notification, Snapshot, Upload, View, Viewport,
-    Visibility, view,
+    AccountState, Action, Capability, Destination, EntryId, Notification, Snapshot, Upload, View,
+    Viewport, Visibility, view,
 };
 
 use crate::chat::accounts::device_name;
@@ -22,6 +24,7 @@ use crate::chat::{ConnectError, Options, Prepared, prepare, seed};
 use crate::cluster::Cluster;
 use crate::driver::{Driver, Machine, Sockets, Step};
 use crate::private_files;
+use crate::session::details::Details;
 use crate::transfer::FileServers;
 use tokio::task::JoinHandle;
 
@@ -86,6 +89,7 @@ pub struct ViewSession {
     is_hidden: bool,
     /// The value of [`View::renewals`] when all copies of the account's file were last updated.
     renewals: u64,
+    details: Details,
 }
 
 /// The drafts file. It is written in the background, so that typing never waits for the disk.
@@ -152,10 +156,22 @@ impl ViewSession {
         .await
     }
 
+    /// Like [`Self::start`], with every capability but these. Call [`Self::load_details`] for what is shown.
+    ///
+    /// # Errors
+    /// As for [`Self::start`].
+    pub async fn start_with_all_except(
+        cluster: &Cluster,
+        options: Options,
+        excluded: &[Capability],
+    ) -> Result<Self, ConnectError> {
+        Self::start_with(cluster, options, |view| view.with_all_except(excluded)).await
+    }
+
     async fn start_with(
         cluster: &Cluster,
         options: Options,
-        configure: fn(View) -> View,
+        configure: impl FnOnce(View) -> View,
     ) -> Result<Self, ConnectError> {
         let Prepared { trust, account, config, outbox, learned } =
             prepare(cluster, &options).await?;
@@ -185,12 +201,26 @@ impl ViewSession {
             has_offered_password: false,
             is_hidden: false,
             renewals: 0,
+            details: Details::default(),
         })
     }
 
     /// Handles something that the user did.
     pub fn act(&mut self, action: Action) {
         self.driver.with(|view, now| view.handle(now, view::Input::Action(action)));
+    }
+
+    /// Loads the authors' profiles and the quoted messages of a snapshot. Returns whether any are on their way.
+    pub fn load_details(&mut self, snapshot: &Snapshot, notifications: &[Notification]) -> bool {
+        for action in self.details.missing(snapshot, notifications) {
+            self.act(action);
+        }
+        self.driver.machine().is_loading_details()
+    }
+
+    /// See [`View::label_author`](chatty_view::View::label_author).
+    pub fn label_author(&self, notification: &mut Notification) {
+        self.driver.machine().label_author(notification);
     }
 
     /// Shows a text to the user alone, in the active conversation.

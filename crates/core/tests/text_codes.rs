@@ -12,18 +12,10 @@ use chatty_core::types::audit::AuditAction;
 use sources::sources;
 
 /// The files that contain only texts from Rust.
-const RUST_FILES: [&str; 2] = ["server.ftl", "view.ftl"];
+const RUST_FILES: [&str; 3] = ["server.ftl", "summary.ftl", "view.ftl"];
 /// The IDs that are computed from tables, or sent as JSON.
-const COMPUTED: [&str; 8] = [
-    "push-file",
-    "push-call",
-    "push-reminder",
-    "push-not-sent",
-    "why-",
-    "chat-setting-",
-    "health-",
-    "view-help-",
-];
+const COMPUTED: [&str; 6] =
+    ["push-reminder", "push-not-sent", "why-", "chat-setting-", "health-", "view-help-"];
 
 /// A use of one of the macros.
 struct Call {

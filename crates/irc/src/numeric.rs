@@ -22,6 +22,7 @@ pub(crate) const RPL_WHOWASUSER: u16 = 314;
 pub(crate) const RPL_ENDOFWHO: u16 = 315;
 pub(crate) const RPL_ENDOFWHOIS: u16 = 318;
 pub(crate) const RPL_WHOISCHANNELS: u16 = 319;
+pub(crate) const RPL_WHOISSPECIAL: u16 = 320;
 pub(crate) const RPL_LIST: u16 = 322;
 pub(crate) const RPL_LISTEND: u16 = 323;
 pub(crate) const RPL_CHANNELMODEIS: u16 = 324;

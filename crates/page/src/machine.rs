@@ -167,11 +167,7 @@ impl Machine {
         let landing = DEFAULT_ROOM.to_owned();
         let offline = OfflineData::new(cache, left.is_some().then_some(changes));
         let mut view = View::new(view::Config { client, seed, landing, kept: drafts })
-            .with_activity()
-            .with_calls()
-            .with_apps()
-            .with_plans()
-            .with_reports()
+            .with_all_except(&[])
             .with_offline_data(&offline);
         if !visitor.device.is_empty() {
             view = view.on_device(visitor.device);

@@ -45,6 +45,7 @@ extern "C" {
 
 thread_local! {
     static TRANSLATOR: RefCell<Option<Function>> = const { RefCell::new(None) };
+    static SHORTCODES: RefCell<Option<Function>> = const { RefCell::new(None) };
 }
 
 /// Sets the function that formats the Fluent message with an ID, given its arguments as JSON. If it returns nothing,
@@ -58,6 +59,18 @@ pub fn set_translator(
     chatty_view::translation::set_translator(|id, args| {
         let translator = TRANSLATOR.with_borrow(Clone::clone)?;
         translator.call2(&JsValue::NULL, &id.into(), &text_arguments(args).into()).ok()?.as_string()
+    });
+}
+
+/// Sets the function that returns the emoji with a name.
+#[wasm_bindgen(js_name = setShortcodes)]
+pub fn set_shortcodes(
+    #[wasm_bindgen(unchecked_param_type = "(name: string) => string | undefined")] lookup: Function,
+) {
+    SHORTCODES.set(Some(lookup));
+    chatty_view::emoji::set_shortcodes(|name| {
+        let lookup = SHORTCODES.with_borrow(Clone::clone)?;
+        lookup.call1(&JsValue::NULL, &name.into()).ok()?.as_string()
     });
 }
 

@@ -167,6 +167,10 @@ mod chosen {
         ScheduledUnchecked = "scheduled-unchecked",
         /// A vote counts although its poll was closed before.
         LateVoteCounts = "late-vote-counts",
+        /// Reactions share their limit with votes and closings.
+        ReactionsDisplaceNotes = "reactions-displace-notes",
+        /// An edit can turn a text into a poll.
+        EditMakesPoll = "edit-makes-poll",
         /// A server that lacks an external member's record takes them for a full member.
         ExternalNeedsRecord = "external-needs-record",
         /// An external member can look up anyone.

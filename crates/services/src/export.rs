@@ -161,6 +161,7 @@ pub fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportErr
         step = request(config, ExportQuery::Step { after: Some(room.id) })?;
     }
     write_profiles_and_emoji(config, &mut writer)?;
+    spinner.suspend(|| print_err(writer.left_out()));
     Ok(writer.finish()?)
 }
 

@@ -2,6 +2,8 @@
 //!
 //! The WebAssembly build has no emoji data, so there these functions know no names. The web app loads its own on demand.
 
+use std::cell::Cell;
+
 /// The maximum number of completions.
 const COMPLETIONS_MAX: usize = 20;
 
@@ -21,6 +23,57 @@ pub fn lookup(typed: &str) -> Option<&'static str> {
     data::qualified(typed)
         .or_else(|| data::all().find(|found| found.name == name).map(|found| found.emoji))
         .or_else(|| data::by_unicode_name(&name.replace('_', " ")))
+}
+
+/// Returns the emoji with exactly this name.
+pub type Shortcodes = fn(name: &str) -> Option<String>;
+
+thread_local! {
+    static SHORTCODES: Cell<Shortcodes> = const { Cell::new(built_in) };
+}
+
+fn built_in(name: &str) -> Option<String> {
+    data::all().find(|found| found.name == name).map(|found| found.emoji.to_owned())
+}
+
+/// Sets the names that the views on this thread replace in outgoing text.
+pub fn set_shortcodes(shortcodes: Shortcodes) {
+    SHORTCODES.set(shortcodes);
+}
+
+/// Replaces each known `:name:`, unless it is in code, a word or an address, or follows a backslash.
+pub(crate) fn replace_shortcodes(text: &str) -> String {
+    let mut result = String::new();
+    let mut rest = text;
+    while let Some(at) = rest.find([':', '`']) {
+        result.push_str(&rest[..at]);
+        rest = &rest[at..];
+        let is_inside = result.ends_with(|c: char| c.is_alphanumeric() || "/=\\".contains(c));
+        if !is_inside && let Some((emoji, after)) = leading_shortcode(rest) {
+            result.push_str(&emoji);
+            rest = after;
+            continue;
+        }
+        let code = rest.trim_start_matches('`');
+        let length = match &rest[..rest.len() - code.len()] {
+            "" => 1,
+            fence => code.find(fence).map_or(rest.len(), |end| end + 2 * fence.len()),
+        };
+        result.push_str(&rest[..length]);
+        rest = &rest[length..];
+    }
+    result + rest
+}
+
+/// The emoji whose shortcode starts a text, and what follows it.
+fn leading_shortcode(text: &str) -> Option<(String, &str)> {
+    let text = text.strip_prefix(':')?;
+    let (name, rest) =
+        text.split_at(text.find(|c: char| !c.is_ascii_alphanumeric() && !"_+-".contains(c))?);
+    let after = rest
+        .strip_prefix(':')
+        .filter(|after| !name.is_empty() && !after.starts_with(char::is_alphanumeric))?;
+    Some((SHORTCODES.get()(name)?, after))
 }
 
 /// The emoji whose names contain this text, best match first, each once.
@@ -71,6 +124,23 @@ mod data {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn shortcodes_are_replaced_only_where_they_stand_alone() {
+        assert_eq!(replace_shortcodes(":tada::+1: (:tada:) `x` :tada:"), "🎉👍 (🎉) `x` 🎉");
+        for text in [
+            "`:tada:`",
+            "```\n:tada:",
+            "\\:tada:",
+            "a:tada:",
+            ":tada:b",
+            "https://a.org/:x:/",
+            "1:100:2",
+            ":ahoy: :",
+        ] {
+            assert_eq!(replace_shortcodes(text), text);
+        }
+    }
 
     #[test]
     fn names_and_unqualified_emoji_give_the_qualified_form() {

@@ -5,20 +5,24 @@ use std::collections::{BTreeSet, VecDeque};
 use chatty_protocol::client::Ticket;
 use chatty_protocol::features::members::member_list::WatchMembers;
 use chatty_protocol::features::timeline::conversations::{
-    ConversationKind, ConversationsUpdate, FollowAccount,
+    ConversationKind, ConversationsUpdate, FollowAccount, LastMessage,
 };
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::Why;
+use chatty_protocol::types::message_style::Manner;
+use chatty_protocol::types::summary;
 
 use crate::conversations::state::{ConversationStatus, room_of};
 use crate::conversations::topic::request_topic_event;
 use crate::conversations::{CONVERSATIONS_MAX, Conversations};
 use crate::model::ConversationId;
+use crate::model::author_label;
 use crate::offline::cache::LISTED_BY_CACHE;
 use crate::preferences::Preferences;
 use crate::reading::Reading;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::translation::translate;
 use crate::translation::translate_reason;
 use crate::view::Output;
 
@@ -164,7 +168,10 @@ impl Follower {
                 && is_wanted
                 && !preferences.notifications.is_quiet(session)
             {
-                reading.notify(conv, newest, outputs, conversations);
+                let nick = author_label(newest.account, &newest.nick);
+                let text =
+                    translate(&summary::from_english(&summary::plain(Manner::of(&newest.text).1)));
+                reading.notify(conv, LastMessage { nick, text, ..newest }, outputs, conversations);
             }
         }
         if !gone.is_empty() {

@@ -35,6 +35,7 @@ mod people;
 mod search;
 mod typing;
 mod push;
+mod quotations;
 mod reports;
 mod apps;
 mod calls;
@@ -42,7 +43,7 @@ mod polls;
 mod plans;
 pub mod offline;
 pub mod commands;
-mod markup;
+
 pub mod emoji;
 pub mod released;
 
@@ -50,7 +51,7 @@ pub use chatty_protocol::types::text::{self, Span};
 
 pub use files::Destination;
 pub use model::*;
-pub use view::{Config, Input, Output, View};
+pub use view::{Capability, Config, Input, Output, View};
 
 // The paths of the released types.
 pub use released as screen;

@@ -51,6 +51,7 @@ pub use attention::{
     ActivityFilter, ActivityItem, ActivityKind, ActivityPanel, ActivityState, AttentionAction,
     DoNotDisturb, NotificationSettings, ThreadPreview, Urgency,
 };
+pub(crate) use author::group_title;
 pub use author::{Author, author_label, author_tag};
 pub use call::{
     CallAction, CallMedia, CallMember, CallOutcome, CallResponse, CallSummary, CallsState,

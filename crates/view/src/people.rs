@@ -22,6 +22,7 @@ use self::images::Images;
 use self::profiles::Profiles;
 use crate::conversations::Conversations;
 use crate::messages::refresh::is_temporary;
+use crate::model::MemberList;
 use crate::model::{ConversationId, EntryKind, PeopleAction, PeopleState, Profile, ProfileStatus};
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
@@ -91,7 +92,7 @@ impl People {
         self.on_changed(session);
     }
 
-    fn can_fetch(&self, session: &Session) -> bool {
+    pub(crate) fn can_fetch(&self, session: &Session) -> bool {
         self.is_enabled && !self.is_server_too_old && session.client().server().is_some()
     }
 
@@ -217,6 +218,19 @@ impl People {
         let next = ends.chain(pauses.filter(|ms| *ms < u64::MAX)).filter(|end| *end > now_ms).min();
         self.expiry =
             next.map(|end| session.now() + Duration::from_millis(end - now_ms).min(TIMER_MAX));
+    }
+
+    /// Whether a user's profile is loaded, and is that of an external member.
+    pub(crate) fn is_external(&self, account: AccountId) -> bool {
+        self.profiles.get(account).is_some_and(|profile| profile.is_external)
+    }
+
+    /// Marks the external members in a list.
+    pub(crate) fn labelled(&self, mut list: MemberList) -> MemberList {
+        for member in &mut list.people {
+            member.is_external = self.is_external(member.account);
+        }
+        list
     }
 
     /// Every profile in memory. The current ones come first, and some may be repeated.

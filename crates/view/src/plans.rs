@@ -10,7 +10,7 @@ use chatty_protocol::features::timeline::plans::{
     ScheduleMessage, Scheduled,
 };
 use chatty_protocol::features::{Feature, Tell};
-use chatty_protocol::session::{Fact, Target, by_id};
+use chatty_protocol::session::{EXTENSIONS_SINCE, Fact, Target, by_id};
 use chatty_protocol::time::Time;
 
 use crate::conversations::Conversations;
@@ -209,7 +209,7 @@ impl Plans {
             self.notifications.push(Notification {
                 conversation: conversation_of(failed),
                 name: failed.name.clone(),
-                author: session.my_name().to_owned(),
+                author: "chatty".to_owned(),
                 text: tr!("view-scheduled-not-sent", "Your scheduled message was not sent."),
                 time_ms: session.clock_ms(),
                 ..Notification::default()
@@ -311,12 +311,15 @@ impl Plans {
         };
         let (conv, content) = (conversation_of(&old), &old.content);
         let next = replacement.map(|(text, at_ms)| {
-            Box::new(ScheduleMessage::new(
-                target_of(conv, conversations),
-                text,
-                at_ms,
-                content.reply,
-                content.is_thread_only,
+            Box::new(marked(
+                ScheduleMessage::new(
+                    target_of(conv, conversations),
+                    text,
+                    at_ms,
+                    content.reply,
+                    content.is_thread_only,
+                ),
+                session,
             ))
         });
         // Its text would have nowhere to go if the new one were refused.
@@ -378,5 +381,14 @@ pub(crate) fn target_of(conv: ConversationId, conversations: &Conversations) -> 
             Target::Room(by_id(room, conversations.get(&conv).map_or("", |it| &it.name)))
         }
         ConversationId::Person(account) => Target::Account(account),
+    }
+}
+
+/// Marks a message as text, if the server can read that.
+pub(crate) fn marked(request: ScheduleMessage, session: &Session) -> ScheduleMessage {
+    if session.server_minor() >= Some(EXTENSIONS_SINCE) {
+        request.marked_as_text()
+    } else {
+        request
     }
 }

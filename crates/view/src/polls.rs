@@ -6,15 +6,15 @@ use chatty_protocol::event::Identity;
 use chatty_protocol::features::Tell;
 use chatty_protocol::features::timeline::polls::{ClosePoll, ListVoters, Poll, Vote, Voters};
 use chatty_protocol::session::Fact;
+use chatty_protocol::types::content::Content;
+use chatty_protocol::types::markup::{Markup, Tables};
 use chatty_protocol::types::message::Reaction;
 use chatty_protocol::types::text::{MentionMatcher, spans};
 
 use crate::commands::messages::choose;
 use crate::conversations::Conversations;
 use crate::conversations::timeline::RawEntry;
-use crate::model::{
-    Author, ConversationId, EntryKind, PollAction, PollOption, PollSummary, TimelineEntry,
-};
+use crate::model::{Author, ConversationId, PollAction, PollOption, PollSummary, TimelineEntry};
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
@@ -29,7 +29,7 @@ pub(crate) struct Polls {
 }
 
 fn poll_of(entry: &RawEntry) -> Option<Poll<'_>> {
-    Poll::parse(&entry.text).filter(|_| entry.kind == EntryKind::Message && entry.file.is_none())
+    if let Content::Poll(poll) = entry.content() { Some(poll) } else { None }
 }
 
 impl Polls {
@@ -91,10 +91,12 @@ impl Polls {
                     .collect(),
             }
         };
-        // One that is not sent yet can still be corrected.
-        shown.can_edit &= message.is_none();
+
         shown.poll = Some(PollSummary {
-            question: spans(poll.question, names).into_iter().map(Into::into).collect(),
+            question: match Markup::parse(poll.question, Tables::None) {
+                Some(markup) => markup.spans(names),
+                None => spans(poll.question, names).into_iter().map(Into::into).collect(),
+            },
             options: poll.options.iter().enumerate().map(option).collect(),
             voters: notes.voters,
             is_multiple: poll.is_multiple,

@@ -31,6 +31,8 @@ const RESEND_WINDOW: Duration = Duration::from_secs(90);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reading {
     is_hidden: bool,
+    /// Whether a panel hides the timeline. An open thread may be that panel.
+    pub(crate) is_covered: bool,
     /// The lowest entry on screen, as last reported by the front end.
     lowest: Option<EntryId>,
     /// The conversation whose history is being fetched up to its first unread message.
@@ -228,7 +230,7 @@ impl Reading {
         }
     }
 
-    /// Notifies the user of a message once, unless they are looking at it.
+    /// Notifies the user of a message once, unless they are looking at it. Its nickname and text are ready to show.
     pub(crate) fn notify(
         &self,
         conv: ConversationId,
@@ -236,8 +238,8 @@ impl Reading {
         outputs: &mut VecDeque<Output>,
         conversations: &mut Conversations,
     ) {
-        let LastMessage { key, nick, text, time_ms, .. } = message;
-        if self.is_seen(conv, conversations) {
+        let LastMessage { key, account, nick, text, time_ms, .. } = message;
+        if self.is_seen(conv, conversations) && !self.is_covered {
             return;
         }
         let Some(conversation) = conversations.get_mut(&conv) else { return };
@@ -250,7 +252,8 @@ impl Reading {
             conversation: conv,
             name,
             author: nick,
-            text: crate::markup::plain(&text),
+            account: Some(account),
+            text,
             time_ms,
             ..Notification::default()
         }));

@@ -13,6 +13,7 @@ use chatty_protocol::features::moderation::reports::{
 };
 use chatty_protocol::features::timeline::annotations::DeleteMessage;
 use chatty_protocol::session::{Fact, by_id};
+use chatty_protocol::types::summary::from_english;
 
 use crate::account::NO_CONVERSATION;
 use crate::messages::Messages;
@@ -217,7 +218,7 @@ impl Reports {
                 reporter: user(reporter),
                 time_ms: *at_ms,
                 reason: reason.clone(),
-                text: text.clone(),
+                text: translate(&from_english(text)),
             };
             if let Some(earlier) = queue.iter_mut().find(|earlier| earlier.link == link) {
                 earlier.reports.push(summary);

@@ -19,6 +19,7 @@ use chatty_protocol::types::strings::name::fold;
 
 use crate::conversations::state::room_of;
 use crate::conversations::{CONVERSATIONS_MAX, Conversations};
+use crate::model::group_title;
 use crate::model::{Author, ConversationId, RequestStatus, RoomsState};
 use crate::requests::RequestPurpose;
 use crate::rooms::adding::Offer;
@@ -137,6 +138,15 @@ impl Rooms {
 
     pub(crate) fn added_by(&self, conv: ConversationId) -> Option<Author> {
         self.details.get(&conv)?.added_by.clone()
+    }
+
+    /// Replaces a generated name by what the user calls the conversation.
+    pub(crate) fn apply_title(&self, conv: ConversationId, name: &mut String, session: &Session) {
+        if let Some(others) =
+            self.group(conv, session).or_else(|| conv.is_group_conversation().then(Vec::new))
+        {
+            *name = group_title(&others);
+        }
     }
 
     /// The user's group conversation with exactly these others, whoever started it.

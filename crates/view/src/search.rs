@@ -5,18 +5,19 @@ mod query;
 use std::ops::Range;
 
 use chatty_protocol::client::{Failure, Ticket};
-use chatty_protocol::event::{Body, Direct, Identity, Msg};
+use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::search::{Search, SearchHit, SearchResults};
-use chatty_protocol::id::{Mid, RoomId};
+use chatty_protocol::id::RoomId;
 use chatty_protocol::session::Target;
 use chatty_protocol::time::Key;
-use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::message::Annotations;
 
 use crate::conversations::Conversations;
+use crate::conversations::entry_text;
+use crate::conversations::timeline::RawEntry;
 use crate::messages::copies::Deleted;
 use crate::messages::{MessageRequest, Messages, link};
-use crate::model::{Author, ConversationId, RequestStatus, SearchMatch, SearchState, TextSpan};
+use crate::model::{ConversationId, EntryId, RequestStatus, SearchMatch, SearchState, TextSpan};
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
@@ -53,11 +54,9 @@ struct OpenSearch {
 #[derive(Clone, Debug)]
 struct Hit {
     message: Identity,
-    edit: Option<Mid>,
+    entry: RawEntry,
     /// The parts of its text that matched, to find them again after an edit.
     words: Vec<String>,
-    /// Its file, whose label stays when the caption is edited.
-    file: Option<Box<Attachment>>,
     shown: SearchMatch,
 }
 
@@ -165,14 +164,13 @@ impl Searcher {
         let (Some(search), Some(edit)) = (&mut self.open, &annotations.edit) else {
             return false;
         };
-        let is_outdated = |hit: &Hit| hit.message == message && hit.edit < Some(edit.mid);
+        let is_outdated = |hit: &Hit| hit.message == message && hit.entry.edit < Some(edit.mid);
         let Some(at) = search.hits.iter().position(is_outdated) else { return false };
         let hit = &mut search.hits[at];
-        let text = hit.file.as_ref().map_or(edit.text.clone(), |file| file.text_with(&edit.text));
-        let found = hit.words.iter().flat_map(|word| text.match_indices(word.as_str()));
-        let mut matches = Vec::from_iter(found.map(|(start, word)| start..start + word.len()));
-        matches.sort_by_key(|range| range.start);
-        (hit.edit, hit.shown.excerpt) = (Some(edit.mid), excerpt(&text, &matches));
+        hit.entry.annotate(annotations);
+        let summary = hit.entry.summary();
+        let matches = find_words(&summary, &hit.words);
+        hit.shown.excerpt = excerpt(&summary, &matches);
         if matches.is_empty() && !hit.words.is_empty() {
             search.hits.remove(at);
         }
@@ -212,26 +210,32 @@ fn hit_of(
 ) -> Option<Hit> {
     let message = line.identity().filter(|message| !messages.deleted().contains(message))?;
     let conversation = session.conversation_of(&line)?;
-    let (Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. })) =
-        line.event.body()?
-    else {
-        return None;
-    };
+    let entry = entry_text::entry(EntryId::default(), &line, None)?;
+    let text = line.event.text()?;
+    let mut words = Vec::from_iter(
+        matches.iter().filter_map(|range| Some(text.get(range.clone())?.to_owned())),
+    );
+    words.sort();
+    words.dedup();
+    let summary = entry.summary();
+    let matches = if summary == text { matches } else { find_words(&summary, &words) };
     let shown = SearchMatch {
         link: link::format(message),
         conversation,
         name: conversations.name_or(room_name, conversation, &line, session),
-        author: Author::new(message.account, &nick, message.account == session.me()),
+        author: session.author_of(&entry)?,
         time_ms: line.event.wall_ms,
-        excerpt: excerpt(&text, &matches),
+        excerpt: excerpt(&summary, &matches),
     };
-    let mut words = Vec::from_iter(matches.into_iter().filter_map(|range| text.get(range)));
-    words.sort();
-    words.dedup();
-    let words = words.into_iter().map(str::to_owned).collect();
-    let details = line.event.details();
-    let edit = details.annotations.and_then(|state| Some(state.edit?.mid));
-    Some(Hit { message, edit, words, file: details.file, shown })
+    Some(Hit { message, entry, words, shown })
+}
+
+/// Where these words are in a text, in order.
+fn find_words(text: &str, words: &[String]) -> Vec<Range<usize>> {
+    let found = words.iter().flat_map(|word| text.match_indices(word.as_str()));
+    let mut matches = Vec::from_iter(found.map(|(start, word)| start..start + word.len()));
+    matches.sort_by_key(|range| range.start);
+    matches
 }
 
 /// The part of a text around its first match. Ranges that overlap or don't fit the text are ignored.

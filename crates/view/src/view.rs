@@ -15,7 +15,8 @@ mod rooms;
 mod pages;
 mod people;
 mod plans;
-mod quotations;
+mod capabilities;
+mod outgoing;
 mod user_groups;
 mod offline;
 mod unsent;
@@ -30,6 +31,7 @@ use chatty_protocol::time::{Key, Time};
 use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::types::secret_link::LinkPurpose;
+use chatty_protocol::types::summary::labelled_name;
 
 use crate::account::Account;
 use crate::apps::Apps;
@@ -47,20 +49,23 @@ use crate::model::{
 };
 use crate::navigation::Navigation;
 use crate::offline::cache::Cache;
-use crate::people::People;
+use crate::people::{People, PeopleRequest};
 use crate::plans::Plans;
 use crate::polls::Polls;
 use crate::preferences::Preferences;
 use crate::push::Push;
+use crate::quotations::Quotations;
 use crate::reading::Reading;
 pub use crate::released::{Call, Sees};
 use crate::reports::Reports;
+use crate::requests::RequestPurpose;
 use crate::rooms::Rooms;
 use crate::saved_state::SavedState;
 use crate::search::Searcher;
 use crate::session::Session;
 use crate::translation::translate_event;
 use crate::typing::Typists;
+pub use capabilities::Capability;
 
 /// The number of entries per history page.
 pub(crate) const PAGE: u32 = 50;
@@ -129,11 +134,13 @@ pub struct View {
     plans: Plans,
     polls: Polls,
     reports: Reports,
-    quotations: quotations::Quotations,
+    quotations: Quotations,
     user_groups: UserGroupsState,
     outputs: VecDeque<Output>,
     /// `None` unless the front end works offline.
     cache: Option<Cache>,
+    /// See [`Capability::Shortcodes`].
+    converts_shortcodes: bool,
     /// Whether the snapshot has changed, besides what [`Conversations`] has noticed.
     changed: bool,
 }
@@ -165,10 +172,11 @@ impl View {
             plans: Plans::default(),
             polls: Polls::default(),
             reports: Reports::default(),
-            quotations: quotations::Quotations::default(),
+            quotations: Quotations::default(),
             user_groups: UserGroupsState::default(),
             outputs: VecDeque::new(),
             cache: None,
+            converts_shortcodes: false,
             changed: true,
         };
         view.restore_state(saved, &journal.unwrap_or_default());
@@ -179,35 +187,6 @@ impl View {
     #[must_use]
     pub fn on_device(mut self, name: String) -> Self {
         self.account.set_device(name);
-        self
-    }
-
-    /// Adds [reports](crate::Snapshot::reports). It needs [Activity](Self::with_activity).
-    #[must_use]
-    pub const fn with_reports(mut self) -> Self {
-        self.reports.is_wanted = true;
-        self
-    }
-
-    /// Adds the commands of [apps](crate::Snapshot::apps).
-    #[must_use]
-    pub const fn with_apps(mut self) -> Self {
-        self.apps.is_wanted = true;
-        self
-    }
-
-    /// Adds [plans](crate::Snapshot::plans) and [quotations](crate::TimelineEntry::quotation). It needs
-    /// [Activity](Self::with_activity).
-    #[must_use]
-    pub const fn with_plans(mut self) -> Self {
-        self.plans.is_wanted = true;
-        self
-    }
-
-    /// Adds the [calls](crate::Snapshot::calls) to snapshots.
-    #[must_use]
-    pub const fn with_calls(mut self) -> Self {
-        self.calls.is_wanted = true;
         self
     }
 
@@ -337,7 +316,14 @@ impl View {
 
     /// The next output to handle.
     pub fn poll_output(&mut self) -> Option<Output> {
-        if let Some(output) = self.outputs.pop_front() {
+        if let Some(mut output) = self.outputs.pop_front() {
+            if let Output::Notify(notification) = &mut output {
+                self.rooms.apply_title(
+                    notification.conversation,
+                    &mut notification.name,
+                    &self.session,
+                );
+            }
             return Some(output);
         }
         (std::mem::take(&mut self.changed) | self.conversations.take_changed())
@@ -406,6 +392,29 @@ impl View {
         self.composer.draft(&self.conversations)
     }
 
+    /// Labels a notification's author if their profile is loaded, and is that of an external member.
+    pub fn label_author(&self, notification: &mut crate::Notification) {
+        if let Some(account) =
+            notification.account.filter(|account| self.people.is_external(*account))
+        {
+            notification.author = labelled_name(account, &notification.author, true).into();
+        }
+    }
+
+    /// Whether profiles or quoted messages are on their way, which a front end that can't redraw should wait for.
+    pub fn is_loading_details(&self) -> bool {
+        let mut purposes = self.session.pending().map(|(_, purpose)| purpose);
+        self.people.can_fetch(&self.session) && self.people.profiles.has_unrequested()
+            || self.session.client().server().is_some()
+                && purposes.any(|purpose| {
+                    matches!(
+                        purpose,
+                        RequestPurpose::Quotation(_)
+                            | RequestPurpose::People(PeopleRequest::Profiles)
+                    )
+                })
+    }
+
     /// Whether any text will be sent as soon as its recipient is known.
     pub fn has_more_to_say(&self) -> bool {
         self.composer.has_waiting_text(&self.session)
@@ -429,7 +438,7 @@ impl View {
         );
         self.messages.refresh(&mut self.conversations, &mut self.session);
         self.files.advance_uploads(&self.messages, &mut self.conversations, &mut self.session);
-        self.files.refresh_tickets(&self.conversations, &mut self.session);
+        self.files.refresh_tickets(self.quotations.files(), &self.conversations, &mut self.session);
         self.changed |= self.people.advance(&self.conversations, &mut self.session);
         self.advance_offline();
         self.process_client_outputs();

@@ -64,6 +64,8 @@ use chatty_protocol::features::timeline::files::SendFileFields;
 use chatty_protocol::features::timeline::replies::SendReplyFields;
 use chatty_protocol::features::timeline::urgent::SendMessageFields;
 use chatty_protocol::features::user_ref::UserRef;
+use chatty_protocol::types::content;
+use chatty_protocol::types::extension::Extensions;
 
 use super::Explorer;
 use super::cluster::{FILE_BYTES, PUSH_SERVICE};
@@ -396,6 +398,7 @@ generators! { d;
         SendFileFields { to: d.target(), text, level, reply: None, file }.build()
     };
     Api Nothing SendMessage => SendMessageFields {
+        extensions: Extensions::marking(d.flip().then_some(content::Kind::Poll)),
         to: d.target(),
         text: if d.flip() { format!("📊 {}\n○ yes\n○ no", d.text()) } else { d.text() },
         level: Level::Stored,

@@ -49,4 +49,6 @@ pub const SCRIPTS: &[Script] = &[
     script("plans-cancelled", plans::a_cancellation_is_confirmed_by_all),
     script("plans-reminder", plans::a_reminder_outlives_its_server),
     script("poll-closed", plans::a_poll_is_closed_on_one_side),
+    script("poll-reactions", plans::reactions_leave_a_poll_closed),
+    script("poll-edits", plans::edits_on_both_sides_make_no_poll),
 ];

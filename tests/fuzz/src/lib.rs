@@ -8,6 +8,7 @@
 mod client;
 mod database;
 mod decode;
+mod extensions;
 mod files;
 mod input;
 mod irc;
@@ -48,6 +49,7 @@ targets! {
     "item" decode::item, 8 MiB: "items to a client";
     "transfer" decode::transfer, 8 MiB: "frames of file transfers, their tickets and their parts";
     "event" decode::event, 8 MiB: "events, their bodies, chains and what is left of them";
+    "extensions" extensions::run, 8 MiB: "the extensions of a message, and its summary";
     "token" decode::token, 8 MiB: "session tokens, with and without the cluster's hand";
     "text" decode::text, 8 MiB: "keys, ids, names, fingerprints, URLs";
     "framing" decode::framing, 8 MiB: "a stream that is cut into frames, in pieces of any length";

@@ -48,6 +48,7 @@ corpora! {
     the_corpus_of_items_holds "item";
     the_corpus_of_transfers_holds "transfer";
     the_corpus_of_events_holds "event";
+    the_corpus_of_extensions_holds "extensions";
     the_corpus_of_tokens_holds "token";
     the_corpus_of_texts_holds "text";
     the_corpus_of_framings_holds "framing";

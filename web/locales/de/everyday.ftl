@@ -72,7 +72,6 @@ forward-title = Nachricht weiterleiten
 forward-to = An
 forward-choose = Unterhaltung wählen
 forward-comment = Kommentar (optional)
-forward-private = Diese Nachricht ist privat. Wer nicht in ihrer Unterhaltung ({ $name }) ist, sieht nur deinen Kommentar und einen Link, der sich nicht öffnen lässt.
 forward-from = Weitergeleitet aus { $room }
 forward-original = Weitergeleitete Nachricht
 
@@ -87,3 +86,11 @@ groups-editors = Wer außer Administratoren die Mitglieder ändern darf
 groups-edit-named = @{ $name } bearbeiten
 groups-remove = Gruppe entfernen
 groups-remove-effect = Ihre Erwähnung benachrichtigt dann niemanden mehr. Frühere Nachrichten bleiben unverändert.
+forward-private = Diese Nachricht ist privat. Wer nicht in ihrer Unterhaltung ({ $name }) ist, sieht nur deinen Kommentar.
+quotation-from = Zitiert aus { $room }
+quotation-original = Zitierte Nachricht
+poll-voter-count =
+    { $count ->
+        [one] { $count } Person
+       *[other] { $count } Personen
+    }

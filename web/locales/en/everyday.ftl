@@ -72,7 +72,6 @@ forward-title = Forward message
 forward-to = To
 forward-choose = Choose a conversation
 forward-comment = Comment (optional)
-forward-private = This message is private. Anyone who is not in its conversation ({ $name }) sees only your comment and a link that they can't open.
 forward-from = Forwarded from { $room }
 forward-original = Forwarded message
 
@@ -87,3 +86,11 @@ groups-editors = Who can change the members, besides administrators
 groups-edit-named = Edit @{ $name }
 groups-remove = Remove group
 groups-remove-effect = Mentioning it will notify nobody. Earlier messages don't change.
+forward-private = This message is private. Anyone who is not in its conversation ({ $name }) sees only your comment.
+quotation-from = Quoted from { $room }
+quotation-original = Quoted message
+poll-voter-count =
+    { $count ->
+        [one] { $count } voter
+       *[other] { $count } voters
+    }

@@ -70,8 +70,6 @@ no-password-yet = you have no password yet; set one first
 limit-device-names = you have too many device names; use an earlier one
 limit-read-markers = you have read markers in too many conversations
 # The text of a notification. $caption may be empty.
-push-file = [file: { $name }, { $size }] { $caption }
-push-call = Started a call
 push-turned-off = push notifications are turned off in this chat
 push-service-refused = this chat does not allow your browser's push service; ask an administrator to allow it
 push-not-subscribed = this browser is not subscribed; turn notifications off and on
@@ -531,3 +529,4 @@ app-interrupted = the connection was interrupted; check whether it has run befor
 app-not-connected = { $name } is not connected, so nothing was sent to it
 app-not-in-room = that app is no longer in this room
 button-changed = that message has changed; read it again before you click
+call-not-editable = the start of a call can't be edited

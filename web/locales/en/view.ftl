@@ -264,7 +264,6 @@ view-upload-cancelled = Cancelled the upload of { $name }.
 
 ## Conversations
 
-view-file-label = [file: { $name }, { $size }]
 view-event-joined = { $name } joined
 view-event-left = { $name } left
 view-event-banned = { $name } banned { $target }
@@ -338,8 +337,6 @@ view-changes-waiting = { $count } changes are waiting. Try again once you are co
 view-pinned = Message pinned.
 view-edited-message-deleted = The message that you were editing was deleted.
 view-thread-too-long = This thread is too long to show in full. Scroll up in the conversation to read its older replies.
-view-author-bot = { $nick } (bot)
-view-author-imported = { $nick } (imported)
 view-user-admitted = { $nick } can now join, and is notified if online.
 view-search-date-invalid = Write the date as { $filter }:YYYY-MM-DD.
 view-search-name-missing = Write a name right after { $filter }:, without a space.
@@ -472,7 +469,6 @@ view-help-help-ops = commands for room moderators
 view-help-help-owner = invitations and owner commands
 view-help-help-also = irssi, WeeChat, Slack commands
 
-view-author-app = { $nick } (app)
 view-no-such-button = No message here has that button. Type /click and its label.
 view-app-command-usage = Name the app and one of its commands: /app NAME COMMAND.
 view-button-changed = That message has changed. Read it again before you click.
@@ -489,3 +485,4 @@ view-scheduled-gone = That message no longer waits. It may have been sent.
 view-scheduled-no-conversation = Open that conversation first, or copy the text.
 view-not-scheduled = Not scheduled: { $failure }. It is saved as a draft.
 view-no-open-poll = There is no open poll here.
+view-forward-unavailable = Forwarded a message that is private or no longer exists

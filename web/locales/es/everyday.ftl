@@ -72,7 +72,6 @@ forward-title = Reenviar el mensaje
 forward-to = Para
 forward-choose = Elige una conversación
 forward-comment = Comentario (opcional)
-forward-private = Este mensaje es privado. Quien no esté en su conversación ({ $name }) solo verá tu comentario y un enlace que no podrá abrir.
 forward-from = Reenviado desde { $room }
 forward-original = Mensaje reenviado
 
@@ -87,3 +86,11 @@ groups-editors = Quién puede cambiar los miembros, además de los administrador
 groups-edit-named = Editar @{ $name }
 groups-remove = Eliminar el grupo
 groups-remove-effect = Mencionarlo ya no avisará a nadie. Los mensajes anteriores no cambian.
+forward-private = Este mensaje es privado. Quien no esté en su conversación ({ $name }) solo verá tu comentario.
+quotation-from = Citado de { $room }
+quotation-original = Mensaje citado
+poll-voter-count =
+    { $count ->
+        [one] { $count } votante
+       *[other] { $count } votantes
+    }

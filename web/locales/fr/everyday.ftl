@@ -72,7 +72,6 @@ forward-title = Transférer le message
 forward-to = À
 forward-choose = Choisissez une conversation
 forward-comment = Commentaire (facultatif)
-forward-private = Ce message est privé. Les personnes absentes de sa conversation ({ $name }) ne verront que votre commentaire et un lien impossible à ouvrir.
 forward-from = Transféré depuis { $room }
 forward-original = Message transféré
 
@@ -87,3 +86,11 @@ groups-editors = Qui peut modifier les membres, outre les administrateurs
 groups-edit-named = Modifier @{ $name }
 groups-remove = Supprimer le groupe
 groups-remove-effect = Le mentionner ne notifiera plus personne. Les messages précédents ne changent pas.
+forward-private = Ce message est privé. Les personnes hors de sa conversation ({ $name }) ne verront que le commentaire.
+quotation-from = Cité depuis { $room }
+quotation-original = Message cité
+poll-voter-count =
+    { $count ->
+        [one] { $count } votant
+       *[other] { $count } votants
+    }

@@ -60,7 +60,6 @@ forward-title = メッセージを転送
 forward-to = 転送先
 forward-choose = 会話を選択
 forward-comment = コメント（任意）
-forward-private = このメッセージは非公開です。元の会話（{ $name }）に参加していない人には、コメントと開けないリンクだけが表示されます。
 forward-from = { $room }から転送
 forward-original = 転送されたメッセージ
 
@@ -75,3 +74,7 @@ groups-editors = 管理者以外でメンバーを変更できる人
 groups-edit-named = @{ $name }を編集
 groups-remove = グループを削除
 groups-remove-effect = メンションしても誰にも通知されなくなります。過去のメッセージは変わりません。
+forward-private = このメッセージは非公開です。元の会話（{ $name }）に参加していない人には、コメントのみ表示されます。
+quotation-from = { $room } から引用
+quotation-original = 引用されたメッセージ
+poll-voter-count = { $count }人が投票

@@ -48,6 +48,7 @@ import { RoomIntro } from "./rooms/room-intro";
 import { ShownEntries } from "./timeline/shown-entries";
 import { ThreadPanel } from "./thread/thread-panel";
 import { clickedMessage } from "./util/links";
+import { watchShortcodes } from "./emoji/emoji";
 import { FileLayer } from "./files/file-layer";
 import { Files, FilesContext } from "./files/files";
 import type { ChatSession } from "./chat-session";
@@ -108,6 +109,12 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const thread = conversation?.thread ?? null;
   const isEditingInThread =
     conversation !== null && thread !== null && isInThread(conversation, editedEntry(conversation));
+  const isTimelineCovered = isCovered || isAdminPage(open?.kind);
+  useEffect(() => {
+    if (!isTimelineCovered) return undefined;
+    session.act({ set_covered: true });
+    return () => session.act({ set_covered: false });
+  }, [session, isTimelineCovered]);
   const selected = open && open.kind !== "viewer" && "entry" in open ? open.entry : null;
   usePeopleSession(session, navigation, snapshot.conversations);
   const { actions, toast } = useMessageActions({
@@ -153,6 +160,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     if (isNewOwner && isOwner && chatName === null) setOpen({ kind: "chat_name" });
   }, [isNewOwner, isOwner]);
   useEmailLanguage(session, snapshot.email);
+  useEffect(() => watchShortcodes(session), [session]);
   const notifications = useNotifications(session, snapshot, go);
   const calls = useCalls(session, snapshot.calls, navigation);
   const { own: ownCall, screens } = calls;
@@ -294,7 +302,8 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             redraw={draw}
             actions={actions}
             selected={selected}
-            isCovered={isCovered || isAdminPage(open?.kind)}
+            isCovered={isTimelineCovered}
+            label={people.conversationName(conversation)}
           />
         )}
         {conversation && (

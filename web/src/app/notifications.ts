@@ -8,13 +8,14 @@ import {
   show_notification,
 } from "../service-worker/notification-data";
 import type { Action, ChatNotification, ConversationId } from "../types";
+import type { NamedNotification } from "./people/notification-names";
 import { needsHomeScreen } from "./util/home-screen";
 import { linkTo, linkToMessage, linkToPerson } from "./util/links";
 import { formatCount } from "./util/unread-counts";
 import { localSettings } from "./local-settings";
 import { conversationKey } from "./chat-session";
 
-/** The minimum time between notifications, as in the terminal client. */
+/** The minimum time between two sounds, and between one conversation's notifications, as in the terminal client. */
 const MIN_INTERVAL_MS = 2000;
 /** The most characters of a message that a notification shows. */
 const BODY_LENGTH_MAX = 200;
@@ -47,32 +48,40 @@ export async function askToNotify(): Promise<boolean> {
   return "Notification" in window && (await Notification.requestPermission()) === "granted";
 }
 
-let last = -MIN_INTERVAL_MS;
+/** When each conversation last notified, if that was within `MIN_INTERVAL_MS`. */
+const recent = new Map<string, number>();
 
 /** The action that shows a notification's message. */
 export const openingOf = ({ link, conversation }: ChatNotification): Action =>
   link === null ? { open: conversation } : { open_message: link };
 
-/** Notifies the user, at most once per `MIN_INTERVAL_MS` unless it is urgent. A click on the notification calls `go`. */
-export function notify(message: ChatNotification, go: (action: Action) => void): void {
+/** Notifies the user, unless the conversation has just done so. A click on the notification calls `go`. */
+export function notify(message: NamedNotification, go: (action: Action) => void): void {
   const { conversation, is_urgent: isUrgent } = message;
   // The session reports no message that the user is looking at.
   const shouldNotify = isNotifyingEnabled();
   const now = performance.now();
-  if ((!shouldNotify && !localSettings.hasSound) || (!isUrgent && now - last < MIN_INTERVAL_MS)) return;
-  last = now;
-  if (localSettings.hasSound) playSound();
+  for (const [key, time] of recent) if (now - time >= MIN_INTERVAL_MS) recent.delete(key);
+  const tag = conversationKey(conversation);
+  if ((!shouldNotify && !localSettings.hasSound) || (!isUrgent && recent.has(tag))) return;
+  if (localSettings.hasSound && (isUrgent || recent.size === 0)) playSound();
+  recent.set(tag, now);
   if (!shouldNotify) return;
   const sender =
     "room" in conversation ? t("push-title", { author: message.author, room: message.name }) : message.author;
   const title = isUrgent ? t("push-urgent", { title: sender }) : sender;
   const target =
     message.link === null
-      ? { link: "room" in conversation ? linkTo(message.name) : linkToPerson(conversation.person) }
+      ? {
+          link:
+            "room" in conversation
+              ? linkTo(message.roomName ?? message.name)
+              : linkToPerson(conversation.person),
+        }
       : { link: linkToMessage(message.link), message: message.link };
   const plain: MessageNotification = {
     body: message.text.slice(0, BODY_LENGTH_MAX),
-    tag: conversationKey(conversation),
+    tag,
     icon: "/icon-192.png",
     data: { go: conversation, ...target, time_ms: message.time_ms },
   };

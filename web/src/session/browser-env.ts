@@ -1,11 +1,12 @@
 /** The browser APIs that a session uses, behind an interface that tests can replace. */
 
-import init, { setTranslator } from "../../machine/chatty_page.js";
+import init, { setShortcodes, setTranslator } from "../../machine/chatty_page.js";
 import { type CodedText, translate } from "../i18n/index.js";
 import { allow_in_cache } from "../service-worker/cached-policy.js";
 import type { Network } from "./connections.js";
 import { FRESH_MS, with_head_start } from "./head-start.js";
 import type { StorageEnv } from "./storage.js";
+import { emoji_named } from "./shortcodes";
 
 /** Receives the tab's lifecycle events. */
 export interface PageListener {
@@ -77,10 +78,12 @@ let loading: Promise<void> | undefined;
 /** Downloads and compiles the wasm module, once. After a failure, the next call tries again. */
 export function load_machine(): Promise<void> {
   loading ??= init({ module_or_path: MACHINE }).then(
-    () =>
+    () => {
+      setShortcodes(emoji_named);
       setTranslator((code, args) =>
         translate({ code, args: JSON.parse(args) as Required<CodedText>["args"] }),
-      ),
+      );
+    },
     (error: unknown) => {
       loading = undefined;
       throw error;

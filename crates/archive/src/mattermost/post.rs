@@ -39,7 +39,11 @@ impl<'a> Thread<'a> {
                 Some(Self { room, members: BTreeSet::new(), root })
             }
             "direct_post" => {
-                let members = usernames(root, "channel_members");
+                let mut members = usernames(root, "channel_members");
+                // Nobody else is known to have been allowed to read it.
+                if members.is_empty() {
+                    members.extend(Some(name(root, "user")).filter(|author| !author.is_empty()));
+                }
                 Some(Self { room: direct_id(&members), members, root })
             }
             _ => None,

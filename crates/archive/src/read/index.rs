@@ -56,6 +56,8 @@ impl Entry {
 pub(super) struct Index {
     entries: Vec<Entry>,
     replied_to: BTreeSet<Fingerprint>,
+    /// The IDs of the external members.
+    pub(super) external: BTreeSet<String>,
 }
 
 impl Index {
@@ -97,6 +99,15 @@ impl Index {
 
     pub(super) fn messages(&self) -> u64 {
         self.entries.iter().map(|entry| u64::from(entry.parts)).sum()
+    }
+
+    pub(super) fn has(&self, room: &str, id: &str, time_ms: u64) -> bool {
+        let from = self.entries.partition_point(|entry| entry.time_ms < time_ms);
+        let wanted = fingerprint(room, id);
+        self.entries[from..]
+            .iter()
+            .take_while(|entry| entry.time_ms == time_ms)
+            .any(|entry| entry.fingerprint == wanted)
     }
 
     pub(super) fn is_replied_to(&self, room: &str, id: &str) -> bool {

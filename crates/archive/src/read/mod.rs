@@ -19,6 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use crate::additions::Additions;
 use crate::mattermost::BulkExport;
 use crate::record::{FILES_FOLDER, Message, RECORDS_FILE, Record};
 use crate::slack::export::Workspace;
@@ -178,7 +179,7 @@ impl Archive {
 
     /// Whether a user was a guest, who could see only the rooms that they were added to.
     pub fn is_guest(&self, user: &str) -> bool {
-        self.input.reader.is_guest(user)
+        self.input.reader.is_guest(user) || self.index.external.contains(user)
     }
 
     /// Its messages, oldest first. Each has an author's name, a valid text and valid reactions.
@@ -194,6 +195,11 @@ impl Archive {
     /// Whether a room was public in its Mattermost team, and is private because some users can't join that team.
     pub fn is_in_closed_team(&self, room: &str) -> bool {
         self.input.reader.is_in_closed_team(room)
+    }
+
+    /// Whether it has a message with this ID and this time.
+    pub fn has_message(&self, room: &str, id: &str, time: crate::Timestamp) -> bool {
+        self.index.has(room, id, time.0)
     }
 
     /// Whether any message names this one in [`Message::reply_to`] or [`Message::thread`].
@@ -214,16 +220,20 @@ impl Archive {
     }
 
     /// Reads these entries of the index again, and returns their messages in the same order.
-    fn read_window(&self, window: &[index::Entry]) -> Result<Vec<Vec<Message>>, Error> {
+    fn read_window(
+        &self,
+        window: &[index::Entry],
+    ) -> Result<Vec<Vec<(Message, Additions)>>, Error> {
         let wanted: BTreeMap<(Position, u32), usize> = window
             .iter()
             .enumerate()
             .map(|(at, entry)| ((entry.position, entry.item), at))
             .collect();
         let positions: BTreeSet<Position> = window.iter().map(|entry| entry.position).collect();
-        let mut found: Vec<Vec<Message>> = vec![Vec::new(); window.len()];
+        let mut found: Vec<Vec<(Message, Additions)>> = vec![Vec::new(); window.len()];
         self.read_records(&positions, |position, record| {
-            for (item, record) in (0..).zip(self.input.parse(position, record).records) {
+            let mut parsed = self.input.parse(position, record);
+            for (item, record) in (0..).zip(parsed.records) {
                 if let Some(at) = wanted.get(&(position, item))
                     && let Ok(Record::Message(mut message)) = record
                     && window[*at].is_for(&message)
@@ -232,7 +242,9 @@ impl Archive {
                     if message.name.is_empty() {
                         message.name.clone_from(&author.name);
                     }
-                    found[*at] = normalize::message(message, &mut |_| {});
+                    let parts = normalize::message(message, &mut |_| {}).into_iter();
+                    found[*at] =
+                        parts.map(|part| (part, std::mem::take(&mut parsed.additions))).collect();
                 }
             }
         })?;
@@ -268,13 +280,20 @@ pub struct Messages<'a> {
     archive: &'a Archive,
     /// The first entry of the index that was not read yet.
     next: usize,
-    window: std::iter::Flatten<std::vec::IntoIter<Vec<Message>>>,
+    window: std::iter::Flatten<std::vec::IntoIter<Vec<(Message, Additions)>>>,
 }
 
 impl Iterator for Messages<'_> {
     type Item = Result<Message, Error>;
 
     fn next(&mut self) -> Option<Self::Item> {
+        Some(self.next_with_additions()?.map(|(message, _)| message))
+    }
+}
+
+impl Messages<'_> {
+    #[doc(hidden)]
+    pub fn next_with_additions(&mut self) -> Option<Result<(Message, Additions), Error>> {
         if let Some(message) = self.window.next() {
             return Some(Ok(message));
         }

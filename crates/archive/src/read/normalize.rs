@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use chatty_protocol::event::{MENTIONS_MAX, TEXT_BYTES_MAX};
+use chatty_protocol::features::room::webhooks::NAME_SUFFIX;
 use chatty_protocol::session::{NICK_CHARS_MAX, ROOM_CHARS_MAX, TOPIC_BYTES_MAX};
 use chatty_protocol::types::annotation::check_reaction;
 use chatty_protocol::types::file::{format_size, safe_name};
@@ -17,6 +18,7 @@ pub(super) const ID_BYTES_MAX: usize = 256;
 
 /// A valid nickname that resembles this name.
 pub(crate) fn nick(name: &str) -> String {
+    let name = name.strip_suffix(NAME_SUFFIX).unwrap_or(name);
     valid_name(name, NICK_CHARS_MAX, "user")
 }
 

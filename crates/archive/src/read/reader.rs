@@ -2,6 +2,7 @@
 
 use super::json::{self, Layout, Malformed};
 use super::source::Source;
+use crate::additions::Additions;
 use crate::record::{Message, RECORDS_FILE, Record};
 
 /// What a reader made of one record.
@@ -11,6 +12,8 @@ pub(crate) struct Parsed {
     pub(crate) records: Vec<Result<Record, Malformed>>,
     /// What its messages have lost.
     pub(crate) notes: Vec<&'static str>,
+    /// Only chatty's own format has any, and one record to a line.
+    pub(crate) additions: Additions,
 }
 
 /// Converts a format's records to chatty's.
@@ -57,6 +60,13 @@ impl Reader for Native {
     }
 
     fn read(&self, _: &Source, _: &str, record: &[u8], out: &mut Parsed) {
-        out.records.push(json::parse(record));
+        let parsed = json::parse(record).and_then(|mut parsed| {
+            out.additions = json::parse(record)?;
+            if let Record::Message(message) = &mut parsed {
+                out.additions.remove_vote_reactions(message);
+            }
+            Ok(parsed)
+        });
+        out.records.push(parsed);
     }
 }

@@ -1,6 +1,6 @@
 //! The first pass over an export: checks every record, completes the catalog and builds the index.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use super::index::{Index, Position};
 use super::json::Malformed;
@@ -10,6 +10,9 @@ use crate::record::{self, Message, Record, RoomKind};
 
 /// How much of a parser's error is shown.
 const DETAIL_CHARS_MAX: usize = 200;
+/// How many different losses are named.
+const LOSSES_MAX: usize = 32;
+const OLD_EXPORT: &str = "not in an export from before 0.5.0: who is an external member, so everyone becomes a full member; export again with this version";
 
 pub(super) struct Scan<'a> {
     input: &'a Input,
@@ -18,6 +21,8 @@ pub(super) struct Scan<'a> {
     index: Index,
     /// For each room that has messages, whether it is selected.
     active_rooms: HashMap<String, bool>,
+    /// What the export says that it lacks.
+    losses: HashSet<String>,
 }
 
 impl<'a> Scan<'a> {
@@ -26,7 +31,14 @@ impl<'a> Scan<'a> {
         selection: &'a Selection,
         catalog: &'a mut Catalog,
     ) -> Self {
-        Self { input, selection, catalog, index: Index::default(), active_rooms: HashMap::new() }
+        Self {
+            input,
+            selection,
+            catalog,
+            index: Index::default(),
+            active_rooms: HashMap::new(),
+            losses: HashSet::new(),
+        }
     }
 
     /// Copies the records that have messages to `spool`.
@@ -49,7 +61,7 @@ impl<'a> Scan<'a> {
     }
 
     fn finish(self) -> Result<Index, String> {
-        let Self { input, selection, catalog, mut index, active_rooms } = self;
+        let Self { input, selection, catalog, mut index, active_rooms, .. } = self;
         if catalog.source.is_empty() {
             return Err(NO_HEADER.to_owned());
         }
@@ -87,16 +99,44 @@ impl<'a> Scan<'a> {
                     "it has over {CATALOG_MAX} users and rooms; export it in parts"
                 ));
             }
+            for what in parsed.additions.left_out.iter().take(LOSSES_MAX) {
+                let what = String::from_iter(
+                    what.chars().filter(|c| !c.is_control()).take(DETAIL_CHARS_MAX),
+                );
+                if self.losses.len() < LOSSES_MAX {
+                    self.losses.insert(what.clone());
+                }
+                let what = if self.losses.contains(&what) { &what } else { "other things" };
+                catalog.notes.add(&format!("not in the export: {what}"), || match &record {
+                    Ok(Record::Room(room)) => normalize::room_name(&room.name),
+                    _ => self.input.describe(position),
+                });
+            }
             match record {
-                Ok(Record::Export(header)) => check_header(header, catalog)?,
+                Ok(Record::Export(header)) => {
+                    if header.source.starts_with("chatty:") && parsed.additions.left_out.is_empty()
+                    {
+                        catalog.notes.add(OLD_EXPORT, || self.input.describe(position));
+                    }
+                    check_header(header, catalog)?;
+                }
                 _ if catalog.source.is_empty() => return Err(NO_HEADER.to_owned()),
-                Ok(Record::User(user)) => catalog.add_user(user),
+                Ok(Record::User(user)) => {
+                    if parsed.additions.external {
+                        catalog.notes.add(crate::GUEST_NOTE, || normalize::nick(&user.name));
+                        self.index.external.insert(user.id.clone());
+                    }
+                    catalog.add_user(user);
+                }
                 Ok(Record::Room(room)) => catalog.add_room(room),
                 Ok(Record::Emoji(emoji)) => drop(catalog.emoji.insert(emoji.name.clone(), emoji)),
                 Ok(Record::Message(message)) => match self.check_message(&message) {
                     Ok(()) => {
                         let parts = self.add_message(message, &mut parsed.notes);
                         self.index.add(position, item, &parts)?;
+                        for voter in parsed.additions.votes().iter().flatten() {
+                            self.catalog.mention_user(voter, "", false);
+                        }
                         has_message = true;
                     }
                     Err(reason) => self.skip(position, (reason, String::new())),

@@ -87,7 +87,11 @@ impl Converter<'_> {
                 body = join([body, fallback], "\n");
             }
         }
-        let attachments = list(message, "attachments").iter().map(|it| self.attachment(it));
+        // Without a text, a preview is all that the message says.
+        let keeps_previews = body.trim().is_empty();
+        let attachments = list(message, "attachments")
+            .iter()
+            .map(|attachment| self.attachment(attachment, keeps_previews));
         join([body].into_iter().chain(attachments), "\n")
     }
 
@@ -99,11 +103,11 @@ impl Converter<'_> {
         }
     }
 
-    fn attachment(&mut self, attachment: &Value) -> String {
+    fn attachment(&mut self, attachment: &Value, keeps_preview: bool) -> String {
         let is_shared = attachment["is_share"] == true || attachment["is_msg_unfurl"] == true;
-        let is_preview = attachment["is_app_unfurl"] == true
-            || !first_text(attachment, &["from_url", "original_url", "app_unfurl_url"]).is_empty();
-        if is_preview && !is_shared {
+        let address = first_text(attachment, &["from_url", "original_url", "app_unfurl_url"]);
+        let is_preview = !is_shared && (attachment["is_app_unfurl"] == true || !address.is_empty());
+        if is_preview && !keeps_preview {
             return self.leave_out("link preview left out");
         }
         let title = self.field(attachment, "title");
@@ -139,6 +143,9 @@ impl Converter<'_> {
         lines.push(self.elements(attachment, "blocks", "\n"));
         if lines.iter().all(|line| line.trim().is_empty()) {
             lines.push(self.field(attachment, "fallback"));
+        }
+        if is_preview && !lines.iter().any(|line| line.contains(address)) {
+            lines.push(link("", address));
         }
         lines.push(link("", text(attachment, "image_url")));
         lines.push(self.elements(attachment, "actions", " · "));

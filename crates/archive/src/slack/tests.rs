@@ -64,6 +64,7 @@ fn attachments_are_flattened() {
         "[Runbook](https://b.test)",
         "ops",
         "only a fallback",
+        "**a preview**\nhttps://c.test",
         "> ann\n> shared",
     ];
     assert_eq!(payload_text(&payload), lines.join("\n"));

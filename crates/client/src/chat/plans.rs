@@ -8,7 +8,9 @@ use chatty_protocol::features::timeline::plans::{
     CONFIRMATION_PAUSES_MS, CancelScheduled, Cancellation, ListPlans, MessageScheduled, Plans,
     ScheduleMessage, Scheduled,
 };
+use chatty_protocol::session::Code;
 use chatty_protocol::session::Target;
+use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message::Extras;
 
 use super::{Chat, unexpected_answer};
@@ -27,10 +29,20 @@ impl Chat {
     ) -> Result<Identity, Failure> {
         let request =
             ScheduleMessage::new(to, text.to_owned(), at_ms, extras.reply, extras.is_thread_only);
-        let answer = self
-            .query_matching(request, move |it: &MessageScheduled| it.message.mid.unix_ms() == at_ms)
-            .await?
-            .pop();
+        let schedule = |request| {
+            self.query_matching(request, move |answer: &MessageScheduled| {
+                answer.message.mid.unix_ms() == at_ms
+            })
+        };
+        let answer = match extras.mark_for(text) {
+            // A server of 0.4.0 can't read the mark.
+            Some(Kind::Text) => match schedule(request.clone().marked_as_text()).await {
+                Err(Failure::Refused(Code::Invalid | Code::Unknown, _)) => schedule(request).await,
+                answer => answer,
+            },
+            _ => schedule(request).await,
+        };
+        let answer = answer?.pop();
         Ok(answer.ok_or_else(unexpected_answer)?.message)
     }
 

@@ -3,6 +3,8 @@
 use chatty_protocol::features::members::away::{AWAY_BYTES_MAX, SetAway};
 use chatty_protocol::features::members::lookup::{FindUsers, FoundUser, User, UserList};
 use chatty_protocol::features::members::profile::{Profile, SetProfile};
+use chatty_protocol::features::profiles::profile::{GetProfiles, ProfileList};
+use chatty_protocol::id::AccountId;
 use chatty_protocol::session::Why;
 use chatty_protocol::types::mask;
 
@@ -132,6 +134,14 @@ impl<H: Host> Connection<H> {
         Ok(())
     }
 
+    async fn is_external(&mut self, account: AccountId) -> Outcome<bool> {
+        let response = self.request(&GetProfiles::new(vec![account], Vec::new())).await?;
+        Ok(response
+            .updates()
+            .flat_map(|list: ProfileList| list.profiles)
+            .any(|profile| profile.is_external))
+    }
+
     pub(super) async fn whois(&mut self, line: &Line) -> Outcome {
         // A first parameter before the nick names the server to ask, and all know the same.
         let requested = line
@@ -140,7 +150,12 @@ impl<H: Host> Connection<H> {
             .and_then(|nicks| nicks.split(',').next())
             .filter(|it| !it.is_empty());
         let requested = requested.ok_or_else(no_nickname)?;
-        let (found, client) = (self.find_nick(requested).await?, &mut self.client);
+        let found = self.find_nick(requested).await?;
+        let is_external = match &found {
+            Some(found) => self.is_external(found.user.account).await?,
+            None => false,
+        };
+        let client = &mut self.client;
         let Some(FoundUser { user, rooms }) = found else {
             client.report("WHOIS", Err(Error::no_such_nick(requested)))?;
             client.reply(RPL_ENDOFWHOIS, &[requested], "End of WHOIS list");
@@ -157,7 +172,10 @@ impl<H: Host> Connection<H> {
         if let Some(login) = &user.login {
             client.reply(RPL_WHOISACCOUNT, &[&nick, &names::nick(login)], "is logged in as");
         }
-        if user.profile.bot {
+        if is_external {
+            client.reply(RPL_WHOISSPECIAL, &[&nick], "is an external member");
+        }
+        if user.profile.bot || user.account.is_bot() {
             client.reply(RPL_WHOISBOT, &[&nick], "is a bot");
         }
         if let Some(reason) = away_text(&user) {

@@ -14,8 +14,8 @@ use crate::types::message::{Extras, Reply};
 use crate::types::time::Time;
 use crate::types::to_bytes;
 use crate::wire::session::{
-    ACTIVITY_SINCE, ANNOTATIONS_SINCE, Code, Level, REQUEST_BYTES_MAX, Refused, Request, Target,
-    Why,
+    ACTIVITY_SINCE, ANNOTATIONS_SINCE, Code, EXTENSIONS_SINCE, Level, REQUEST_BYTES_MAX, Refused,
+    Request, Target, Why,
 };
 
 /// Room for a request's kind and ids.
@@ -114,6 +114,7 @@ impl Client {
             Target::Room(name) => self.rooms.resolve(name),
             Target::Nick(_) | Target::Account(_) => None,
         };
+        let extras = Extras { kind: extras.mark_for(&text), ..extras };
         let size = text.len() + extras.tags.len() + to_bytes(&(&to, &extras)).len();
         if let Err(failure) = self.check_size(size).and_then(|()| {
             self.outbox.submit(now, ticket, Destination { to, room }, text, level, extras)
@@ -219,8 +220,10 @@ impl Client {
                 SendStep::Send => {
                     let request = self.request_id();
                     let Some(send) = self.outbox.next(now, request, minor) else { break };
-                    let extras = self.outbox.extras_of(send.mid);
-                    if extras.needs_activity() && minor >= ACTIVITY_SINCE {
+                    let mut extras = self.outbox.extras_of(send.mid);
+                    extras.kind.take_if(|_| minor < EXTENSIONS_SINCE);
+                    if extras.kind.is_some() || (extras.needs_activity() && minor >= ACTIVITY_SINCE)
+                    {
                         self.send(conn, SendMessage::request(send, extras));
                         continue;
                     }

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::extension::Extensions;
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::message::{Extras, Reply};
 use crate::types::strings::hex;
@@ -119,12 +120,13 @@ pub(super) fn journal_target(to: &Target, room: Option<RoomId>, extras: &Extras)
         (Target::Room(name), Some(room)) => Target::Room(named(room, name)),
         _ => to.clone(),
     };
-    if extras.is_empty() {
+    if extras.is_empty() && extras.kind.is_none() {
         return to;
     }
     let mut bytes = crate::types::to_bytes(&(to, extras));
-    if extras.needs_activity() {
+    if extras.needs_activity() || extras.kind.is_some() {
         bytes.extend(crate::types::to_bytes(&(extras.is_thread_only, extras.is_urgent)));
+        bytes.extend(Extensions::marking(extras.kind).encode());
     }
     Target::Room(format!("{EXTRAS_PREFIX}{}", hex::encode(&bytes)))
 }
@@ -134,7 +136,9 @@ fn extras_in(to: &Target) -> Option<(Target, Extras)> {
     let Target::Room(name) = to else { return None };
     let bytes = hex::decode(name.strip_prefix(EXTRAS_PREFIX)?)?;
     let ((to, mut extras), rest) = postcard::take_from_bytes::<(Target, Extras)>(&bytes).ok()?;
-    (extras.is_thread_only, extras.is_urgent) = postcard::from_bytes(rest).unwrap_or_default();
+    let (switches, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+    (extras.is_thread_only, extras.is_urgent) = switches;
+    extras.kind = Extensions::decode(rest).mark();
     Some((to, extras))
 }
 
@@ -230,10 +234,20 @@ impl FromIterator<Note> for Journal {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::types::content::Kind;
 
     fn submitted(nth: u64) -> Note {
         let (to, text) = (Target::Nick("bob".into()), format!("text {nth}"));
         Note::Said { nth, to, text, level: Level::Stored }
+    }
+
+    #[test]
+    fn mark_survives_a_restart() {
+        for kind in [Kind::Text, Kind::Poll] {
+            let extras = Extras::default().of_kind(kind);
+            let to = Target::Room("tea".into());
+            assert_eq!(extras_in(&journal_target(&to, None, &extras)), Some((to, extras)));
+        }
     }
 
     #[test]

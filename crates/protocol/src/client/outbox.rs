@@ -13,6 +13,7 @@ mod journaling;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use crate::types::content::Kind;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId};
 use crate::types::message::Extras;
 use crate::types::time::{Key, Time};
@@ -241,6 +242,8 @@ impl Outbox {
         let Some(draft) = self.drafts.iter_mut().find(|draft| draft.ticket == ticket) else {
             return;
         };
+        draft.extras.kind =
+            draft.extras.kind.unwrap_or_else(|| Kind::of_form(&draft.text)).mark_for(&text);
         draft.text.clone_from(&text);
         let to = journal_target(&draft.to, draft.room, &draft.extras);
         self.notes.add(|| Note::Said { nth: draft.nth, to, text, level: draft.wanted });

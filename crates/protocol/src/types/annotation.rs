@@ -8,10 +8,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::types::button::Button;
 use crate::types::event::{Change, Event, Identity, Merge};
 use crate::types::id::{AccountId, EventId, Mid};
-use crate::types::mentioned::MentionedUsers;
 use crate::types::message::{
     Annotations, MessageAction, MessageRef, MessageUpdate, SECOND_UPDATE, UPDATE, UpdateCause,
 };
@@ -83,13 +81,6 @@ impl Event {
         let annotation: Annotation = postcard::from_bytes(&change.value).ok()?;
         let message = MessageRef::new(annotation.author, Mid::new(change.about));
         Some((message.in_room(self.room), change.nick, annotation))
-    }
-
-    /// Whom an edit names, and its buttons. They follow its annotation.
-    #[doc(hidden)]
-    pub fn edit_trailer(&self) -> (MentionedUsers, Vec<Button>) {
-        let value = self.change().map(|change| change.value).unwrap_or_default();
-        postcard::from_bytes::<(Annotation, _)>(&value).map(|(_, it)| it).unwrap_or_default()
     }
 
     /// The updates that an annotation or a reply with this key causes. They have no annotations yet.

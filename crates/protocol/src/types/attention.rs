@@ -10,13 +10,10 @@ use crate::types::id::AccountId;
 use crate::types::message::MessageDetails;
 use crate::types::text::{MentionMatcher, Span, spans};
 
-/// Separates it from a message's tags.
-pub(super) const SEPARATOR: u8 = 0xff;
-
 /// The reaction that acknowledges an urgent message.
 pub const ACKNOWLEDGEMENT: &str = "✅";
 
-/// What the accepting server recorded about a message. Edits don't change it. Add new fields last.
+/// What the accepting server recorded about a message. Edits don't change it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize, Fields)]
 #[non_exhaustive]
 pub struct Attention {

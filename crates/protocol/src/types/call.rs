@@ -22,9 +22,18 @@ pub const CALLS_SINCE: u16 = 6;
 /// What precedes a conversation's ID in the link to its call.
 const LINK_PATH: &str = "/#call/";
 
+/// What precedes the link in an [`announcement`].
+pub(super) const ANNOUNCEMENT: &str = "/me started a call: ";
+
+pub(super) fn has_announcement_form(text: &str) -> bool {
+    let link = text.strip_prefix(ANNOUNCEMENT).filter(|link| !link.contains(char::is_whitespace));
+    link.and_then(|link| link.rsplit_once(LINK_PATH))
+        .is_some_and(|(_, room)| room.parse::<RoomId>().is_ok())
+}
+
 /// The message that says that a call has started, with a link to the web app at this origin.
 pub fn announcement(origin: &str, room: RoomId) -> String {
-    format!("/me started a call: {origin}{LINK_PATH}{room}")
+    format!("{ANNOUNCEMENT}{origin}{LINK_PATH}{room}")
 }
 
 /// Whether a text ends with the link to this conversation's call.

@@ -5,15 +5,19 @@
 //! nothing of edits still read correct history. Later changes arrive as [`MessageUpdate`]s. Each
 //! carries the message's whole current state, so a client never has to merge changes.
 
+mod encoding;
+
 use std::mem::take;
 use std::sync::Arc;
 
 use chatty_derive::{Fields, update};
 use serde::{Deserialize, Serialize};
 
-use crate::types::attention::{self, Attention};
+use crate::types::attention::Attention;
 use crate::types::button::Button;
-use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg};
+use crate::types::content::Kind;
+use crate::types::event::{Body, Direct, Event, Identity, Msg};
+use crate::types::extension::Extensions;
 use crate::types::file::Attachment;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::mentioned::MentionedUsers;
@@ -21,6 +25,9 @@ use crate::types::message_style::Manner;
 use crate::types::note::Notes;
 use crate::types::time::Key;
 use crate::types::to_bytes;
+
+#[doc(hidden)]
+pub use encoding::EditTrailer;
 
 /// The maximum number of different emoji on a message.
 pub const EMOJI_PER_MESSAGE_MAX: usize = 20;
@@ -109,12 +116,29 @@ pub struct Extras {
     #[serde(skip)]
     #[doc(hidden)]
     pub buttons: Vec<Button>,
+    /// What the sender means it to be. Without this, the form of its text decides.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub kind: Option<Kind>,
 }
 
 impl Extras {
     /// Creates them.
     pub fn new(reply: Option<Reply>, file: Option<Attachment>) -> Self {
         Self { reply, file: file.map(Box::new), ..Self::default() }
+    }
+
+    /// Says what the message is meant to be.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_kind(self, kind: Kind) -> Self {
+        Self { kind: Some(kind), ..self }
+    }
+
+    /// The mark that a message with these extras and this text needs.
+    #[doc(hidden)]
+    pub fn mark_for(&self, text: &str) -> Option<Kind> {
+        self.kind.filter(|_| self.file.is_none())?.mark_for(text)
     }
 
     /// Whether the message is plain text, which every server accepts.
@@ -144,6 +168,10 @@ pub struct Edit {
     /// The buttons that replace the message's. They follow whom it names.
     #[serde(skip)]
     pub buttons: Vec<Button>,
+    /// The extensions that replace the message's content.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub extensions: Extensions,
 }
 
 impl Edit {
@@ -236,7 +264,7 @@ impl Annotations {
     }
 }
 
-/// The fields that follow [`Besides`] in a message. Add new ones last.
+/// The fields that follow [`Besides`] in a message. A new one is an extension.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MessageDetails {
@@ -262,6 +290,10 @@ pub struct MessageDetails {
     /// Its current buttons. If it has any, they follow whom it names.
     #[serde(skip)]
     pub buttons: Vec<Button>,
+    /// Its current extensions.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub extensions: Extensions,
 }
 
 impl MessageDetails {
@@ -282,6 +314,7 @@ impl MessageDetails {
             attention,
             mentioned: MentionedUsers::UNRECORDED,
             buttons: Vec::new(),
+            extensions: Extensions::NONE,
         }
     }
 
@@ -295,39 +328,6 @@ impl MessageDetails {
     /// The message's text without its file's label.
     pub fn caption<'a>(&self, text: &'a str) -> &'a str {
         self.file.as_ref().map_or(text, |file| file.caption(text))
-    }
-
-    /// The bytes of a whole message: its body, followed by `besides` and these details.
-    pub fn encode_after(&self, body: &Body, besides: &Besides) -> Vec<u8> {
-        let Besides { mentions, access, manner } = besides;
-        // Serializing plain data into a vector cannot fail.
-        let mut bytes = postcard::to_extend(&(mentions, access, manner, self), body.encode())
-            .unwrap_or_default();
-        bytes.extend(self.file.iter().flat_map(to_bytes));
-        let notes =
-            self.annotations.as_ref().map(|it| &it.notes).filter(|it| **it != Notes::default());
-        let has_trailer = self.mentioned.is_recorded()
-            || !self.buttons.is_empty()
-            || !self.attention.groups.is_empty()
-            || notes.is_some();
-        let has_attention = self.attention != Attention::default() || has_trailer;
-        if !self.tags.is_empty() || has_attention {
-            bytes.push(0);
-            bytes.extend_from_slice(self.tags.as_bytes());
-        }
-        if has_attention {
-            bytes.push(attention::SEPARATOR);
-            bytes.extend(to_bytes(&self.attention));
-        }
-        if has_trailer {
-            bytes.extend(to_bytes(&(
-                &self.mentioned,
-                &self.buttons,
-                &self.attention.groups,
-                notes,
-            )));
-        }
-        bytes
     }
 }
 
@@ -370,7 +370,7 @@ pub struct UpdateCause {
 /// failover, and has an ID to recognize that.
 #[update(30)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(from = "EncodedUpdate", into = "EncodedUpdate")]
+#[serde(from = "encoding::EncodedUpdate", into = "encoding::EncodedUpdate")]
 #[non_exhaustive]
 pub struct MessageUpdate {
     /// The message.
@@ -383,39 +383,6 @@ pub struct MessageUpdate {
     pub cause: Option<UpdateCause>,
     /// The access changes that a server must know before it sends this.
     pub(crate) access: Vec<EventId>,
-}
-
-/// An update, followed by the names and the buttons of its edit, and by its notes.
-#[derive(Serialize, Deserialize)]
-struct EncodedUpdate {
-    fields: (Identity, Annotations, Option<UpdateCause>, Vec<EventId>),
-    #[serde(deserialize_with = "super::trailing", skip_serializing_if = "is_default")]
-    trailer: ((MentionedUsers, Vec<Button>), Notes),
-}
-
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
-    *value == T::default()
-}
-
-impl From<MessageUpdate> for EncodedUpdate {
-    fn from(MessageUpdate { message, mut annotations, cause, access }: MessageUpdate) -> Self {
-        let of_edit = annotations
-            .edit
-            .as_mut()
-            .map(|edit| (take(&mut edit.mentioned), take(&mut edit.buttons)));
-        let trailer = (of_edit.unwrap_or_default(), take(&mut annotations.notes));
-        Self { fields: (message, annotations, cause, access), trailer }
-    }
-}
-
-impl From<EncodedUpdate> for MessageUpdate {
-    fn from(EncodedUpdate { fields, trailer: (of_edit, notes) }: EncodedUpdate) -> Self {
-        let (message, mut annotations, cause, access) = fields;
-        if let Some(edit) = &mut annotations.edit {
-            (edit.mentioned, edit.buttons) = of_edit;
-        }
-        Self { message, annotations: Annotations { notes, ..annotations }, cause, access }
-    }
 }
 
 impl MessageUpdate {
@@ -443,61 +410,6 @@ impl MessageUpdate {
 }
 
 impl Event {
-    /// A message's text and the bytes that follow its body.
-    fn text_and_rest(&self) -> Option<(&str, &[u8])> {
-        match self.kind {
-            Msg::KIND => postcard::take_from_bytes::<(&str, &str)>(&self.body)
-                .map(|((_, text), rest)| (text, rest))
-                .ok(),
-            Direct::KIND => postcard::take_from_bytes::<(&str, AccountId, &str, &str)>(&self.body)
-                .map(|((.., text), rest)| (text, rest))
-                .ok(),
-            _ => None,
-        }
-    }
-
-    /// A message's text. `None` for other kinds.
-    pub fn text(&self) -> Option<&str> {
-        self.text_and_rest().map(|(text, _)| text)
-    }
-
-    /// The optional trailing fields of a message. Empty for other kinds.
-    pub fn besides(&self) -> Besides {
-        self.text_and_rest().map_or_else(Besides::default, |(_, rest)| Besides::decode(rest))
-    }
-
-    /// What a message replies to, and its current state. Empty for other kinds.
-    pub fn details(&self) -> MessageDetails {
-        type Trailing = (Vec<AccountId>, Vec<EventId>, u32, MessageDetails);
-        let Some((text, rest)) = self.text_and_rest() else { return MessageDetails::default() };
-        let ((.., mut details), mut rest) =
-            postcard::take_from_bytes::<Trailing>(rest).unwrap_or_default();
-        if rest.first().is_some_and(|first| *first != 0) {
-            (details.file, rest) = postcard::take_from_bytes(rest)
-                .map_or((None, &[][..]), |(file, rest)| (Some(file), rest));
-        }
-        if let [0, additions @ ..] = rest {
-            let mut parts = additions.splitn(2, |byte| *byte == attention::SEPARATOR);
-            let tags = parts.next().unwrap_or_default();
-            details.tags.push_str(str::from_utf8(tags).unwrap_or_default());
-            let attention = parts.next().and_then(|bytes| postcard::take_from_bytes(bytes).ok());
-            (details.attention, rest) = attention.unwrap_or_default();
-            let notes: Option<Notes>;
-            (details.mentioned, details.buttons, details.attention.groups, notes) =
-                postcard::from_bytes(rest).unwrap_or_default();
-            if let Some((annotations, notes)) = details.annotations.as_mut().zip(notes) {
-                annotations.notes = notes;
-            }
-        }
-        let text = details.caption(text);
-        if let Some(Annotations { edit: Some(edit), .. }) = &mut details.annotations {
-            text.clone_into(&mut edit.text);
-            edit.mentioned.clone_from(&details.mentioned);
-            edit.buttons.clone_from(&details.buttons);
-        }
-        details
-    }
-
     /// The message as it is after these annotations, which must not be a deletion. Other kinds are
     /// returned unchanged.
     #[must_use]
@@ -538,6 +450,9 @@ impl Event {
             let edit = details.annotations.as_ref().and_then(|it| it.edit.as_ref());
             (details.mentioned, details.buttons) =
                 edit.map(|edit| (edit.mentioned.clone(), edit.buttons.clone())).unwrap_or_default();
+            details
+                .extensions
+                .replace_content(edit.map_or(&Extensions::NONE, |edit| &edit.extensions));
             *text = new_text;
         }
         Self { body: details.encode_after(&body, &besides), ..*self }
@@ -599,6 +514,7 @@ impl Event {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::event::Besides;
     use crate::types::id::Origin;
     use crate::types::time::Hlc;
 
@@ -617,6 +533,7 @@ mod tests {
             text: text.into(),
             mentioned: MentionedUsers::UNRECORDED,
             buttons: Vec::new(),
+            extensions: Extensions::NONE,
         };
         Annotations { edit: Some(edit), ..Annotations::default() }
     }

@@ -6,8 +6,12 @@ pub mod attention;
 pub mod audit;
 pub mod button;
 pub mod call;
+#[doc(hidden)]
+pub mod content;
 pub mod strings;
 pub mod event;
+#[doc(hidden)]
+pub mod extension;
 pub mod file;
 pub mod file_ticket;
 pub mod flag;
@@ -17,9 +21,12 @@ pub mod secret_link;
 pub mod selection;
 pub mod setting_kind;
 pub mod setting_table;
+#[doc(hidden)]
+pub mod markup;
 pub mod mask;
 pub mod mentioned;
 pub mod message;
+pub mod message_link;
 pub mod message_style;
 pub mod note;
 pub mod password;
@@ -37,6 +44,8 @@ pub mod secret;
 pub mod server;
 #[doc(hidden)]
 pub mod small_map;
+#[doc(hidden)]
+pub mod summary;
 pub mod disk_health;
 pub mod text;
 pub mod time;

@@ -10,6 +10,9 @@ use crate::types::message::Reaction;
 
 const VOTE: &str = "\u{1}v";
 const CLOSE: &str = "\u{1}c";
+// From format 7 on.
+const LASTING_VOTE: &str = "\u{1}V";
+const LASTING_CLOSE: &str = "\u{1}C";
 const PREVIEW: &str = "\u{1}p";
 
 /// What a linked page says about itself. No part has a line break.
@@ -27,7 +30,7 @@ pub struct PagePreview {
 }
 
 /// Something that is added to a message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Note {
     /// A user's choices in a poll: see [`Poll::allows`](super::poll::Poll::allows). Their latest vote before the poll
@@ -42,7 +45,25 @@ pub enum Note {
 }
 
 impl Note {
-    /// The annotation that stores it.
+    /// The annotation that stores it in format 7, where reactions can't displace a vote or a closing.
+    pub fn to_lasting_annotation(&self) -> AnnotationKind {
+        let emoji = match self {
+            Self::Vote(choices, id) => format!("{LASTING_VOTE}{choices} {id}"),
+            Self::Close => LASTING_CLOSE.into(),
+            Self::Preview(_) => return self.to_annotation(),
+        };
+        AnnotationKind::Reaction { emoji, added: true }
+    }
+
+    /// Whether one user's reactions with these names count towards the same limit. Each capital letter after the reserved
+    /// byte has a limit of its own, even if only a later version knows it.
+    pub fn share_limit(name: &str, other: &str) -> bool {
+        let class =
+            |name: &str| name.strip_prefix('\u{1}')?.bytes().next().filter(u8::is_ascii_uppercase);
+        class(name) == class(other)
+    }
+
+    /// The annotation that stores it in format 6.
     pub fn to_annotation(&self) -> AnnotationKind {
         let emoji = match self {
             Self::Vote(choices, id) => format!("{VOTE}{choices} {id}"),
@@ -63,11 +84,11 @@ impl Note {
     /// The note that a reaction's name stands for.
     pub fn parse(name: &str) -> Option<Self> {
         match name.split_at_checked(VOTE.len())? {
-            (VOTE, rest) => {
+            (VOTE | LASTING_VOTE, rest) => {
                 let (choices, id) = rest.split_once(' ')?;
                 Some(Self::Vote(choices.parse().ok()?, id.parse().ok()?))
             }
-            (CLOSE, _) => Some(Self::Close),
+            (CLOSE | LASTING_CLOSE, _) => Some(Self::Close),
             (PREVIEW, rest) => {
                 let mut parts = rest.split('\n').map(str::to_owned);
                 let mut page = || {

@@ -1,10 +1,10 @@
 //! Scheduled messages, as they are stored. Each is a [flag](super::flag::Flag) of its author on the message that it will be.
 
-use chatty_derive::New;
 use serde::{Deserialize, Serialize};
 
 use crate::text;
 use crate::types::event::{Change, Event, Identity};
+use crate::types::extension::Extensions;
 use crate::types::flag::Flag;
 use crate::types::id::{AccountId, Slot};
 use crate::types::message::Reply;
@@ -12,7 +12,7 @@ use crate::types::token::LoginClaims;
 use crate::types::translatable::Text;
 
 /// A message that the servers are to send.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ScheduledMessage {
     /// Its text.
@@ -25,6 +25,10 @@ pub struct ScheduledMessage {
     pub is_thread_only: bool,
     /// The site whose servers send it, unless that is the main one.
     pub site: Option<Slot>,
+    /// Its mark, which is stored after everything else.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub extensions: Extensions,
 }
 
 /// Why a scheduled message was not sent. The order of the variants is stored on disk.
@@ -67,10 +71,22 @@ impl NotSent {
 }
 
 impl ScheduledMessage {
+    /// Creates it without a mark.
+    pub const fn new(
+        text: String,
+        to: Option<AccountId>,
+        reply: Option<Reply>,
+        is_thread_only: bool,
+        site: Option<Slot>,
+    ) -> Self {
+        Self { text, to, reply, is_thread_only, site, extensions: Extensions::NONE }
+    }
+
     /// The change that stores it, with the credential that must still be valid when it is sent.
     pub fn to_change(&self, message: Identity, login: Option<LoginClaims>) -> Change {
         let mut change = Flag::Scheduled.to_change(message.into());
         change.value.extend(crate::types::to_bytes(&(self, login)));
+        change.value.extend(self.extensions.encode());
         change
     }
 }
@@ -79,6 +95,8 @@ impl Event {
     /// What a [`Flag::Scheduled`] holds.
     pub fn scheduled(&self) -> Option<(ScheduledMessage, Option<LoginClaims>)> {
         let value = self.change()?.value;
-        postcard::from_bytes::<((AccountId, Flag), _)>(&value).ok().map(|(_, held)| held)
+        let ((_, message, login), rest) =
+            postcard::take_from_bytes::<((AccountId, Flag), ScheduledMessage, _)>(&value).ok()?;
+        Some((ScheduledMessage { extensions: Extensions::decode(rest), ..message }, login))
     }
 }

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::event::{Identity, first_eight};
 use crate::types::file::Attachment;
+use crate::types::translatable::Text;
 
 /// The maximum length of an endpoint in bytes.
 pub const ENDPOINT_BYTES_MAX: usize = 2048;
@@ -96,11 +97,11 @@ pub struct Push {
     pub subscription: Subscription,
     /// The message.
     pub message: Identity,
-    /// The room's name, or `None` for a direct message.
+    /// The room's name, the other members of a group conversation, or `None` for a direct message.
     pub room: Option<String>,
     /// The author's name.
     pub author: String,
-    /// The message's current text.
+    /// The English form of `summary`.
     pub text: String,
     /// The message's file, whose label starts the text.
     pub file: Option<Box<Attachment>>,
@@ -114,6 +115,12 @@ pub struct Push {
     pub is_test: bool,
     /// Why it is sent, if not because the message is new.
     pub occasion: Option<Occasion>,
+    /// Its author's name with any label, for translation.
+    pub author_label: Text,
+    /// What the notification says, for translation.
+    pub summary: Text,
+    /// Whether the message says that a call has started.
+    pub is_call: bool,
 }
 
 /// A reason for a push that follows from the user's own plans.

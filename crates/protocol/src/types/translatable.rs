@@ -88,6 +88,12 @@ impl Text {
         Self { code, args, english }
     }
 
+    /// Removes the space that an empty last argument leaves.
+    pub(crate) fn trimmed(mut self) -> Self {
+        self.english.truncate(self.english.trim_end().len());
+        self
+    }
+
     /// The ID of its translations, if it has any.
     pub fn code(&self) -> Option<&str> {
         (!self.code.is_empty()).then_some(&self.code)

@@ -137,7 +137,7 @@ wire! {
 ///
 /// It is also the newest database format that this program opens, so it increases with every
 /// release that adds a feature with stored data or changes the format.
-pub const SERVER_MINOR: u16 = 6;
+pub const SERVER_MINOR: u16 = 7;
 
 /// From this minor version on a server applies a [`Change`](crate::types::event::Change). An older one
 /// stores it and never applies it, so none is sent to it.

@@ -18,8 +18,8 @@ use chatty_protocol::types::attention::ACKNOWLEDGEMENT;
 use chatty_protocol::types::event::{Event, Identity};
 use chatty_protocol::types::id::{AccountId, EventId, Mid, RoomId};
 use chatty_protocol::types::message::{
-    Annotations, AnnotationsFields, EMOJI_PER_MESSAGE_MAX, Edit, EditFields, MessageUpdate,
-    REACTORS_NAMED, Reaction, UPDATE,
+    Annotations, AnnotationsFields, EMOJI_PER_MESSAGE_MAX, Edit, MessageUpdate, REACTORS_NAMED,
+    Reaction, UPDATE,
 };
 use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
@@ -33,7 +33,7 @@ use chatty_protocol::features::timeline::polls::VOTERS_NAMED;
 use chatty_protocol::types::note::Note;
 
 /// How many emoji are remembered for each user and message, including removed ones. The oldest are
-/// dropped.
+/// dropped. See [`Note::share_limit`].
 const EMOJI_PER_USER_MAX: usize = 64;
 
 /// What is stored about an annotated message.
@@ -122,8 +122,13 @@ impl AnnotationRecord {
             lost.push((self.reactions.remove(at).key, key));
         }
         let at = self.reactions.partition_point(|held| (held.mid, held.key) < (new.mid, key));
+        let name = new.emoji.clone();
         self.reactions.insert(at, new);
-        let own = || self.reactions.iter().enumerate().filter(|(_, held)| held.account == account);
+        let is_rival = |held: &StoredReaction| {
+            held.account == account
+                && (Note::share_limit(&held.emoji, &name) || bug!(ReactionsDisplaceNotes))
+        };
+        let own = || self.reactions.iter().enumerate().filter(|(_, held)| is_rival(held));
         if let Some((oldest, _)) = own().rev().nth(EMOJI_PER_USER_MAX)
             && let Some(newest) = own().next_back().map(|(_, held)| held.key)
         {
@@ -252,16 +257,7 @@ impl<'a, V: View> AnnotationReader<'a, V> {
             Some(event) => Some(Arc::clone(event)),
             None => entry_at(self.view, key)?.map(|entry| entry.event),
         };
-        Ok(event.and_then(|event| match event.annotation()?.2.kind {
-            AnnotationKind::Edit { text, .. } => {
-                let (mentioned, buttons) = event.edit_trailer();
-                Some(
-                    EditFields { mid: event.mid, time_ms: event.wall_ms, text, mentioned, buttons }
-                        .build(),
-                )
-            }
-            _ => None,
-        }))
+        Ok(event.and_then(|event| event.edit()))
     }
 
     /// Groups reactions by emoji. Servers that could not reach each other may have accepted too many

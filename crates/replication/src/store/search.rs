@@ -63,7 +63,7 @@ impl SearchQuery {
                 }
                 _ => false,
             })
-            && event.text().is_some_and(|text| self.pattern.is_match(text))
+            && event.searchable_text().is_some_and(|text| self.pattern.is_match(text))
     }
 
     fn is_withheld(&self, entry: &Line) -> bool {

@@ -1,6 +1,7 @@
 //! Turns an archive's records into the core's messages. The result depends only on the archive, so
 //! every run gives a message the same identity.
 
+use chatty_archive::additions::Additions;
 use chatty_archive::{Archive, record};
 use chatty_core::chat::features::timeline::annotations::REACTIONS_MAX;
 use chatty_core::chat::imported_messages::ImportedMessage;
@@ -49,7 +50,7 @@ impl<'a> Converter<'a> {
     }
 
     /// Converts everything but its file and its thread.
-    pub(super) fn convert(&mut self, record: &record::Message) -> Converted {
+    pub(super) fn convert(&mut self, record: &record::Message, additions: &Additions) -> Converted {
         let (catalog, source) = (self.archive.catalog(), self.source);
         let account = |user: &String| AccountId::imported(source, user);
         let identity = |id: &String| Identity {
@@ -81,6 +82,7 @@ impl<'a> Converter<'a> {
                 .push("a message has more reactions than chatty allows, so the last are left out");
         }
 
+        message.notes = super::content::notes(&message, additions, catalog, source);
         let rank = if self.last_time.0 == time_ms { self.last_time.1 } else { 0 };
         self.last_time = (time_ms, rank + message.event_count());
         message.rank = u16::try_from(rank).unwrap_or(u16::MAX);

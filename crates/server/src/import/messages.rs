@@ -13,6 +13,7 @@ use chatty_services::import::protocol::{Request, Response};
 
 use super::attachments::CheckedFile;
 use super::connection::{Connection, unexpected};
+use super::content;
 use super::convert::{Converted, Converter};
 use super::links::Links;
 use super::state::Pins;
@@ -61,17 +62,21 @@ impl<'a, 'run> MessageSender<'a, 'run> {
         let archive = self.archive;
         let mut converter = Converter::new(archive, source);
         let mut threads = Threads::new(archive, source);
-        let mut links = Links::find(archive)?;
+        let Response::WebAddress(web_address) = self.server.call(&Request::WebAddress)? else {
+            return Err(unexpected());
+        };
+        let mut links = Links::find(archive, web_address)?;
         let (mut batch, mut bytes) = (Vec::new(), 0);
-        for record in archive.messages() {
-            let record = record.map_err(|error| io::Error::other(error.to_string()))?;
+        let mut records = archive.messages();
+        while let Some(next) = records.next_with_additions() {
+            let (record, additions) = next.map_err(|error| io::Error::other(error.to_string()))?;
             self.server.bar.inc(1);
             // The parts of a message share a batch, so that none is taken for a later addition.
             if bytes >= BATCH_BYTES && record.part_of.is_none() {
                 self.send_batch(mem::take(&mut batch))?;
                 bytes = 0;
             }
-            let mut converted = converter.convert(&record);
+            let mut converted = converter.convert(&record, &additions);
             if let Some(reason) = self.rooms.skipped.get(record.room.as_str()) {
                 self.summary.skipped.add(reason, || converted.location);
                 continue;
@@ -89,6 +94,7 @@ impl<'a, 'run> MessageSender<'a, 'run> {
             threads.link(self.server, &record, &mut converted)?;
             links.observe(&record, converted.message.identity);
             links.rewrite(&mut converted.message.text);
+            content::mark(&mut converted, additions.content, archive, &links);
             bytes += converted.message.event_count() * EVENT_BYTES + record.text.len();
             bytes += converted.file.as_ref().map_or(0, |_| BATCH_BYTES / FILES_PER_GROUP);
             batch.push(converted);

@@ -16,6 +16,7 @@
 mod attachments;
 mod command;
 mod connection;
+mod content;
 mod convert;
 mod download;
 mod links;

@@ -55,9 +55,15 @@ impl<'a> Threads<'a> {
         if let Some(root) = record.thread.as_ref().or(record.reply_to.as_ref()) {
             let key = hash(&record.room, root);
             let thread = self.find(server, key)?.unwrap_or_else(|| {
-                converted
-                    .losses
-                    .push("the start of a thread is missing; its replies stay together");
+                // A reply can be dated before the start of its thread.
+                let start = record.thread_start.as_ref();
+                if !start
+                    .is_some_and(|(_, time)| self.archive.has_message(&record.room, root, *time))
+                {
+                    converted
+                        .losses
+                        .push("the start of a thread is missing; its replies stay together");
+                }
                 self.stand_in(record, key)
             });
             let parent = hash(&record.room, record.reply_to.as_ref().unwrap_or(root));

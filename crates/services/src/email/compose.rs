@@ -1,7 +1,7 @@
 //! What each email says, and its headers.
 
 use chatty_core::chat::email::{Email, EmailContent, MissedMessage};
-use chatty_core::event::Identity;
+use chatty_core::types::message_link;
 use chatty_core::types::secret::Secret;
 use lettre::message::header::{HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MessageBuilder, MultiPart};
@@ -10,9 +10,6 @@ use lettre::{Address, Message};
 use super::page::{self, Block, one_line};
 use super::smtp::SmtpError;
 use super::texts::Texts;
-
-/// Longer messages are cut.
-const TEXT_CHARS_MAX: usize = 500;
 
 fn header(name: &'static str, value: String) -> HeaderValue {
     HeaderValue::new(HeaderName::new_from_ascii_str(name), value)
@@ -109,18 +106,13 @@ pub(super) fn message(email: &Email, from: &Address) -> Result<Message, SmtpErro
 }
 
 fn missed(texts: Texts, web: &str, missed: &MissedMessage) -> Block {
+    let author = texts.translate(&missed.author_label);
     let heading = match &missed.room {
-        Some(room) => {
-            texts.get("mail-missed-mention", &[("author", &missed.author), ("room", room)])
-        }
-        None => texts.get("mail-missed-direct", &[("author", &missed.author)]),
+        Some(room) => texts.get("mail-missed-mention", &[("author", &author), ("room", room)]),
+        None => texts.get("mail-missed-direct", &[("author", &author)]),
     };
-    let text = missed.text.as_ref().map(|text| match text.char_indices().nth(TEXT_CHARS_MAX) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.clone(),
-    });
-    let Identity { room, account, mid } = missed.message;
-    Block::Message(heading, text, format!("{web}/#message/{room}/{account}/{mid}"))
+    let text = missed.summary.as_ref().map(|summary| texts.translate(summary));
+    Block::Message(heading, text, message_link::url(web, missed.message))
 }
 
 #[cfg(test)]

@@ -1,8 +1,13 @@
 //! The texts of emails, from the web app's translations. They can use only arguments, and no other syntax of Fluent.
 
+use chatty_core::types::translatable::Text;
+
 macro_rules! catalogs {
     ($($language:literal),*) => {
-        [$(($language, include_str!(concat!("../../../../web/locales/", $language, "/mail.ftl")))),*]
+        [$(($language, concat!(
+            include_str!(concat!("../../../../web/locales/", $language, "/mail.ftl")),
+            include_str!(concat!("../../../../web/locales/", $language, "/summary.ftl")),
+        ))),*]
     };
 }
 const CATALOGS: [(&str, &str); 5] = catalogs!("en", "de", "es", "fr", "ja");
@@ -20,6 +25,15 @@ impl Texts {
             CATALOGS.into_iter().find(|(language, _)| tag.split('-').next() == Some(language));
         let (language, catalog) = found.unwrap_or(CATALOGS[0]);
         Self { language, catalog }
+    }
+
+    pub(super) fn translate(self, text: &Text) -> String {
+        let Some(code) = text.code() else { return text.to_string() };
+        let values =
+            Vec::from_iter(text.args().iter().map(|(name, value)| (name, value.to_string())));
+        let args =
+            Vec::from_iter(values.iter().map(|(name, value)| (name.as_str(), value.as_str())));
+        self.get(code, &args).trim_end().to_owned()
     }
 
     pub(super) fn get(self, id: &str, args: &[(&str, &str)]) -> String {

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
 /// Raise it when a request or a response changes.
-pub const VERSION: u32 = 3;
+pub const VERSION: u32 = 4;
 /// The maximum size of a request or a response. The largest is a room with all its members.
 const FRAME_BYTES_MAX: usize = 32 * 1024 * 1024;
 
@@ -51,6 +51,8 @@ pub enum Request {
     Part(Part, #[serde(with = "serde_bytes")] Vec<u8>),
     /// Like `Sync`, and also wait for the files and the search index.
     Finish,
+    /// Ask for the web app's address, for links.
+    WebAddress,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -79,6 +81,8 @@ pub enum Response {
         messages: Vec<Identity>,
         next: Option<Identity>,
     },
+    /// Empty if there is no web app.
+    WebAddress(String),
 }
 
 fn encode(value: &impl Serialize) -> io::Result<Vec<u8>> {

@@ -150,6 +150,15 @@ impl Session<'_> {
             Request::Messages(messages) => return self.messages(messages).await,
             Request::File(message, file) => return self.file(message, &file).await,
             Request::Part(part, bytes) => self.part(part, bytes).await?,
+            Request::WebAddress => {
+                return self
+                    .retry(|replica, _, _| {
+                        Ok(Response::WebAddress(
+                            replica.web_address().unwrap_or_default().to_owned(),
+                        ))
+                    })
+                    .await;
+            }
             Request::Finish => self.finish().await?,
         }
         Ok(Response::Done)

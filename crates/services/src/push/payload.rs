@@ -6,11 +6,20 @@ use chatty_core::event::Identity;
 use chatty_core::id::{Mid, RoomId};
 use chatty_core::types::push::Occasion;
 use chatty_core::types::push::{Push, Subscription};
+use chatty_core::types::translatable::{Arg, Text};
 
-/// The maximum number of characters of a message that a notification shows.
-const BODY_CHARS_MAX: usize = 200;
 /// A topic has at most 32 characters (RFC 8030, section 5.4).
 const TOPIC_BYTES: usize = 24;
+
+/// A text as the service worker translates it.
+fn coded(text: &Text) -> serde_json::Value {
+    let Some(code) = text.code() else { return text.to_string().into() };
+    let args = text.args().iter().map(|(name, value)| match value {
+        Arg::Bytes(bytes) => (name.clone(), serde_json::json!({ "bytes": bytes })),
+        other => (name.clone(), other.to_string().into()),
+    });
+    serde_json::json!({ "code": code, "args": serde_json::Map::from_iter(args) })
+}
 
 /// The plaintext of a push.
 pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
@@ -23,29 +32,24 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
         Some(name) => (format!("{} in {name}", push.author), format!("#{room}")),
         None => (push.author.clone(), format!("@{account}")),
     };
-    let body = match push.text.char_indices().nth(BODY_CHARS_MAX) {
-        _ if !includes_text => "New message".to_owned(),
-        Some((end, _)) => format!("{}…", &push.text[..end]),
-        None => push.text.clone(),
-    };
+    let body = if includes_text { &push.summary } else { "New message" };
     let link = format!("message/{room}/{account}/{mid}");
     let mut payload = serde_json::json!({
         "title": title, "body": body, "tag": tag, "link": link, "time_ms": push.time_ms,
     });
     // The service worker translates the fixed words.
     if let Some(room) = &push.room {
-        let args = serde_json::json!({ "author": push.author, "room": room });
+        let args = serde_json::json!({ "author": coded(&push.author_label), "room": room });
         payload["title_text"] = serde_json::json!({ "code": "push-title", "args": args });
+    } else if push.author_label.code().is_some() {
+        payload["title_text"] = coded(&push.author_label);
     }
     if !includes_text {
         payload["body_text"] = serde_json::json!({ "code": "push-hidden-text" });
-    } else if let Some(file) = push.file.as_ref().filter(|it| body.starts_with(&it.text_with(""))) {
-        let args = serde_json::json!({
-            "name": file.name, "size": { "bytes": file.size }, "caption": file.caption(&body),
-        });
-        payload["body_text"] = serde_json::json!({ "code": "push-file", "args": args });
+    } else if push.summary.code().is_some() {
+        payload["body_text"] = coded(&push.summary);
     }
-    if chatty_core::types::call::is_announcement(&push.text, room) {
+    if push.is_call {
         payload["body_text"] = serde_json::json!({ "code": "push-call" });
         payload["call"] = true.into();
     }

@@ -408,7 +408,7 @@ fn show_whois(
         format!("; {}", tr!("view-away-with-reason", "away: {reason}", reason))
     };
     let account = tr!("view-account-id", "account {id}", id = person.account.to_string());
-    let text = format!("{}{reason}\n{account}", people(vec![person]).trim_start());
+    let text = format!("{}{reason}\n{account}", people(vec![person], |_| false).trim_start());
     conversations.show_note(conv, EntryKind::Info, text, session);
 }
 

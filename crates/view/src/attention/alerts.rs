@@ -4,7 +4,7 @@ use chatty_protocol::event::Identity;
 use chatty_protocol::features::account::notifications::Alert;
 
 use crate::conversations::{Conversations, entry_text};
-use crate::markup;
+
 use crate::messages::link;
 use crate::model::{EntryId, Notification};
 use crate::reading::Reading;
@@ -41,7 +41,9 @@ impl Alerts {
         let mut is_known = reading.is_seen(conv, conversations);
         if let Some(conversation) = conversations.get_mut(&conv) {
             let open = conversation.thread.as_ref().map(|thread| thread.root);
-            is_known &= !entry.attention.is_thread_only || entry.reply.map(|it| it.root) == open;
+            let is_in_open_thread = open.is_some() && entry.reply.map(|reply| reply.root) == open;
+            is_known &=
+                is_in_open_thread || !(entry.attention.is_thread_only || reading.is_covered);
             // The conversation list notifies too, for conversations that are not open.
             is_known |= conversation.notified_at == Some(line.key());
             conversation.notified_at = conversation.notified_at.max(Some(line.key()));
@@ -50,11 +52,12 @@ impl Alerts {
             conversation: conv,
             name: conversations.name_or(room_name, conv, &line, session),
             author: entry.author_label(),
-            text: markup::plain(&entry.labelled_for_display(&entry.text)),
+            text: entry.summary(),
             time_ms: entry.time_ms,
             link: Some(link::format(message)),
             is_urgent,
             round,
+            account: Some(message.account),
         })
     }
 }

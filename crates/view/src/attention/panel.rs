@@ -249,8 +249,7 @@ impl Panel {
                 deleted.contains(&row.message) || preferences.is_ignored(row.message.account);
             (is_listed && !is_gone).then(|| {
                 let new_replies = if is_unread { row.shown.new_replies } else { 0 };
-                let item = ActivityItem { is_unread, new_replies, ..row.shown.clone() };
-                ActivityItem { title: title(&item), ..item }
+                ActivityItem { is_unread, new_replies, ..row.shown.clone() }
             })
         };
         ActivityPanel {
@@ -309,7 +308,7 @@ fn row_of(
     Some(Row { kind: item.kind, subject: item.message, message, key: item.line.key(), shown })
 }
 
-fn title(item: &ActivityItem) -> String {
+pub(crate) fn title(item: &ActivityItem) -> String {
     let what = match (item.kind, item.new_replies) {
         (ActivityKind::Urgent, _) => tr!("view-activity-urgent", "Urgent"),
         (ActivityKind::Mention, _) => tr!("view-activity-mention", "Mention"),

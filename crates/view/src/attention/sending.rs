@@ -1,5 +1,6 @@
 //! Whether a new message stays in its thread, and whether it is urgent.
 
+use chatty_protocol::types::content::{Kind, kind_of};
 use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::message::{Extras, Reply};
 
@@ -15,21 +16,32 @@ pub(crate) struct SendOptions {
     pub(crate) reply: Option<Reply>,
     pub(crate) is_thread_only: bool,
     pub(crate) is_urgent: bool,
+    pub(crate) kind: Kind,
 }
 
 impl SendOptions {
     pub(crate) const fn of_entry(entry: &RawEntry) -> Self {
         let is_thread_only = entry.attention.is_thread_only;
-        Self { reply: entry.reply, is_thread_only, is_urgent: entry.is_urgent }
+        Self {
+            reply: entry.reply,
+            is_thread_only,
+            is_urgent: entry.is_urgent,
+            kind: entry.message_kind,
+        }
     }
 
-    pub(crate) const fn of_extras(extras: &Extras) -> Self {
+    pub(crate) fn of_extras(extras: &Extras, text: &str) -> Self {
         let Extras { reply, is_thread_only, is_urgent, .. } = *extras;
-        Self { reply, is_thread_only, is_urgent }
+        Self {
+            reply,
+            is_thread_only,
+            is_urgent,
+            kind: kind_of(extras.kind, text, extras.file.is_some()),
+        }
     }
 
     pub(crate) fn extras(self, file: Option<Attachment>) -> Extras {
-        let mut extras = Extras::new(self.reply, file);
+        let mut extras = Extras::new(self.reply, file).of_kind(self.kind);
         (extras.is_thread_only, extras.is_urgent) = (self.is_thread_only, self.is_urgent);
         extras
     }
@@ -62,6 +74,7 @@ impl Conversations {
             reply,
             is_thread_only: is_in_thread && is_thread_only,
             is_urgent: !is_in_thread && conversation.is_draft_urgent,
+            kind: Kind::Text,
         }
     }
 

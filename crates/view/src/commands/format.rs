@@ -3,11 +3,13 @@
 use std::cmp::Reverse;
 
 use chatty_protocol::event::Rank;
-use chatty_protocol::id::Slot;
+use chatty_protocol::id::{AccountId, Slot};
 use chatty_protocol::session::{Participant, RoomInfo, Status};
+use chatty_protocol::types::summary::labelled_name;
 
 use crate::conversations::timeline::RawEntry;
 use crate::tr;
+use crate::translation::translate;
 
 /// The maximum number of list entries that get their own line.
 const LISTED_MAX: usize = 200;
@@ -27,10 +29,17 @@ pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> Strin
 
 /// A room's participants: online first, then by rank and name. In a large room the first get a line
 /// each, and the rest are only named.
-pub(crate) fn people(mut people: Vec<Participant>) -> String {
+pub(crate) fn people(
+    mut people: Vec<Participant>,
+    is_external: impl Fn(AccountId) -> bool,
+) -> String {
     people.sort_by_cached_key(|one| {
         (one.servers.is_empty(), Reverse(one.rank), one.nick.to_lowercase())
     });
+    for person in &mut people {
+        person.nick =
+            translate(&labelled_name(person.account, &person.nick, is_external(person.account)));
+    }
     let (first, others) = people.split_at(people.len().min(LISTED_MAX));
     let text = listed(first.iter().map(person), first.len());
     if others.is_empty() {
@@ -143,8 +152,7 @@ pub(crate) fn pinned(entries: &[&RawEntry]) -> String {
     if entries.is_empty() {
         return tr!("view-no-pins", "No pinned messages. Moderators can pin one with /pin TEXT.");
     }
-    let one =
-        |entry: &&RawEntry| format!("  {}: {}", entry.author_label(), entry.labelled(&entry.text));
+    let one = |entry: &&RawEntry| format!("  {}: {}", entry.author_label(), entry.summary());
     tr!("view-pins", "pinned:\n{list}", list = listed(entries.iter().map(one), entries.len()))
 }
 
@@ -170,7 +178,7 @@ mod tests {
         ];
         let text =
             "  dan (moderator), at s2\n  Bob, at s1, s2\n  cid, at s1\n  ann (founder), away";
-        assert_eq!(people(all), text);
+        assert_eq!(people(all, |_| false), text);
     }
 
     #[test]
@@ -192,7 +200,7 @@ mod tests {
     #[test]
     fn large_room_names_everyone() {
         let name = |nth| participant(&format!("p{nth:04}"), Rank::Member, &[]);
-        let text = people((1..=2000).map(name).collect());
+        let text = people((1..=2000).map(name).collect(), |_| false);
         assert_eq!(text.lines().count(), LISTED_MAX + 1);
         assert!(text.contains("\n  and 1800 more: p0201, p0202, ") && text.ends_with(", p2000"));
     }

@@ -3,8 +3,8 @@
 use chatty_protocol::types::message::{MessageRef, Reply};
 
 use crate::composer::Composer;
+use crate::conversations::Conversations;
 use crate::conversations::state::Conversation;
-use crate::conversations::{Conversations, entry_text};
 use crate::messages::Messages;
 use crate::model::{ConversationId, EntryId};
 use crate::session::Session;
@@ -88,7 +88,7 @@ impl Composer {
         let Some(conversation) = conversations.get_mut(&conv) else { return };
         let Some(entry) = conversation.entry(id) else { return };
         let (entry, _) = session.with_queued_changes(conv, entry);
-        let text = entry_text::as_typed(entry.kind, &entry.text);
+        let Some(text) = entry.editable_text() else { return };
         conversation.start_edit(id, Some(message), text);
     }
 }

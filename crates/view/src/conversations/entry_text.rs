@@ -5,14 +5,17 @@ use std::sync::Arc;
 use chatty_protocol::event::{Body, Direct, Join, Leave, Msg, Rank, Retention};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::Line;
+use chatty_protocol::types::content::{Content, Kind, kind_of};
 use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::markup::{Markup, Tables};
 use chatty_protocol::types::message::{Annotations, MessageRef};
 use chatty_protocol::types::message_style::Manner;
-use chatty_protocol::types::translatable::Arg;
+use chatty_protocol::types::summary::{shorten, summarize};
 
 use crate::attention::sending::SendOptions;
 use crate::conversations::timeline::RawEntry;
-use crate::markup::{self, Markup, Tables};
+use crate::translation::translate;
+
 use crate::model::{DeliveryState, EntryId, EntryKind, MembershipChange, author_label, author_tag};
 use crate::tr;
 
@@ -42,6 +45,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
             (EntryKind::Event, nick, text)
         }
     };
+    let mark = details.extensions.mark();
     let Annotations { edit, reactions, replies, notes, .. } =
         details.annotations.unwrap_or_default();
     Some(RawEntry {
@@ -59,6 +63,8 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         time_ms: event.wall_ms,
         markup: (kind != EntryKind::Event).then(|| parse(&text, Some(event.actor))).flatten(),
         text,
+        message_kind: kind_of(mark, event.text().unwrap_or_default(), details.file.is_some()),
+        is_kind_fixed: mark.is_some_and(|mark| mark != Kind::Text),
         file: details.file.map(Arc::from),
         state: DeliveryState::Replicated,
         mentions_me,
@@ -99,28 +105,33 @@ impl RawEntry {
         self.file.as_ref().map_or_else(|| text.to_owned(), |file| file.text_with(text))
     }
 
-    /// Like [`Self::labelled`], in the user's language.
-    pub(crate) fn labelled_for_display(&self, text: &str) -> String {
-        let Some(file) = &self.file else { return text.to_owned() };
-        let label = tr!(
-            "view-file-label",
-            "[file: {name}, {size}]",
-            name = file.name,
-            size = Arg::Bytes(file.size)
-        );
-        if text.is_empty() { label } else { format!("{label} {text}") }
+    pub(crate) fn content(&self) -> Content<'_> {
+        Content::new(self.message_kind, &self.text)
     }
 
-    /// Its start, on one line and without markup.
-    pub(crate) fn preview(&self) -> String {
-        let plain =
-            self.labelled_for_display(&markup::plain_of(&self.text, self.markup.as_deref()));
-        let mut line = Vec::from_iter(plain.split_whitespace().take(PREVIEW_CHARS_MAX)).join(" ");
-        if let Some((end, _)) = line.char_indices().nth(PREVIEW_CHARS_MAX) {
-            line.truncate(end);
-            line.push('…');
+    /// What its author can change, as they would type it.
+    pub(crate) fn editable_text(&self) -> Option<String> {
+        match self.content() {
+            Content::Forward { comment, .. } if self.is_kind_fixed && self.key.is_some() => {
+                Some(as_typed(self.kind, comment))
+            }
+            Content::Text(_) | Content::Forward { .. } => Some(as_typed(self.kind, &self.text)),
+            Content::Poll(_) | Content::Call => None,
         }
-        line
+    }
+
+    /// Its summary, in the user's language.
+    pub(crate) fn summary(&self) -> String {
+        translate(&summarize(&self.content(), self.file.as_deref(), usize::MAX))
+            .trim_end()
+            .to_owned()
+    }
+
+    /// The start of its summary, on one line.
+    pub(crate) fn preview(&self) -> String {
+        let line =
+            Vec::from_iter(self.summary().split_whitespace().take(PREVIEW_CHARS_MAX)).join(" ");
+        shorten(line, PREVIEW_CHARS_MAX)
     }
 
     /// Applies the message's current state, and returns whether that changed anything.
@@ -128,6 +139,10 @@ impl RawEntry {
         let edit = annotations.edit.as_ref().filter(|edit| self.edit < Some(edit.mid));
         if let Some(edit) = edit {
             self.set_text(&edit.text);
+            if !self.is_kind_fixed {
+                self.message_kind =
+                    kind_of(edit.extensions.mark(), &edit.text, self.file.is_some());
+            }
             self.mentioned.clone_from(&edit.mentioned);
             self.buttons.clone_from(&edit.buttons);
             (self.edit, self.is_edited) = (Some(edit.mid), edit.edited_ms().is_some());
@@ -146,6 +161,7 @@ impl RawEntry {
         if self.edit < other.edit {
             (self.edit, self.is_edited, self.kind) = (other.edit, other.is_edited, other.kind);
             self.text.clone_from(&other.text);
+            self.message_kind = other.message_kind;
             self.markup.clone_from(&other.markup);
             self.mentioned.clone_from(&other.mentioned);
             self.buttons.clone_from(&other.buttons);
@@ -194,7 +210,7 @@ pub(crate) fn outgoing(
     file: Option<Arc<Attachment>>,
 ) -> RawEntry {
     let state = DeliveryState::Sending;
-    let SendOptions { reply, is_thread_only, is_urgent } = options;
+    let SendOptions { reply, is_thread_only, is_urgent, kind: message_kind } = options;
     let mut entry = RawEntry {
         id,
         who: Some(me),
@@ -203,6 +219,7 @@ pub(crate) fn outgoing(
         reply,
         file,
         is_urgent,
+        message_kind,
         ..RawEntry::default()
     };
     entry.attention.is_thread_only = is_thread_only;

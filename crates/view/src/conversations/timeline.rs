@@ -16,11 +16,12 @@ use chatty_protocol::id::{AccountId, Mid};
 use chatty_protocol::time::Key;
 use chatty_protocol::types::attention::Attention;
 use chatty_protocol::types::button::Button;
+use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::markup::Markup;
 use chatty_protocol::types::mentioned::MentionedUsers;
 use chatty_protocol::types::message::{MessageRef, Reaction, Reply};
 
-use crate::markup::Markup;
 use crate::model::{DeliveryState, EntryId, EntryKind, HistoryState, MembershipChange};
 use chatty_protocol::types::note::Notes;
 
@@ -53,6 +54,9 @@ pub(crate) struct RawEntry {
     pub(crate) time_ms: u64,
     /// Its text, without its file's label.
     pub(crate) text: String,
+    pub(crate) message_kind: Kind,
+    /// Whether its sender has fixed that, so that it outlasts any edit.
+    pub(crate) is_kind_fixed: bool,
     pub(crate) file: Option<Arc<Attachment>>,
     /// Its parsed text, if that has markup.
     pub(crate) markup: Option<Arc<Markup>>,

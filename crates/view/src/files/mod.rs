@@ -20,6 +20,13 @@ pub(crate) struct Files {
 }
 
 impl Files {
+    /// The file of a message in any conversation.
+    pub(crate) fn render_quoted(&self, message: Identity, entry: &RawEntry) -> Option<FileSummary> {
+        let mut file = FileSummary::new(entry.file.clone()?);
+        (file.ticket, file.state) = self.tickets.get(Some(message));
+        Some(file)
+    }
+
     /// An entry's file, with its ticket and its upload.
     pub(crate) fn render(
         &self,

@@ -151,7 +151,12 @@ impl Tickets {
 
 impl Files {
     /// Sends the next request for tickets, if one is due.
-    pub(crate) fn refresh_tickets(&mut self, conversations: &Conversations, session: &mut Session) {
+    pub(crate) fn refresh_tickets(
+        &mut self,
+        quoted: impl Iterator<Item = Identity>,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
         let (active, now) = (conversations.active_id().unwrap_or_default(), session.now());
         if self.tickets.check_at.take_if(|at| *at <= now).is_some() {
             self.tickets.check();
@@ -160,7 +165,7 @@ impl Files {
         if tickets.checked == Some(active) || tickets.is_requesting || !session.has_annotations() {
             return;
         }
-        let mut wanted = Vec::from_iter(self.uploads.messages());
+        let mut wanted = Vec::from_iter(self.uploads.messages().chain(quoted));
         if let Some(conversation) = conversations.get(&active) {
             let loaded = conversation.timelines().flat_map(Timeline::newest_first);
             let all = loaded.chain(conversation.referenced.values().flatten());

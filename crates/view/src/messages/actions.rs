@@ -11,7 +11,7 @@ use chatty_protocol::types::annotation::check_reaction;
 use chatty_protocol::types::message::MessageRef;
 use serde::{Deserialize, Serialize};
 
-use crate::conversations::{Conversations, entry_text};
+use crate::conversations::Conversations;
 use crate::emoji;
 use crate::messages::{MessageRequest, Messages, link};
 use crate::model::{ConversationId, EntryId, EntryKind};
@@ -45,7 +45,11 @@ impl Messages {
         conversations: &Conversations,
         session: &Session,
     ) -> bool {
-        self.is_own(message, session) && conversations.read_only_reason(conv).is_none()
+        let entry =
+            || conversations.get(&conv).and_then(|conversation| conversation.message(message));
+        self.is_own(message, session)
+            && conversations.read_only_reason(conv).is_none()
+            && entry().is_none_or(|entry| entry.editable_text().is_some())
     }
 
     pub(crate) fn can_delete(
@@ -118,11 +122,11 @@ pub(crate) fn edit_message(
     let text = text.trim_end().trim_start_matches(['\r', '\n']);
     let held = conversations.get(&conv).and_then(|c| c.message(message));
     let problem = match held.map_or(text.len(), |held| held.labelled(text).len()) {
-        0 => Some(tr!(
+        0 if !held.is_some_and(|held| held.is_kind_fixed) => Some(tr!(
             "view-edit-empty",
             "A message can't be empty. To remove it, delete it instead."
         )),
-        1..=TEXT_BYTES_MAX => conversations.read_only_reason(conv),
+        0..=TEXT_BYTES_MAX => conversations.read_only_reason(conv),
         _ => Some(tr!(
             "view-edit-too-long",
             "An edit can have at most {kilobytes} KB.",
@@ -133,7 +137,7 @@ pub(crate) fn edit_message(
         conversations.show_note(conv, EntryKind::Error, problem, session);
         return false;
     }
-    let is_same = held.is_some_and(|held| entry_text::as_typed(held.kind, &held.text) == text);
+    let is_same = held.is_some_and(|held| held.editable_text().as_deref() == Some(text));
     let is_edit = |change: &Change| matches!(change, Change::Edit(_));
     if !is_same || pending_changes(conv, message, session).any(is_edit) {
         return change(conv, message, Change::Edit(text.to_owned()), conversations, session);

@@ -5,7 +5,7 @@
 
 pub(crate) mod actions;
 pub(crate) mod copies;
-pub(crate) mod link;
+
 pub(crate) mod refresh;
 pub(crate) mod thread;
 
@@ -13,6 +13,7 @@ use chatty_protocol::features::timeline::read_messages::Selection;
 use chatty_protocol::id::AccountId;
 use chatty_protocol::time::Key;
 use chatty_protocol::types::message::MessageRef;
+pub(crate) use chatty_protocol::types::message_link as link;
 
 use crate::messages::copies::Deleted;
 use crate::messages::refresh::Refresher;

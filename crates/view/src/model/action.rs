@@ -37,6 +37,8 @@ pub enum Action {
     Mute(ConversationId),
     /// Unmutes a conversation.
     Unmute(ConversationId),
+    /// Says whether something covers the active conversation's timeline, whose messages then notify the user.
+    SetCovered(bool),
     /// Loads [`PushState::key`](super::PushState::key) as soon as a server responds.
     LoadPushKey,
     /// Sends a test notification to this device.

@@ -203,6 +203,13 @@ pub struct Member {
     pub role: Role,
     /// Whether they are online.
     pub presence: Presence,
+    /// See [`Author::tag`](super::Author::tag).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub tag: Option<&'static str>,
+    /// Whether their profile is loaded, and is that of an external member.
+    #[serde(skip)]
+    pub is_external: bool,
 }
 
 /// A user's role in a room, or in the cluster.
@@ -250,7 +257,14 @@ impl From<Person> for Member {
             State::Away { since_ms, why } => Presence::Away { since_ms, reason: why },
             State::Gone { since_ms } => Presence::Offline { since_ms },
         };
-        Self { account, nick, role: rank.into(), presence }
+        Self {
+            account,
+            nick,
+            role: rank.into(),
+            presence,
+            tag: super::author_tag(account),
+            is_external: false,
+        }
     }
 }
 

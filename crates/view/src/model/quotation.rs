@@ -36,6 +36,28 @@ pub struct Quotation {
     pub time_ms: u64,
     /// Its text.
     pub text: Vec<TextSpan>,
+    /// Its file.
+    pub file: Option<super::FileSummary>,
+    /// Whether it is forwarded. The entry's text is then only the comment.
+    pub is_forward: bool,
+    /// What to show instead of a forwarded message that is not loaded.
+    pub placeholder: Option<String>,
+    /// The URL in a forward without a mark, which may have been pasted from another chat.
+    pub url: Option<String>,
+}
+
+impl Quotation {
+    /// All that it shows, as plain text. `None` if it shows nothing.
+    pub fn plain_text(&self) -> Option<String> {
+        let Some(author) = &self.author else { return self.placeholder.clone() };
+        let mut text = TextSpan::plain_text(&self.text);
+        if let Some(file) = &self.file {
+            text = file.attachment().text_with(&text);
+        }
+        let room = self.room.as_ref().map(|room| format!(" in #{room}")).unwrap_or_default();
+        let verb = if self.is_forward { "Forwarded from" } else { "Quoting" };
+        Some(format!("{verb} {}{room}: {text}", author.label()))
+    }
 }
 
 /// Something to do with a link.

@@ -149,6 +149,9 @@ pub struct Notification {
     pub is_urgent: bool,
     /// 0 for a new message, and from 1 for the reminders of an urgent one.
     pub round: u8,
+    /// The author's account, for a new message.
+    #[serde(skip)]
+    pub account: Option<chatty_protocol::id::AccountId>,
 }
 
 /// A site that the user's server can't reach.
@@ -172,7 +175,7 @@ impl Snapshot {
             .filter(|it| it.is_imported || it.id.is_group_conversation())
         {
             let Some(members) = &summary.group else { continue };
-            summary.name = Vec::from_iter(members.iter().map(super::Author::label)).join(", ");
+            summary.name = super::author::group_title(members);
             let hits = self.search.iter_mut().flat_map(|search| &mut search.hits);
             let hits = hits.map(|hit| (hit.conversation, &mut hit.name));
             let all = self.active.iter_mut().map(|it| (it.id, &mut it.name)).chain(hits);

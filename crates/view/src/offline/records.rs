@@ -141,6 +141,8 @@ impl RoomDetails {
             nick,
             role: rank.into(),
             presence: Presence::Offline { since_ms: 0 },
+            tag: crate::model::author_tag(account),
+            is_external: false,
         };
         let people = self.members.into_iter().map(member).collect();
         conversation.members = MemberList { total: self.total, online: 0, people };

@@ -187,6 +187,13 @@ impl Profiles {
         GetProfiles::new(accounts, nicks)
     }
 
+    /// Whether a shown profile has yet to be requested, which may wait for the pause after the previous request.
+    pub(crate) fn has_unrequested(&self) -> bool {
+        self.accounts.iter().any(|account| {
+            self.entries.binary_search_by_key(account, |entry| entry.account).is_err()
+        })
+    }
+
     /// Sends the next batch, if one is due.
     pub(super) fn advance(&mut self, pinned: Vec<AccountId>, session: &mut Session) {
         if self.pinned != pinned {

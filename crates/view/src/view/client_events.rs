@@ -27,6 +27,7 @@ use crate::connection;
 use crate::conversations::timeline::ACTIVE_ENTRIES_MAX;
 use crate::model::{ConversationId, EntryKind};
 use crate::tr;
+use crate::translation::translate;
 use crate::view::View;
 
 impl View {
@@ -107,7 +108,8 @@ impl View {
         self.messages.reset();
         self.plans.reset();
         self.reports.reset();
-        (self.polls, self.quotations, self.user_groups) = Default::default();
+        self.quotations.reset();
+        (self.polls, self.user_groups) = Default::default();
         self.navigation.reset();
         self.search.close();
         self.preferences.reset();
@@ -299,6 +301,7 @@ impl View {
             self.alert_of(conv, line);
         } else {
             let (account, time_ms) = (line.event.actor, line.event.wall_ms);
+            let text = translate(&line.event.summary(usize::MAX).unwrap_or_default());
             self.reading.notify(
                 conv,
                 LastMessage { key, account, nick, text, time_ms },

@@ -9,7 +9,9 @@ use chatty_protocol::features::account::settings::Switch;
 use chatty_protocol::features::members::authors::FindAuthors;
 use chatty_protocol::features::timeline::pins::{ListPins, Pin, Place};
 use chatty_protocol::id::RoomId;
+use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message_style::Manner;
+use chatty_protocol::types::summary::Title;
 
 use crate::account::invitations::run_invitations;
 use crate::account::user_commands::AccountCommand;
@@ -20,8 +22,11 @@ use crate::commands::rooms::{rename_room, run_new_room};
 use crate::commands::{help, restrictions, typed};
 use crate::messages::actions::{delete_entry, pin_entry, pinned_text, react, show_link};
 use crate::messages::thread::load_older_replies;
-use crate::model::PollAction;
-use crate::model::{Action, ConversationId, EntryKind, Request};
+use crate::quotations;
+
+use crate::model::{
+    Action, ConversationId, EntryKind, LinkAction, PollAction, Request, group_title,
+};
 use crate::preferences::commands::highlight;
 use crate::reading::send_marks;
 use crate::requests::RequestPurpose;
@@ -105,16 +110,28 @@ impl View {
             }
             Action::Poll(action) => self.polls.act(action, &self.conversations, &mut self.session),
             Action::Reports(action) => self.reports.act(action, &mut self.session),
-            Action::Link(action) => self.act_on_link(action),
+            Action::Link(LinkAction::Load(link)) => quotations::load(&link, &mut self.session),
+            Action::Link(LinkAction::Forward(conv, comment, url)) => {
+                self.forward(conv, &comment, &url)
+            }
+            Action::Link(LinkAction::RemovePreview(id)) => {
+                quotations::remove_preview(id, &self.conversations, &mut self.session)
+            }
             Action::UserGroups(action) => self.act_on_user_groups(action),
             Action::Call(action) => {
                 if let Some((conv, text)) =
                     self.calls.announcement(&action, &self.conversations, &self.session)
                 {
-                    self.send_part(conv, &text, SendOptions::default(), None);
+                    self.send_part(
+                        conv,
+                        &text,
+                        SendOptions { kind: Kind::Call, ..SendOptions::default() },
+                        None,
+                    );
                 }
                 self.calls.act(action, &mut self.session);
             }
+            Action::SetCovered(is_covered) => self.reading.is_covered = is_covered,
             Action::LoadPushKey => self.push.load_key(),
             Action::SubscribePush(endpoint, p256dh, auth) => {
                 self.push.subscribe(&endpoint, &p256dh, &auth);
@@ -156,7 +173,7 @@ impl View {
                 }
             }
             Action::StartEdit(id) if self.unsent(id).is_some() => self.start_unsent_edit(id),
-            Action::Edit(id, text) if self.unsent(id).is_some() => _ = self.edit_unsent(id, &text),
+
             Action::DeleteMessage(id) if self.unsent(id).is_some() => self.withdraw_unsent(id),
             Action::StartEdit(id) => {
                 self.composer.start_edit(id, &self.messages, &mut self.conversations, &self.session)
@@ -183,9 +200,7 @@ impl View {
                 self.conversations.cancel_composer_mode();
                 self.composer.save_later(&self.session);
             }
-            Action::Edit(id, text) => {
-                _ = self.messages.edit_entry(id, &text, &mut self.conversations, &mut self.session)
-            }
+            Action::Edit(id, text) => _ = self.edit(id, &text),
             Action::Reply(id, text) => _ = self.reply_to_entry(id, &text),
             Action::DeleteMessage(id) => {
                 delete_entry(id, &mut self.conversations, &mut self.session)
@@ -253,12 +268,38 @@ impl View {
 
     /// Parses a text that was typed in the active conversation.
     pub(super) fn parse(&self, text: &str) -> ParsedInput {
+        if let Some(name) =
+            text.trim().strip_prefix("/join ").and_then(|title| self.name_behind_title(title))
+        {
+            return ParsedInput::Room(name);
+        }
         match (grammar::parse(text), self.conversations.active()) {
             (ParsedInput::Topic(topic), Some(room)) => {
                 ParsedInput::Topic(irc_compat::topic_of(&room.name, topic))
             }
             (input, _) => input,
         }
+    }
+
+    /// The generated name of the conversation that is shown under its members' names.
+    fn name_behind_title(&self, typed: &str) -> Option<String> {
+        let typed = typed.trim().trim_start_matches('#').to_lowercase();
+        // No room's name has a space.
+        let has_title = |conv| {
+            typed.contains(' ')
+                && self.rooms.group(conv, &self.session).is_some_and(|others| {
+                    let without_labels =
+                        Title::Group(others.iter().map(|other| other.nick.clone()).collect())
+                            .text();
+                    [group_title(&others), without_labels.into()]
+                        .iter()
+                        .any(|title| title.to_lowercase() == typed)
+                })
+        };
+        self.conversations
+            .iter()
+            .find(|(conv, _)| has_title(**conv))
+            .map(|(_, conversation)| conversation.name.clone())
     }
 
     /// Executes a command that did not come from the composer.

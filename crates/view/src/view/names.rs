@@ -8,6 +8,7 @@ use chatty_protocol::types::mentioned::MentionedUsers;
 use chatty_protocol::types::strings::name::fold;
 
 use super::View;
+use super::outgoing::Prepared;
 use crate::attention::mentions::retain_highlights;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{Author, ConversationId, TimelineEntry};
@@ -103,10 +104,10 @@ fn meaning<'a>(text: &str, users: &'a [Candidate<'a>], knows_all: bool) -> Optio
 impl View {
     /// A text with nicknames in place of the names that can mean only one user, and a question about the first that
     /// can't. Front ends without profiles show only nicknames, so their texts stay as they are.
-    pub(super) fn with_nicks(&self, conv: ConversationId, text: &str) -> (String, Option<String>) {
+    pub(super) fn with_nicks(&self, conv: ConversationId, text: &str) -> Prepared {
         let Some(conversation) = self.conversations.get(&conv).filter(|_| text.contains('@'))
         else {
-            return (text.to_owned(), None);
+            return Prepared { text: text.to_owned(), warning: None };
         };
         let members = &conversation.members;
         let is_member = |account| {
@@ -154,7 +155,7 @@ impl View {
                 }
             }
         });
-        (text, question)
+        Prepared { text, warning: question }
     }
 
     fn current_nick(&self, conv: ConversationId, account: AccountId) -> Option<&str> {

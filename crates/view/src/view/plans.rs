@@ -10,7 +10,7 @@ use crate::commands::grammar::ParsedInput;
 use crate::composer::modes::Mode;
 use crate::messages::link;
 use crate::model::{ConversationId, EntryKind, PlanAction};
-use crate::plans::target_of;
+use crate::plans::{marked, target_of};
 use crate::requests::PlanRequest;
 use crate::tr;
 use crate::translation::translate;
@@ -39,7 +39,7 @@ impl View {
             }
             PlanAction::Replace(link, text, at_ms) => {
                 let conv = self.plans.conversation(&link).unwrap_or(NO_CONVERSATION);
-                let replacement = Some((self.with_nicks(conv, &text).0, at_ms.unwrap_or(0)));
+                let replacement = Some((self.prepare_and_warn(conv, &text), at_ms.unwrap_or(0)));
                 self.plans.cancel(&link, replacement, &self.conversations, &mut self.session);
             }
             PlanAction::Cancel(link) => {
@@ -71,11 +71,12 @@ impl View {
         }
         let request = ScheduleMessage::new(
             target_of(conv, &self.conversations),
-            self.with_nicks(conv, &text).0,
+            self.prepare_and_warn(conv, &text),
             at_ms,
             reply,
             options.is_thread_only,
         );
+        let request = marked(request, &self.session);
         self.plans.change(conv, PlanRequest::Schedule(draft), &request, &mut self.session);
         self.conversations.use_send_options(conv, options);
         self.conversations.cancel_composer_mode();
@@ -95,7 +96,7 @@ impl View {
                 let options = SendOptions {
                     reply: next.reply,
                     is_thread_only: next.is_thread_only,
-                    is_urgent: false,
+                    ..SendOptions::default()
                 };
                 if !self.send_with(conv, &next.text, options) {
                     self.return_to_draft(conv, &next.text);

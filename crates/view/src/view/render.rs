@@ -11,14 +11,16 @@ use chatty_protocol::event::Rank;
 use chatty_protocol::features::room::flags::archived_reason;
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, Writers};
 use chatty_protocol::features::timeline::conversations::UNREAD_COUNT_MAX;
+use chatty_protocol::types::content::Kind;
 
 use crate::conversations::divider::first_unread_in;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::{self, EntryLocation, NewerEntries, Window};
 use crate::model::{
     ActiveConversation, Author, ChatSummary, ConversationId, ConversationSummary, EntryId,
-    EntryKind, HistoryState, Snapshot, TimelineEntry, Viewport,
+    EntryKind, HistoryState, PlansState, SearchState, Snapshot, TimelineEntry, Viewport,
 };
+use crate::quotations::Sources;
 use crate::text::{MentionMatcher, mentions_me, spans};
 use crate::translation::translate;
 use crate::view::View;
@@ -44,12 +46,12 @@ impl View {
                 .conversations
                 .active_id()
                 .and_then(|conv| self.active_conversation(conv, viewport)),
-            search: self.search.render(&self.preferences),
+            search: self.render_search(),
             clock_ms: self.session.clock_ms(),
             push: self.push.render(&self.session),
             calls: self.calls.render(&self.preferences, &self.conversations, &self.session),
             apps: self.apps.render(&self.composer, &self.conversations),
-            plans: self.plans.render(&self.messages, &self.conversations, &self.session),
+            plans: self.render_plans(),
             reports: self.reports.render(&self.messages, &self.session),
             email: self.account.state().email.clone(),
             user_groups: self.user_groups.clone(),
@@ -58,6 +60,26 @@ impl View {
             activity: self.render_activity(),
             rooms: self.rooms.render(),
         }
+    }
+
+    fn render_search(&self) -> Option<SearchState> {
+        let mut search = self.search.render(&self.preferences)?;
+        for hit in &mut search.hits {
+            self.rooms.apply_title(hit.conversation, &mut hit.name, &self.session);
+            hit.author.is_external = self.people.is_external(hit.author.account);
+        }
+        Some(search)
+    }
+
+    fn render_plans(&self) -> Option<PlansState> {
+        let mut plans = self.plans.render(&self.messages, &self.conversations, &self.session)?;
+        let reminders = plans.reminders.iter_mut().map(|item| (item.conversation, &mut item.name));
+        let scheduled = plans.scheduled.iter_mut().map(|item| (item.conversation, &mut item.name));
+        let drafts = plans.drafts.iter_mut().map(|item| (item.conversation, &mut item.name));
+        for (conv, name) in reminders.chain(scheduled).chain(drafts) {
+            self.rooms.apply_title(conv, name, &self.session);
+        }
+        Some(plans)
     }
 
     /// The active conversation's entry that is `by` entries after `from`, or after the start.
@@ -199,7 +221,7 @@ impl View {
             composer_mode: self.render_composer_mode(conv),
             first_unread: first_new,
             has_unread_above: has_new_above,
-            members: c.members.clone(),
+            members: self.people.labelled(c.members.clone()),
             peer: match conv {
                 ConversationId::Person(account) => self.people.profile(account, &self.session),
                 ConversationId::Room(_) => None,
@@ -262,7 +284,10 @@ impl View {
                 spans(pins.as_ref().unwrap_or(&entry.text), &MentionMatcher::default())
             }
         };
-        let author = self.session.author_of(entry);
+        let author = self.session.author_of(entry).map(|author| Author {
+            is_external: self.people.is_external(author.account),
+            ..author
+        });
         let is_me = author.as_ref().is_some_and(|author| author.is_me);
         let mentions_me = !is_me && (entry.mentions_me || mentions_me(&typed));
         let (text, unformatted) = match &entry.markup {
@@ -284,6 +309,8 @@ impl View {
             rich_text: entry.markup.as_ref().and_then(|markup| markup.rich_spans(matcher)),
             unformatted,
             pending,
+            summary: (entry.message_kind != Kind::Text).then(|| entry.preview()),
+            is_call: entry.message_kind == Kind::Call,
             app: crate::apps::render_entry(entry),
             groups: Some(groups).filter(|groups| !groups.is_empty()),
             file: self.files.render(conv, entry, &self.session),
@@ -297,7 +324,18 @@ impl View {
         self.add_attention(conv, entry, &mut shown);
         self.add_mentioned(entry, &mut shown);
         self.polls.render(conv, entry, matcher, &mut shown, &self.session);
-        self.add_links(entry, &mut shown);
+        self.quotations.render(
+            entry,
+            &mut shown,
+            &Sources {
+                files: &self.files,
+                messages: &self.messages,
+                people: &self.people,
+                preferences: &self.preferences,
+                conversations: &self.conversations,
+                session: &self.session,
+            },
+        );
         shown.reminder_ms = entry
             .message()
             .and_then(|message| self.plans.reminder_ms(self.session.identity(conv, message)));

@@ -249,7 +249,8 @@ impl View {
             }
             (RequestPurpose::Vote(poll, choices), _) => self.polls.on_answered(poll, choices),
             (RequestPurpose::Quotation(message), answer) => {
-                self.quotations.on_read(message, Some(&answer), &self.session)
+                self.quotations.on_read(message, Some(&answer), &self.session);
+                self.files.tickets.check();
             }
             (RequestPurpose::ChangeUserGroup, _) => self.on_user_group_changed(None),
             (RequestPurpose::Quiet, _) => {}
@@ -338,12 +339,15 @@ impl View {
                 &mut self.session,
             ),
             (RequestPurpose::Leave, _) => self.on_left(conv),
-            (RequestPurpose::Who, Answer::Who(list)) => {
+            (RequestPurpose::Who, Answer::Who(mut list)) => {
+                if self.conversations.get(&conv).is_some_and(|current| current.name == list.room) {
+                    self.rooms.apply_title(conv, &mut list.room, &self.session);
+                }
                 let text = tr!(
                     "view-room-members",
                     "Members of {name}:\n{list}",
                     name = list.room,
-                    list = format::people(list.people)
+                    list = format::people(list.people, |account| self.people.is_external(account))
                 );
                 self.show_note(conv, EntryKind::Info, text);
             }

@@ -8,7 +8,6 @@ use chatty_protocol::session::{Target, id_and_name};
 use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::message::{Extras, Reply};
 use chatty_protocol::types::message_style::Manner;
-use chatty_protocol::types::poll::Poll;
 
 use crate::attention::sending::{SendOptions, needs_recipients};
 use crate::commands::grammar::ParsedInput;
@@ -19,7 +18,6 @@ use crate::files::Destination;
 use crate::messages::thread::jump_to_latest_reply;
 use crate::model::{ConversationId, DeliveryState, EntryId, EntryKind, FileMessage};
 use crate::tr;
-use crate::translation::translate;
 use crate::view::View;
 
 impl View {
@@ -60,7 +58,7 @@ impl View {
             self.show_note(conv, EntryKind::Error, reason);
             return false;
         }
-        let Some(pieces) = split_message(&self.with_nicks(conv, text).0, PARTS_MAX) else {
+        let Some(pieces) = split_message(&self.prepare(conv, text).text, PARTS_MAX) else {
             let reason = tr!(
                 "view-message-too-long",
                 "That message is too long (the limit is 1 MB). It is saved as a draft."
@@ -70,18 +68,12 @@ impl View {
         };
         self.conversations.use_send_options(conv, options);
         for text in pieces {
-            self.send_part(conv, &text, options, None);
+            // Of a long forward, only the last part has the link.
+            let kind = options.kind.mark_for(&text).unwrap_or_default();
+            self.send_part(conv, &text, SendOptions { kind, ..options }, None);
             options.is_urgent = false;
         }
         true
-    }
-
-    pub(super) fn send_poll(&mut self, question: &str, options: &[String], is_multiple: bool) {
-        let Some(conv) = self.conversations.active_id() else { return };
-        match Poll::text(question, options, is_multiple) {
-            Ok(text) => _ = self.send_message(conv, &text),
-            Err(reason) => self.trouble(translate(&reason)),
-        }
     }
 
     /// Sends one message. With a file, the text is its caption.
@@ -166,7 +158,7 @@ impl View {
             self.conversations.next_entry_id(),
         );
         let text = extras.file.as_ref().map_or(text, |file| file.caption(text));
-        let options = SendOptions::of_extras(&extras);
+        let options = SendOptions::of_extras(&extras, text);
         let entry = entry_text::outgoing(id, me, text, 0, options, extras.file.map(Arc::from));
         self.messages.refresher.check(conv);
         self.show_outgoing(conv, ticket, entry);
@@ -231,7 +223,7 @@ impl View {
 
     pub(super) fn start_upload(&mut self, to: Destination, file: Attachment, caption: &str) {
         let (Destination { conv, options }, caption) = (to, caption.trim());
-        let caption = &self.with_nicks(conv, caption).0;
+        let caption = &self.prepare_and_warn(conv, caption);
         let problem = if self.composer.is_logging_in() {
             Some(tr!("view-because-logging-in", "you are still logging in"))
         } else if !self.conversations.contains_key(&conv) {

@@ -2,6 +2,7 @@
 
 use crate::commands::confirm::{is_confirmed, warning};
 use crate::commands::grammar::{ParsedInput, password_at};
+use crate::commands::messages::MessageCommand;
 use crate::composer::modes::Mode;
 use crate::composer::thread_drafts::ThreadDraft;
 use crate::composer::type_ahead::TypeAhead;
@@ -51,8 +52,10 @@ impl View {
 
     fn name_question(&self, active: ConversationId) -> Option<String> {
         match self.parse(self.composer.draft(&self.conversations)) {
-            ParsedInput::Text(text) | ParsedInput::Marked(_, text) => {
-                self.with_nicks(active, &text).1
+            ParsedInput::Text(text)
+            | ParsedInput::Marked(_, text)
+            | ParsedInput::Message(MessageCommand::Reply { text, .. }) => {
+                self.prepare(active, &text).warning
             }
             _ => None,
         }
@@ -136,7 +139,7 @@ impl View {
             return false;
         };
         let (entry, message) = (editing.entry, editing.message);
-        let (text, _) = self.with_nicks(conv, self.composer.draft(&self.conversations));
+        let text = self.composer.draft(&self.conversations).to_owned();
         if password_at(&text).is_some() {
             let reason = tr!(
                 "view-edit-looks-like-password",
@@ -145,6 +148,7 @@ impl View {
             self.show_note(conv, EntryKind::Error, reason);
             return true;
         }
+        let text = self.prepare_and_warn(conv, &text);
         let is_saved = match message {
             Some(message) => {
                 edit_message(conv, message, &text, &mut self.conversations, &mut self.session)

@@ -15,6 +15,7 @@ use chatty_core::session::{Item, Line, ServerState, Target};
 use chatty_core::store::{Query, Rows};
 use chatty_core::time::Key;
 use chatty_core::types::note::Notes;
+use chatty_protocol::features::timeline::annotations::{EditMessage, React};
 
 use super::steps::PushScenario;
 use crate::scenarios::privacy::attach;
@@ -293,4 +294,37 @@ pub(super) fn a_poll_is_closed_on_one_side(it: &mut PushScenario<'_>) -> Scenari
         &format!("both early votes count, not {counts:?}"),
         result.is_closed && counts == [2],
     )
+}
+
+/// The author reacts at a server that knows neither their vote nor the closing.
+pub(super) fn reactions_leave_a_poll_closed(it: &mut PushScenario<'_>) -> ScenarioResult {
+    let [first, second, last] = it.ranked;
+    let (poll, _) = it.post(POLL)?;
+    it.stage.wait_for_sync(&it.ranked)?;
+    let elsewhere = attach(&mut it.stage, second, &it.ann.token)?;
+    it.stage.separate(&[second], &[first, last]);
+    it.stage.perform(it.ann.id, &Vote::new(poll, 0b01))?;
+    it.stage.perform(it.ann.id, &ClosePoll::new(poll))?;
+    it.run(1)?;
+    for emoji in ('😀'..).take(70) {
+        it.stage.perform(elsewhere, &React::new(poll, emoji.into(), false))?;
+        it.stage.pause(100)?;
+    }
+    it.recover()?;
+    let result = it.result(poll)?;
+    it.stage.require("the poll stays closed, with its vote", result.is_closed && result.voters == 1)
+}
+
+pub(super) fn edits_on_both_sides_make_no_poll(it: &mut PushScenario<'_>) -> ScenarioResult {
+    let [first, second, last] = it.ranked;
+    let (message, _) = it.post("a draft")?;
+    it.stage.wait_for_sync(&it.ranked)?;
+    let elsewhere = attach(&mut it.stage, second, &it.ann.token)?;
+    it.stage.separate(&[second], &[first, last]);
+    it.stage.perform(elsewhere, &EditMessage::new(message, POLL.into()))?;
+    it.stage.request_feature(it.bob.id, &Vote::new(message, 0b01))?;
+    it.stage.perform(it.ann.id, &EditMessage::new(message, POLL.replace("Which", "Other")))?;
+    it.recover()?;
+    let voters = it.result(message)?.voters;
+    it.stage.require("no vote counts for the other question", voters == 0)
 }

@@ -138,16 +138,10 @@ export function CallStarted({
   );
 }
 
-export function isCallEntry({ kind, text, delivery }: TimelineEntry): boolean {
-  const last = text.at(-1);
-  return (
-    kind === "emote" &&
-    typeof delivery === "string" &&
-    text.length === 2 &&
-    last !== undefined &&
-    "link" in last &&
-    /\/#call\/[\w-]+$/.test(last.link)
-  );
+/** A call with reactions or a thread is drawn as a message, which has the controls for those. */
+export function isCallEntry(entry: TimelineEntry): boolean {
+  const isBare = entry.reactions.length === 0 && entry.reply_count === 0;
+  return entry.is_call === true && typeof entry.delivery === "string" && isBare;
 }
 
 /** The call that goes on while the user reads something else. */

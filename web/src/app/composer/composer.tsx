@@ -184,10 +184,12 @@ export class Composer extends Component<Props, State> {
     if (last) this.#switchMode({ start_edit: last.id });
   };
 
-  /** Whether a message has a file, so that it can do without text. */
-  #hasFile(id: EntryId): boolean {
+  /** Whether a message has a file or is a forward, so that it can do without text. */
+  #canBeEmpty(id: EntryId): boolean {
     const { conversation } = this.props;
-    return [...conversation.entries, ...threadEntries(conversation)].some((it) => it.id === id && it.file);
+    return [...conversation.entries, ...threadEntries(conversation)].some(
+      (entry) => entry.id === id && (entry.file ?? entry.quotation?.is_forward),
+    );
   }
 
   /** Steps through the input history. */
@@ -211,7 +213,7 @@ export class Composer extends Component<Props, State> {
     }
     const edited = before && editedEntry(before);
     if (edited !== null) {
-      if (submitted.trim() || this.#hasFile(edited)) this.#act("submit");
+      if (submitted.trim() || this.#canBeEmpty(edited)) this.#act("submit");
       else onEmptyEdit(edited);
       this.#loadDraft(this.#current());
       redraw();

@@ -275,8 +275,6 @@ export class MessageField extends Component<Props, State> {
   };
 
   #submit() {
-    const text = this.#isMasked ? undefined : loadedEmoji()?.replaceShortcodes(this.text);
-    if (text !== undefined && text !== this.text) this.write({ text, at: text.length });
     this.#closeSuggestions();
     this.props.onSubmit();
   }

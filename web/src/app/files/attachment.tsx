@@ -24,6 +24,13 @@ interface Props {
 export const isViewable = (file: FileSummary) =>
   (kindOf(file) === "image" || kindOf(file) === "video") && ticketOf(file) !== null;
 
+/** An entry that stands for the message that it quotes, if only that has a file. */
+export function withQuotedFile(entry: TimelineEntry): TimelineEntry {
+  if (entry.file || !entry.quotation?.file) return entry;
+  const { file, author, text, time_ms } = entry.quotation;
+  return { ...entry, file, author, text, time_ms };
+}
+
 export function Attachment({ entry, file, tabIndex }: Omit<Props, "files">) {
   const files = useFiles();
   const props = { files, entry, file, tabIndex };

@@ -7,6 +7,7 @@ import type { Action, ActiveConversation, EntryId } from "../../types";
 import { type ChatSession, conversationKey } from "../chat-session";
 import { withThreadDraft } from "../composer/composer";
 import { editedEntry, threadEntries } from "../messages/message-actions";
+import { withQuotedFile } from "./attachment";
 import type { Files } from "./files";
 import { SendDialog } from "./send-dialog";
 import { Viewer, isMedia } from "./viewer";
@@ -75,7 +76,7 @@ export function FileLayer({ files, conversation, viewed, setViewed, act, onSent 
   // A notification or a link can switch conversations while a dialog is open.
   useLayoutEffect(() => setChosen(null), [conversationKey(conversation.id)]);
   const media = [conversation.entries, threadEntries(conversation)]
-    .map((entries) => entries.filter(isMedia))
+    .map((entries) => entries.map(withQuotedFile).filter(isMedia))
     .find((entries) => entries.some(({ id }) => id === viewed));
   const entry = media?.find(({ id }) => id === viewed);
   // Its message may have been deleted, or be in another conversation.

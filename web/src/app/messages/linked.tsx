@@ -15,6 +15,7 @@ import { conversationKey } from "../chat-session";
 import { AuthorName } from "../components/author-name";
 import { Dialog } from "../components/dialog";
 import { Icon } from "../components/icon";
+import { Attachment, withQuotedFile } from "../files/attachment";
 import { useNavigation } from "../navigation";
 import { usePeople } from "../people/use-people";
 import { MessageText, destinationOf, directionOf, summaryOf } from "../timeline/message-text";
@@ -70,15 +71,16 @@ export function PagePreview({ page, tabIndex, remove }: PreviewProps): JSX.Eleme
 }
 
 interface QuotationProps {
+  entry: TimelineEntry;
   quotation: Quotation;
   now: number;
   tabIndex: number;
   act: (action: Action) => void;
 }
 
-/** Nothing if the user can't read the original. The message's text then keeps the link. */
-export function LinkedMessage({ quotation, now, tabIndex, act }: QuotationProps): JSX.Element | null {
-  const { link, author, room, time_ms: time, text } = quotation;
+/** If the user can't read the original, a forward says so, and any other message keeps its link. */
+export function LinkedMessage({ entry, quotation, now, tabIndex, act }: QuotationProps): JSX.Element | null {
+  const { link, author, room, time_ms: time, text, file, placeholder, url, is_forward: isForward } = quotation;
   const isConnected = useContext(IsConnected);
   useEffect(() => {
     if (!isConnected) return undefined;
@@ -87,7 +89,21 @@ export function LinkedMessage({ quotation, now, tabIndex, act }: QuotationProps)
     const timer = setInterval(load, REFRESH_MS);
     return () => clearInterval(timer);
   }, [link, isConnected]);
-  if (!author) return null;
+  if (!author) {
+    if (placeholder === null) return null;
+    return (
+      <blockquote class="quotation">
+        <small>
+          <Icon name="forward" />
+          {url === null ? (
+            placeholder
+          ) : (
+            <MessageText text={[{ labelled_link: { label: [{ text: placeholder }], url } }]} />
+          )}
+        </small>
+      </blockquote>
+    );
+  }
   const original = (label: string) => (
     <a href={`#${link}`} tabIndex={tabIndex}>
       <bdi>{label}</bdi>
@@ -99,8 +115,8 @@ export function LinkedMessage({ quotation, now, tabIndex, act }: QuotationProps)
         <Icon name="forward" />
         <span>
           {room === null
-            ? original(t("forward-original"))
-            : tx("forward-from", { room: original(`#${room}`) })}
+            ? original(t(isForward ? "forward-original" : "quotation-original"))
+            : tx(isForward ? "forward-from" : "quotation-from", { room: original(`#${room}`) })}
           {" · "}
           <AuthorName author={author} />
           {" · "}
@@ -112,6 +128,8 @@ export function LinkedMessage({ quotation, now, tabIndex, act }: QuotationProps)
       <div class="text" dir={directionOf(text)}>
         <MessageText text={text} />
       </div>
+      {file && !entry.file && <Attachment entry={withQuotedFile(entry)} {...{ file, tabIndex }} />}
+      {file && entry.file && <bdi>{file.name}</bdi>}
     </blockquote>
   );
 }
@@ -129,16 +147,23 @@ export function ForwardDialog({ entry, conversation, conversations, onClose }: F
   const people = usePeople();
   const [chosen, choose] = useState("");
   const [comment, setComment] = useState("");
+  const nameOf = (one: ConversationSummary) => {
+    const name = people.conversationName(one);
+    const isExternal = "person" in one.id && people.profile({ account: one.id.person, nick: one.name })?.is_external;
+    return isExternal ? t("push-author-external", { name }) : name;
+  };
   const choices = conversations
     .filter(({ is_archived }) => !is_archived)
-    .map((one) => ({ id: one.id, key: conversationKey(one.id), name: people.conversationName(one) }))
+    .map((one) => ({ id: one.id, key: conversationKey(one.id), name: nameOf(one) }))
     .sort((a, b) => a.name.localeCompare(b.name));
   const to = choices.find(({ key }) => key === chosen);
   const isPublic = "room" in conversation.id && !conversation.is_private;
   const mayBeUnreadable = to && !isPublic && to.key !== conversationKey(conversation.id);
   const submit = (event: Event) => {
     event.preventDefault();
-    if (to && entry.link !== null) go({ link: { forward: [to.id, comment, linkToMessage(entry.link)] } });
+    // A forward without a comment adds nothing to its original.
+    const link = entry.quotation?.is_forward && entry.text.length === 0 ? entry.quotation.link : entry.link;
+    if (to && link !== null) go({ link: { forward: [to.id, comment, linkToMessage(link)] } });
   };
   return (
     <Dialog name={t("forward-title")} variant="centered compose" onClose={onClose}>

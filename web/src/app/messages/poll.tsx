@@ -30,6 +30,7 @@ export function Poll({ poll, entry, tabIndex, act }: Props): JSX.Element {
     if (!listsVoters) act({ poll: { list_voters: entry } });
     setListsVoters(!listsVoters);
   };
+  const total = t(poll.is_multiple ? "poll-voter-count" : "poll-votes", { count: poll.voters });
   const rule = poll.is_closed
     ? t("poll-is-closed")
     : poll.is_multiple
@@ -64,7 +65,7 @@ export function Poll({ poll, entry, tabIndex, act }: Props): JSX.Element {
         </div>
       ))}
       <small class="poll-footer">
-        <span>{[t("poll-votes", { count: poll.voters }), rule, t("poll-not-anonymous")].join(" · ")}</span>
+        <span>{[total, rule, t("poll-not-anonymous")].join(" · ")}</span>
         {poll.voters > 0 && (
           <button class="link" tabIndex={tabIndex} aria-expanded={listsVoters} onClick={toggleVoters}>
             {t("poll-voters")}

@@ -1,5 +1,6 @@
 // Puts full names into a notification. Its author is usually not on screen, so their profile may have to be fetched.
 
+import { t } from "../../i18n";
 import type { ChatNotification } from "../../types";
 import { deepEqual } from "../util/deep-equal";
 import { peopleIn, plainName, titleParts } from "./names";
@@ -8,8 +9,13 @@ import { store } from "./store";
 /** How long a notification waits for a profile, before it makes do with the nickname. */
 const WAIT_MS = 500;
 
+export interface NamedNotification extends ChatNotification {
+  /** Without a link to the message, the notification finds its room by this. */
+  roomName?: string;
+}
+
 /** Calls `show` at once if the author is known. */
-export function withFullNames(message: ChatNotification, show: (named: ChatNotification) => void): void {
+export function withFullNames(message: ChatNotification, show: (named: NamedNotification) => void): void {
   // The label of a bot or an imported user has a space, so it matches no nickname.
   const author = { nick: message.author };
   const listed = store.session?.show({ count: 0, last: null }).conversations ?? [];
@@ -18,9 +24,14 @@ export function withFullNames(message: ChatNotification, show: (named: ChatNotif
     clearTimeout(timer);
     stop();
     const parts = conversation && titleParts(conversation, (person) => store.profile(person));
-    // Without a link to the message, the notification finds its room by name.
-    const name = parts && message.link !== null ? parts.join(", ") : message.name;
-    show({ ...message, name, author: plainName(author, store.profile(author)) });
+    const profile = store.profile(author);
+    const name = plainName(author, profile);
+    show({
+      ...message,
+      name: parts?.join(", ") ?? message.name,
+      author: profile?.is_external ? t("push-author-external", { name }) : name,
+      roomName: conversation?.name ?? message.name,
+    });
   };
   const onChange = (): void => {
     if (store.profile(author) || !store.state?.is_supported || author.nick.includes(" ")) finish();

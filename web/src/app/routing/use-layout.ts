@@ -66,6 +66,7 @@ export function useLayout({ session, snapshot, act, redraw, focusComposer, scrol
         setDialog(null);
         act(action);
         uncover();
+        if (typeof action === "object" && "poll" in action) scrollToEnd();
         refocus();
       },
       send(request) {

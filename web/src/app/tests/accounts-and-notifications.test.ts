@@ -148,6 +148,8 @@ test("a mention in another room notifies also in a focused window, and a click o
   };
   await mention("bosun, soup!");
   expect(await notified()).toEqual(["cook in galley: bosun, soup!"]);
+  await page.evaluate(() => window.stub.notify({ person: "account-cook" }));
+  await expect.poll(notified, { message: "another conversation notifies at once" }).toHaveLength(2);
   await page.evaluate(() => window.notified[0]?.onclick());
   await rendered(page);
   expect(await heading(page)).toBe("galley");

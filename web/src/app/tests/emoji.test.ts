@@ -29,19 +29,6 @@ test("a search finds names before keywords", () => {
   expect(list.search("ship").map(({ text }) => text)).toContain("⚓");
 });
 
-test("shortcodes are replaced, except in code, words and addresses", () => {
-  expect(list.replaceShortcodes(":tada::+1: (:heart:) :nothing:")).toBe("🎉👍 (❤️) :nothing:");
-  for (const text of [
-    "`:tada:`",
-    "```\n:tada:\n```",
-    "a:b:c",
-    "1:100:",
-    "https://example.org/:x:",
-    "\\:tada:",
-  ])
-    expect(list.replaceShortcodes(text)).toBe(text);
-});
-
 test("the picker loads on demand, is searched by keyboard, and remembers the choice and skin tone", async () => {
   const page = await chatty.open("/?scene=discussion");
   const downloads = () =>
@@ -71,14 +58,14 @@ test("the picker loads on demand, is searched by keyboard, and remembers the cho
   expect(await downloads()).toBe(1);
 });
 
-test("a name after a colon is completed, and a whole shortcode is sent as its emoji", async () => {
+test("a name after a colon is completed, and a whole shortcode is left to the session", async () => {
   const page = await chatty.open();
   await page.keyboard.type(":tad");
   await page.getByRole("option", { name: "🎉 :tada:" }).waitFor();
   await page.keyboard.press("Enter");
   await page.keyboard.type(":anchor: `:anchor:` :D");
   await page.keyboard.press("Enter");
-  await expect.poll(() => submitted(page)).toEqual(["🎉 ⚓ `:anchor:` :D"]);
+  await expect.poll(() => submitted(page)).toEqual(["🎉 :anchor: `:anchor:` :D"]);
 });
 
 test("the picker offers to try again if the download fails", async () => {

@@ -120,7 +120,10 @@ export class MessageRow extends Component<Props, State> {
           ? "continuation"
           : "with-author";
     const hasText =
-      !file || entry.text.length > 0 || entry.pending !== null || typeof entry.delivery === "object";
+      !(file ?? (entry.quotation?.is_forward && entry.delivery === "replicated")) ||
+      entry.text.length > 0 ||
+      entry.pending !== null ||
+      typeof entry.delivery === "object";
     const isActive = hasPointer || hasKeyboardFocus;
     const tabIndex = hasKeyboardFocus ? 0 : -1;
     return (
@@ -164,7 +167,7 @@ export class MessageRow extends Component<Props, State> {
         )}
         {entry.poll && <Poll poll={entry.poll} entry={entry.id} tabIndex={tabIndex} act={actions.act} />}
         {entry.quotation && !isTile && (
-          <LinkedMessage quotation={entry.quotation} {...{ now, tabIndex }} act={actions.act} />
+          <LinkedMessage quotation={entry.quotation} {...{ entry, now, tabIndex }} act={actions.act} />
         )}
         {entry.preview && !isTile && (
           <PagePreview

@@ -162,6 +162,7 @@ export function MessageText({ text }: { text: TextSpan[] }) {
 
 /** A message's text, with its mentions and references. */
 export function EntryText({ entry, tabIndex }: { entry: TimelineEntry; tabIndex: number }) {
+  if (entry.is_call) return <>· {entry.summary}</>;
   // A message doesn't say who was in which group, only whether it mentions the user.
   const isThroughGroup = entry.mentions_me && !entry.text.some((span) => "highlight" in span);
   return (
@@ -187,7 +188,8 @@ export function plainText(text: TextSpan[]): string {
 }
 
 /** A message as plain text. A file without a caption is represented by its name. */
-export const summaryOf = ({ text, file }: TimelineEntry) => plainText(text) || (file?.name ?? "");
+export const summaryOf = ({ summary, text, file }: TimelineEntry) =>
+  summary ?? (plainText(text) || (file?.name ?? ""));
 
 function plainSpan(span: TextSpan): string {
   if ("labelled_link" in span) return `${plainText(span.labelled_link.label)} (${span.labelled_link.url})`;

@@ -34,6 +34,8 @@ interface Props {
   selected: EntryId | null;
   /** Whether a panel or a drawer hides the timeline, so that nothing in it is read. */
   isCovered: boolean;
+  /** What the user calls the conversation. */
+  label: string;
   /** What to show at the start of the history. */
   intro?: ComponentChildren;
   redraw: () => void;
@@ -320,7 +322,7 @@ export class Timeline extends Component<Props, State> {
           class={isLive ? "log" : "log scrolled-up"}
           ref={this.#scroller}
           role="log"
-          aria-label={conversation.name}
+          aria-label={this.props.label}
           // Nothing is announced while the user is scrolled up.
           aria-live={this.#shouldAnnounce(conversation.entries) && isLive ? "polite" : "off"}
           tabIndex={0}

@@ -19,9 +19,12 @@ use crate::node::Node;
 use crate::store::{Committed, Entry, Outcome};
 use crate::types::annotation::{Annotation, AnnotationKind, check_reaction};
 use crate::types::event::{Besides, Body, Change, Event, Identity, MENTIONS_MAX, Msg};
+use crate::types::extension::Extensions;
 use crate::types::id::{AccountId, EventId, Mid};
+use crate::types::message::EditTrailer;
 use crate::types::message::{Extras, MessageDetails};
 use crate::types::message_style::Manner;
+use crate::types::note::Note;
 use crate::types::time::{Hlc, Now};
 use crate::types::{first_sixteen, to_bytes};
 use crate::wire::session::{Line, check_text};
@@ -64,6 +67,21 @@ pub struct ImportedMessage {
     pub lacks_file: bool,
     /// The author under whom an earlier release may have stored it.
     pub former_author: Option<AccountId>,
+    /// Its mark.
+    #[doc(hidden)]
+    pub extensions: Extensions,
+    /// Its votes, its closing and its link preview, in that order.
+    #[doc(hidden)]
+    pub notes: Vec<ImportedNote>,
+}
+
+/// A note on an imported message, with its user and their name.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImportedNote {
+    pub account: AccountId,
+    pub nick: String,
+    pub note: Note,
 }
 
 impl ImportedMessage {
@@ -84,12 +102,14 @@ impl ImportedMessage {
             part_of: None,
             lacks_file: false,
             former_author: None,
+            extensions: Extensions::NONE,
+            notes: Vec::new(),
         }
     }
 
     /// The number of events that store it.
     pub fn event_count(&self) -> usize {
-        1 + usize::from(self.edited_ms.is_some()) + self.reactions.len()
+        1 + usize::from(self.edited_ms.is_some()) + self.reactions.len() + self.notes.len()
     }
 
     /// The text with its file's label.
@@ -100,7 +120,8 @@ impl ImportedMessage {
 
     fn validate(&self) -> Result<(), String> {
         let reactors = self.reactions.iter().map(|(account, ..)| *account);
-        if !reactors.chain([self.identity.account]).all(AccountId::is_imported) {
+        let voters = self.notes.iter().map(|note| note.account);
+        if !reactors.chain(voters).chain([self.identity.account]).all(AccountId::is_imported) {
             return Err("only imported identities can be the authors of imported messages".into());
         }
         if self.reactions.len() > REACTIONS_MAX {
@@ -141,8 +162,15 @@ impl ImportedMessage {
         access: &[EventId],
     ) -> Event {
         let Identity { room, account: author, mid: message } = self.identity;
+        let is_edit = matches!(kind, AnnotationKind::Edit { .. });
         let annotation = Annotation { author, peer: None, access: access.to_vec(), kind };
-        let body = annotation.to_change(nick.to_owned(), message).encode();
+        let mut change = annotation.to_change(nick.to_owned(), message);
+        if is_edit {
+            let trailer =
+                EditTrailer { extensions: self.extensions.content(), ..EditTrailer::default() };
+            change.value.extend(trailer.encode(usize::MAX));
+        }
+        let body = change.encode();
         let (hlc, wall_ms) = (self.timestamp(), mid.unix_ms());
         Event { seq: 0, hlc, wall_ms, room, actor, mid, kind: Change::KIND, body }
     }
@@ -153,6 +181,7 @@ impl ImportedMessage {
         &self,
         access: Vec<EventId>,
         is_thread_only: bool,
+        is_format_7: bool,
         mut salt: impl FnMut() -> [u8; 16],
     ) -> Vec<Event> {
         let Identity { room, account: author, mid } = self.identity;
@@ -170,11 +199,19 @@ impl ImportedMessage {
                 AnnotationKind::Reaction { emoji: emoji.clone(), added: true },
             )
         });
+        let notes = self.notes.iter().map(|ImportedNote { account, nick, note }| {
+            let kind =
+                if is_format_7 { note.to_lasting_annotation() } else { note.to_annotation() };
+            (*account, nick, time_ms, kind)
+        });
         let mut events = Vec::with_capacity(self.event_count());
-        for (nth, (actor, nick, wall_ms, kind)) in edit.into_iter().chain(reactions).enumerate() {
+        for (nth, (actor, nick, wall_ms, kind)) in
+            edit.into_iter().chain(reactions).chain(notes).enumerate()
+        {
             // They arrive with the message, which names the access changes for them.
             events.push(self.annotation(actor, nick, self.annotation_id(wall_ms, nth), kind, &[]));
         }
+
         let text = self.full_text();
         let mentions = self.mentions.iter().copied().take(MENTIONS_MAX).collect();
         let besides = Besides { mentions, access, manner: Manner::of(&text).0 };
@@ -182,6 +219,7 @@ impl ImportedMessage {
         let mut extras = self.extras.clone();
         extras.is_thread_only = is_thread_only;
         let mut details = MessageDetails::with_extras(salt(), extras);
+        details.extensions = self.extensions.clone();
         details.attention.urgent_for.clone_from(&self.urgent_for);
         let (kind, body) = (message.kind(), details.encode_after(&message, &besides));
         events.push(Event { seq: 0, hlc, wall_ms: time_ms, room, actor: author, mid, kind, body });

@@ -3,6 +3,7 @@
 //! Pushes and emails own their state. They borrow a [`Context`], and return the [`Effect`]s that they want on the chat.
 
 pub(crate) mod activity;
+mod describe;
 pub mod email;
 pub mod push;
 

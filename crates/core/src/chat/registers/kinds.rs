@@ -378,6 +378,10 @@ registers! {
     SENT_EMAILS = 91 since 6, revokes Nothing, notifies [] {
         sent_emails(user: AccountId) at (own(user), 0) => SentEmails, Last;
     }
+    EXTENSIONS_USED = 92 since 7, revokes Nothing, notifies [] {
+        /// Precedes the first extension, and the first vote or closing with a limit of its own.
+        extensions_used() at (cluster(), 0) => (), First;
+    }
 }
 
 /// The subkey of the status, which follows those of the [`ProfileField`]s.

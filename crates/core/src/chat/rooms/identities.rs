@@ -23,6 +23,22 @@ impl Rooms {
             && !self.identity_contact(identity).is_deactivated
     }
 
+    /// Whether an identity was a guest or an external member in the chat that it came from.
+    pub(crate) fn was_guest(&self, identity: AccountId) -> bool {
+        self.has(registers::admits_external(identity.bits()))
+    }
+
+    /// Whether this email address was imported, and only for guests.
+    pub(crate) fn is_address_of_guest(&self, address: &str) -> bool {
+        let has_address = |identity: &AccountId| {
+            !address.is_empty()
+                && self.identity_contact(*identity).email.eq_ignore_ascii_case(address)
+        };
+        let mut identities =
+            self.identities_after(AccountId::new(0)).filter(has_address).peekable();
+        identities.peek().is_some() && identities.all(|identity| self.was_guest(identity))
+    }
+
     /// The event that last assigned or unassigned an identity.
     pub(crate) fn last_assignment(&self, identity: AccountId) -> Option<Key> {
         self.winner(&registers::assignment(identity).raw())

@@ -14,9 +14,10 @@ use crate::chat::sessions::messages::attention::Draft;
 use crate::node::Node;
 use crate::store::Committed;
 use crate::store::plans::{FoundPlans, FoundScheduled};
-use crate::types::event::{Body, Direct, Event, Identity, Msg};
+use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg};
 use crate::types::flag::Flag;
-use crate::types::message::Extras;
+use crate::types::message::{Extras, MessageDetails};
+use crate::types::message_style::Manner;
 use crate::types::push::Occasion;
 use crate::types::time::{Key, Now};
 use crate::wire::session::{Line, Why};
@@ -127,6 +128,7 @@ fn send(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled) -> Re
     let (Identity { room, account: author, mid }, body) = (plan.message, body(chat, plan));
     let mut extras = Extras::new(plan.content.reply, None);
     extras.is_thread_only = plan.content.is_thread_only;
+    extras.kind = plan.content.extensions.mark();
     if !extras.is_empty() {
         chat.begin_using_annotations(node, now, author)?;
     }
@@ -139,6 +141,9 @@ fn send(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled) -> Re
 fn unsent_line(chat: &Chat, plan: &FoundScheduled) -> Line {
     let (Identity { room, account: actor, mid }, Key { hlc, origin, seq }, body) =
         (plan.message, plan.position, body(chat, plan));
+    let mut details = MessageDetails::default();
+    details.extensions = plan.content.extensions.clone();
+    let besides = Besides { manner: Manner::of(&plan.content.text).0, ..Besides::default() };
     let event = Event {
         seq,
         hlc,
@@ -147,7 +152,7 @@ fn unsent_line(chat: &Chat, plan: &FoundScheduled) -> Line {
         actor,
         mid,
         kind: body.kind(),
-        body: body.encode(),
+        body: details.encode_after(&body, &besides),
     };
     Line { origin, event: event.into() }
 }

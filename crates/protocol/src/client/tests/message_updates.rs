@@ -3,6 +3,7 @@
 use super::*;
 use crate::features::Tell;
 use crate::features::timeline::annotations::MessagesStale;
+use crate::types::extension::Extensions;
 use crate::types::message::{Annotations, Edit, MessageUpdate};
 
 fn receive(client: &mut Client, conn: Conn, update: &impl Tell) {
@@ -11,6 +12,7 @@ fn receive(client: &mut Client, conn: Conn, update: &impl Tell) {
 
 fn edited(entry: &Line, text: &str) -> MessageUpdate {
     let edit = Some(Edit {
+        extensions: Extensions::NONE,
         mid: Mid::new(1),
         time_ms: 1,
         text: text.into(),

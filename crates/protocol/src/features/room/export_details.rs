@@ -63,10 +63,13 @@ pub struct ExportedUser {
     pub is_bot: bool,
     /// Whether they are suspended, or were imported as deactivated.
     pub is_deactivated: bool,
+    /// Whether they are an external member, or would become one. Absent before 0.5.0.
+    #[serde(deserialize_with = "crate::types::trailing")]
+    pub is_external: bool,
 }
 
 impl From<UserProfile> for ExportedUser {
     fn from(profile: UserProfile) -> Self {
-        Self { profile, ..Self::default() }
+        Self { is_external: profile.is_external, profile, ..Self::default() }
     }
 }

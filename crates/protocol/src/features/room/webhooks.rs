@@ -106,4 +106,4 @@ impl CreateWebhook {
 
 /// What follows a webhook's name in its messages. No nickname ends this way, so not even a client
 /// or script that knows nothing of webhooks can mistake one for a user.
-pub const NAME_SUFFIX: &str = "~hook";
+pub const NAME_SUFFIX: &str = crate::types::summary::WEBHOOK_SUFFIX;

@@ -3,7 +3,9 @@
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
+use crate::types::content::Kind;
 use crate::types::event::Identity;
+use crate::types::extension::Extensions;
 use crate::types::id::Slot;
 use crate::types::message::Reply;
 pub use crate::types::plan::{NotSent, ScheduledMessage};
@@ -25,7 +27,7 @@ pub const CONFIRMATION_PAUSES_MS: [u64; 4] = [0, 50, 250, 700];
 ///
 /// - Response: `MessageScheduled` (127), then `Done`.
 #[request(195, Changes, follows_messages)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ScheduleMessage {
     /// A user, or a room that exists.
@@ -38,6 +40,32 @@ pub struct ScheduleMessage {
     pub reply: Option<Reply>,
     /// Whether that reply stays in its thread.
     pub is_thread_only: bool,
+    /// Its mark. Servers before minor version 7 refuse a request that has one.
+    #[doc(hidden)]
+    #[serde(
+        deserialize_with = "crate::types::trailing",
+        skip_serializing_if = "Extensions::is_empty"
+    )]
+    pub extensions: Extensions,
+}
+
+impl ScheduleMessage {
+    /// Creates it without a mark.
+    pub const fn new(
+        to: Target,
+        text: String,
+        at_ms: u64,
+        reply: Option<Reply>,
+        is_thread_only: bool,
+    ) -> Self {
+        Self { to, text, at_ms, reply, is_thread_only, extensions: Extensions::NONE }
+    }
+
+    /// Says that it is ordinary text, even if that has the form of a poll.
+    #[must_use]
+    pub fn marked_as_text(self) -> Self {
+        Self { extensions: Extensions::marking(Kind::Text.mark_for(&self.text)), ..self }
+    }
 }
 
 /// The response to [`ScheduleMessage`].

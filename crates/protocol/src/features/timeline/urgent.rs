@@ -4,6 +4,7 @@ use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
 
 use crate::features::Feature;
+use crate::types::extension::Extensions;
 use crate::types::file::Attachment;
 use crate::types::id::RoomId;
 use crate::types::message::{Extras, Reply};
@@ -33,14 +34,22 @@ pub struct SendMessage {
     pub is_thread_only: bool,
     /// See [`Extras::is_urgent`].
     pub is_urgent: bool,
+    /// Its mark. Servers before minor version 7 refuse a request that has one.
+    #[doc(hidden)]
+    #[serde(
+        deserialize_with = "crate::types::trailing",
+        skip_serializing_if = "Extensions::is_empty"
+    )]
+    pub extensions: Extensions,
 }
 
 impl SendMessage {
     /// The request that sends this message.
     pub fn request(send: Send, extras: Extras) -> Request {
         let Send { request, to, mid, text, level } = send;
+        let extensions = Extensions::marking(extras.mark_for(&text));
         let Extras { reply, file, is_thread_only, is_urgent, .. } = extras;
-        let message = Self { to, text, level, reply, file, is_thread_only, is_urgent };
+        let message = Self { to, text, level, reply, file, is_thread_only, is_urgent, extensions };
         let payload = crate::types::to_bytes(&message);
         Request::Feature(Asked { request, mid, number: Self::NUMBER, what: payload })
     }

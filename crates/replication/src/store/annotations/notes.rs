@@ -16,7 +16,7 @@ impl<V: View> AnnotationReader<'_, V> {
         edit: Option<&Edit>,
     ) -> Result<Notes, V::Error> {
         let all = || stored.iter().filter_map(|it| Some((it, Note::parse(&it.emoji)?)));
-        let closed = all().find(|(_, note)| *note == Note::Close).map(|(it, _)| it.key);
+        let closed = all().filter(|(_, note)| *note == Note::Close).map(|(by, _)| by.key).min();
         let (mut notes, mut latest) = (Notes::default(), BTreeMap::new());
         for (by, note) in all() {
             match note {

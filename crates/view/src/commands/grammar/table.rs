@@ -67,7 +67,7 @@ commands! {
         &[("part", "leave"), ("close", "leave"), ("wc", "leave")]),
     /// The new room is public.
     row("Rooms", "/rooms, /new ROOM", "list rooms, or create one", "/new tea", &[("list", "rooms")]),
-    /// `/whois` shows where a user is and, except in plain mode, their profile.
+    /// `/whois` shows where a user is, and their profile.
     row("Rooms", "/who [ROOM], /whois NICK", "list members; look up a user", "/whois bob",
         &[("names", "who"), ("n", "who"), ("wi", "whois")]),
     row("Rooms", "/topic [TEXT], /pins", "show or set the topic; list pins", "/topic tea at five", &[("t", "topic")]),

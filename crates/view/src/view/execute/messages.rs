@@ -41,12 +41,7 @@ impl View {
                     .last_editable(&self.preferences, &self.conversations, &self.session)
                     .ok_or_else(|| tr!("view-nothing-to-edit", "There is no message of yours here that you can edit, or it is still being sent."))?;
                 if !text.is_empty() {
-                    return Ok(self.messages.edit_entry(
-                        id,
-                        &text,
-                        &mut self.conversations,
-                        &mut self.session,
-                    ));
+                    return Ok(self.edit(id, &text));
                 }
                 self.composer.start_edit(
                     id,

@@ -3,6 +3,7 @@
 use chatty_protocol::types::attention::RoomMention;
 
 use crate::attention::mentions::{retain_highlights, room_names};
+use crate::attention::panel::title;
 use crate::conversations::state::{Conversation, room_of};
 use crate::conversations::timeline::RawEntry;
 use crate::messages::thread::OpenThread;
@@ -17,8 +18,15 @@ impl View {
             unread: items.total()
                 + self.plans.count_due(&self.messages, &self.conversations)
                 + self.reports.count(),
-            panel: panel.map(|it| {
-                it.render(items, self.messages.deleted(), &self.preferences, &self.session)
+            panel: panel.map(|panel| {
+                let mut shown =
+                    panel.render(items, self.messages.deleted(), &self.preferences, &self.session);
+                for item in &mut shown.items {
+                    self.rooms.apply_title(item.conversation, &mut item.name, &self.session);
+                    item.author.is_external = self.people.is_external(item.author.account);
+                    item.title = title(item);
+                }
+                shown
             }),
             notifications: self.preferences.notifications.render(&self.session),
         })
@@ -53,6 +61,7 @@ impl View {
         shown: &mut TimelineEntry,
     ) {
         shown.is_placeholder = entry.stands_for.is_some();
+        shown.urgency = self.attention.sites.render(entry, self.session.me());
         if !self.session.has_activity() {
             return;
         }
@@ -60,7 +69,7 @@ impl View {
         let stored = entry.message().or(entry.stands_for);
         let room =
             stored.map_or_else(|| room_of(conv, me), |it| self.session.identity(conv, it).room);
-        shown.urgency = self.attention.sites.render(entry, me);
+
         shown.is_saved = entry.message().is_some_and(|message| items.is_saved(room, message));
         if let Some(root) = entry.started_thread() {
             let summary = self.attention.summaries.get(root.in_room(room));

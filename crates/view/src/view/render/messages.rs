@@ -1,6 +1,7 @@
 //! Builds the parts of a snapshot that surround messages: quotes, reactions, the thread and the composer's mode.
 
 use chatty_protocol::id::AccountId;
+use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message::{MessageRef, Reaction};
 
 use crate::commands::grammar::password_at;
@@ -27,7 +28,8 @@ impl View {
         shown.quote = entry.reply.map(|reply| self.quote(conv, reply.parent));
         let Some(message) = entry.message() else {
             let is_unsent = self.unsent(entry.id).is_some();
-            (shown.can_edit, shown.can_delete) = (is_unsent, is_unsent);
+            (shown.can_edit, shown.can_delete) =
+                (is_unsent && entry.message_kind == Kind::Text, is_unsent);
             return;
         };
         let is_blocked = |user: &&(AccountId, String)| self.preferences.is_ignored(user.0);

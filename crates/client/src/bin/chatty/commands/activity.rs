@@ -1,6 +1,7 @@
 //! `activity`: lists the user's mentions, followed threads and saved messages.
 
 use chatty_client::{ActivityEntry, ActivityFilter, ActivityKind};
+use chatty_protocol::id::AccountId;
 use chatty_protocol::time::Key;
 use serde::Serialize;
 
@@ -65,10 +66,10 @@ const fn kind_name(kind: ActivityKind) -> &'static str {
 }
 
 /// `* mention 23:31:07 lobby ann: @bob tea?`, with the star only if it is unread.
-fn line(paint: Paint, entry: &ActivityEntry) -> String {
+fn line(paint: Paint, entry: &ActivityEntry, external: &[AccountId]) -> String {
     let star = if entry.is_unread { '*' } else { ' ' };
     let kind = paint.dim(&format!("{:7}", kind_name(entry.kind)));
-    let line = format!("{star} {kind} {}", printer::message_line(paint, &entry.message));
+    let line = format!("{star} {kind} {}", printer::summary_line(paint, &entry.message, external));
     match entry.new_replies {
         0 => line,
         new => {
@@ -86,8 +87,10 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
     };
     let chat = context.connect(Answers::ThatServer).await?;
     let list = chat.list_activity(filter, options.before, options.limit as usize).await?;
+    let external =
+        context.out.external_authors(chat, list.entries.iter().map(|entry| &entry.message)).await;
     for entry in &list.entries {
-        context.out.print(&ItemObject::of(entry), |paint| line(paint, entry))?;
+        context.out.print(&ItemObject::of(entry), |paint| line(paint, entry, &external))?;
     }
     if options.mark_read {
         chat.mark_activity_read(&list.entries).await?;

@@ -5,6 +5,7 @@ use chatty_client::sanitize::{self, rfc3339};
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::admin::census::{Kind, Place, Resident, Seen};
 use chatty_protocol::features::admin::suspend::Term;
+use chatty_protocol::types::summary::labelled_name;
 use serde::Serialize;
 
 use crate::Trouble;
@@ -21,6 +22,8 @@ struct AccountObject<'a> {
     nick: &'a str,
     account: String,
     registered: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    external: bool,
     /// `owner`, `administrator`, `inviter` or nothing.
     #[serde(skip_serializing_if = "Option::is_none")]
     office: Option<&'static str>,
@@ -41,7 +44,7 @@ const fn role_name(rank: Rank) -> Option<&'static str> {
 }
 
 impl<'a> AccountObject<'a> {
-    fn of(resident: &'a Resident, role: Option<&'static str>) -> Self {
+    fn of(resident: &'a Resident, role: Option<&'static str>, external: bool) -> Self {
         Self {
             nick: &resident.nick,
             account: resident.account.to_string(),
@@ -54,11 +57,12 @@ impl<'a> AccountObject<'a> {
                 Seen::Now | Seen::Unknown => None,
             },
             suspended: resident.suspended.as_deref(),
+            external,
         }
     }
 
-    fn line(resident: &Resident, role: Option<&str>) -> String {
-        let nick = sanitize::one_line(&resident.nick);
+    fn line(resident: &Resident, role: Option<&str>, external: bool) -> String {
+        let nick = sanitize::one_line(&labelled_name(resident.account, &resident.nick, external));
         let kind = if resident.kind == Kind::Registered { "registered" } else { "guest" };
         let seen = match resident.seen {
             Seen::Now => "here".to_owned(),
@@ -84,12 +88,16 @@ pub async fn people(context: &CommandContext) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
     let residents = chat.people_of_cluster().await?;
     let administrators = administrators::list_or_none(chat).await;
+    let external =
+        super::profile::external_among(chat, residents.iter().map(|resident| resident.account))
+            .await?;
     for resident in residents {
+        let is_external = external.contains(&resident.account);
         let is_administrator = administrators.iter().any(|it| it.account == resident.account);
         let role = if is_administrator { Some("administrator") } else { role_name(resident.rank) };
-        context
-            .out
-            .print(&AccountObject::of(&resident, role), |_| AccountObject::line(&resident, role))?;
+        context.out.print(&AccountObject::of(&resident, role, is_external), |_| {
+            AccountObject::line(&resident, role, is_external)
+        })?;
     }
     Ok(())
 }

@@ -9,6 +9,7 @@ use chatty_client::transfer::TransferFailure;
 use chatty_client::{Attachment, Chat, Failure};
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::room::export_details::ExportDetails;
+use chatty_protocol::features::room::export_details::ExportedUser;
 use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::Code;
 use chatty_protocol::time::Key;
@@ -56,6 +57,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     }
     export.profiles_and_emoji().await?;
     export.spinner.finish_and_clear();
+    printer::note(&export.writer.left_out());
     let summary = export.writer.finish().map_err(write_failed(folder))?;
     printer::note_complete(export.is_complete, &[]);
     let path = folder.to_string_lossy();
@@ -64,8 +66,24 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     context.out.print(&object, |_| one_line(&format!("exported to {path}: {summary}")))
 }
 
+/// The accounts and the imported identities that must get no invitation. Only the owner can list them.
+async fn deactivated_users(chat: &Chat) -> Result<Vec<AccountId>, Failure> {
+    let residents = chat.people_of_cluster().await?;
+    let mut users = Vec::from_iter(
+        residents.iter().filter(|user| user.suspended.is_some()).map(|user| user.account),
+    );
+    for identity in chat.imported_identities().await? {
+        if identity.details.contact.is_deactivated
+            || identity.holder.is_some_and(|(holder, _)| users.contains(&holder))
+        {
+            users.push(identity.id);
+        }
+    }
+    Ok(users)
+}
+
 /// Servers of version 0.2.0 don't know the requests for details, profiles and emoji.
-fn if_supported<T: Default>(result: Result<T, Failure>) -> Result<T, Failure> {
+pub(super) fn if_supported<T: Default>(result: Result<T, Failure>) -> Result<T, Failure> {
     match result {
         Err(Failure::Refused(Code::Unknown, _)) => Ok(T::default()),
         result => result,
@@ -112,12 +130,22 @@ impl Export<'_> {
 
     async fn profiles_and_emoji(&mut self) -> Result<(), Trouble> {
         let (chat, failed) = (self.chat, write_failed(self.folder));
+        let deactivated = match deactivated_users(chat).await {
+            Ok(users) => users,
+            Err(Failure::Refused(..)) => {
+                self.writer.leave_out_suspensions();
+                Vec::new()
+            }
+            Err(failure) => return Err(failure.into()),
+        };
         for profile in if_supported(chat.profiles(&self.writer.users()).await)? {
             let photo = match profile.photo {
                 Some(id) => chat.image(id).await?,
                 None => None,
             };
-            self.writer.profile(profile.into(), photo).map_err(&failed)?;
+            let mut user = ExportedUser::from(profile);
+            user.is_deactivated = deactivated.contains(&user.profile.account);
+            self.writer.profile(user, photo).map_err(&failed)?;
             self.spinner.tick();
         }
         for emoji in if_supported(chat.custom_emoji().await)? {

@@ -80,6 +80,16 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
     }
     let left_out = identities.extract_if(.., |identity| obstacle(identity).is_some()).count();
     invite(context, chat, &identities, options).await?;
+    let external =
+        super::profile::external_among(chat, identities.iter().map(|identity| identity.id))
+            .await
+            .unwrap_or_default()
+            .len();
+    if external > 0 {
+        note(&format!(
+            "External members among them: {external}. Check that \"Anyone can join\" is off before you send their links, or they become full members."
+        ));
+    }
     if left_out > 0 {
         note(&format!("Left out as assigned, deactivated or a bot: {left_out}."));
     }

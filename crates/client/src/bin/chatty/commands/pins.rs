@@ -45,7 +45,7 @@ fn confirm(
 pub async fn list(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
     let room = &require_room(chat, room).await?;
-    context.out.messages(&chat.detailed_pins(room).await?)
+    context.out.messages(chat, &chat.detailed_pins(room).await?).await
 }
 
 /// Shows the pinned messages to a user who has joined. Older servers have no pins. Any other

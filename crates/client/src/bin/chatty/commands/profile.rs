@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use chatty_client::Chat;
 use chatty_client::{UpdateProfile, UserProfile, UserStatus, sanitize};
+use chatty_protocol::id::AccountId;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde_json::{Value, json};
@@ -108,4 +110,17 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
     }
     let profile = chat.profile(account).await?;
     context.out.print(&object(&profile), |_| describe(&profile))
+}
+
+/// The external members among these accounts.
+pub async fn external_among(
+    chat: &Chat,
+    accounts: impl Iterator<Item = AccountId>,
+) -> Result<Vec<AccountId>, Trouble> {
+    let profiles = super::export::if_supported(chat.profiles(&Vec::from_iter(accounts)).await)?;
+    Ok(profiles
+        .iter()
+        .filter(|profile| profile.is_external)
+        .map(|profile| profile.account)
+        .collect())
 }

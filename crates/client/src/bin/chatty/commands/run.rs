@@ -15,6 +15,7 @@ use chatty_protocol::features::room::policy::Door;
 use chatty_protocol::id::Mid;
 use chatty_protocol::session::{Level, RoomOpened};
 use chatty_protocol::types::secret::Secret;
+use chatty_protocol::types::summary::labelled_name;
 use chatty_view::commands::confirm::last_member_warning;
 use chatty_view::commands::nearest::nearest;
 
@@ -147,7 +148,7 @@ pub async fn join(
         Some(key) => chat.join_with_key(room, key, count).await?,
         None => chat.join(room, count).await?,
     };
-    context.out.messages(&last_messages(chat, &opened, last).await?)?;
+    context.out.messages(chat, &last_messages(chat, &opened, last).await?).await?;
     printer::note_complete(opened.complete, &opened.unreachable);
     crate::commands::pins::show_on_join(chat, context.out, room).await?;
     let (room, topic) = (opened.room.name.as_str(), opened.room.topic.as_str());
@@ -236,7 +237,7 @@ pub async fn history(context: &CommandContext, room: &str, last: u64) -> Result<
     {
         printer::print_error(&no_room_message(chat, room).await);
     }
-    context.out.messages(&history.messages)?;
+    context.out.messages(chat, &history.messages).await?;
     printer::note_complete(history.complete, &history.unreachable);
     Ok(())
 }
@@ -252,7 +253,7 @@ pub async fn thread(
     let chat = context.connect(Answers::ThatServer).await?;
     let root = messages::find(chat, &of, mid, author).await?.thread_root();
     let thread = chat.thread(&of, root, last).await?;
-    context.out.messages(&thread.messages)?;
+    context.out.messages(chat, &thread.messages).await?;
     printer::note_complete(thread.complete, &thread.unreachable);
     Ok(())
 }
@@ -284,9 +285,13 @@ pub async fn who(context: &CommandContext, room: &str) -> Result<(), Trouble> {
         printer::print_error(&no_room_message(chat, room).await);
     }
     let room = found.as_deref().unwrap_or(room);
+    let external =
+        super::profile::external_among(chat, people.iter().map(|person| person.account)).await?;
     for person in people {
-        context.out.print(&ParticipantObject::of(room, &person), |paint| {
-            let nick = sanitize::one_line(&person.nick);
+        let is_external = external.contains(&person.account);
+        context.out.print(&ParticipantObject::of(room, &person, is_external), |paint| {
+            let nick =
+                sanitize::one_line(&labelled_name(person.account, &person.nick, is_external));
             let servers: Vec<_> = person.servers.iter().map(|slot| slot.as_str()).collect();
             let location = if servers.is_empty() { "away".to_owned() } else { servers.join(", ") };
             let rank = match (person.rank, person.member) {

@@ -78,6 +78,7 @@ pub async fn run(context: &CommandContext, cancel: Option<Mid>) -> Result<(), Tr
         let (mid, at_ms, text) = (it.message.mid.to_string(), it.message.mid.unix_ms(), &it.content.text);
         let room = format!("{}{}", if it.content.to.is_some() { "@" } else { "" }, it.name);
         let object = json!({ "mid": mid, "room": room, "at": rfc3339(at_ms), "text": text, "failed": it.failure.map(NotSent::code) });
+        let room = if room.is_empty() { "a room that you can no longer read" } else { &room };
         let failure = it.failure.map(|reason| format!(" (not sent: {})", reason.text())).unwrap_or_default();
         context.out.print(&object, |_| one_line(&format!("{mid} {} {room}{failure}: {text}", format_time(at_ms))))
     })

@@ -84,7 +84,7 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
     }
     let found = chat.search(search).await?;
     let messages = Vec::from_iter(found.matches.into_iter().map(|found| found.message));
-    context.out.messages(&messages)?;
+    context.out.messages(chat, &messages).await?;
     match found.next {
         Some(next) => printer::note(&format!("there may be more; continue with --before {next}")),
         None if messages.is_empty() => printer::note("no messages found"),

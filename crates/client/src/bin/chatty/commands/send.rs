@@ -11,6 +11,7 @@ use chatty_client::{
 use chatty_protocol::client::DRAFTS_MAX;
 use chatty_protocol::event::TEXT_BYTES_MAX;
 use chatty_protocol::session::check_text;
+use chatty_protocol::types::content::Kind;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 
@@ -39,7 +40,7 @@ pub async fn resolve_extras(
     to: &Target,
     args: &ExtrasArgs,
 ) -> Result<Extras, Trouble> {
-    let mut extras = Extras::new(find_parent(chat, to, args).await?, None);
+    let mut extras = Extras::new(find_parent(chat, to, args).await?, None).of_kind(Kind::Text);
     (extras.is_thread_only, extras.is_urgent) = (args.thread_only, args.urgent);
     Ok(extras)
 }

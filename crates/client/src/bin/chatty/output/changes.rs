@@ -129,6 +129,13 @@ pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<St
     if message.replies > 0 {
         marks.push(super::printer::count(message.replies.into(), "reply", "replies"));
     }
+    if let Some(poll) = message.poll() {
+        let chosen =
+            poll.options.iter().zip(&message.notes.votes).filter(|(_, votes)| votes.count() > 0);
+        marks.extend(chosen.map(|(option, votes)| format!("{} for {option}", votes.count())));
+        marks.extend(message.notes.is_closed.then(|| "closed".to_owned()));
+    }
+    marks.extend(message.buttons.iter().map(|button| format!("[{}]", button.label)));
     let reactions = message.reactions.iter();
     marks.extend(reactions.map(|reaction| format!("{} {}", reaction.emoji, reaction.count())));
     (!marks.is_empty()).then(|| one_line(&format!("({})", marks.join(", "))))

@@ -52,6 +52,8 @@ pub struct MessageObject<'a> {
     urgent: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     urgent_for: Vec<RecipientObject<'a>>,
+    #[serde(flatten)]
+    content: serde_json::Map<String, serde_json::Value>,
 }
 
 /// A user who must acknowledge an urgent message.
@@ -131,6 +133,7 @@ impl<'a> MessageObject<'a> {
                 .map(|it| if it == RoomMention::Here { "here" } else { "channel" }),
             urgent: attention.is_urgent(),
             urgent_for: recipients.collect(),
+            content: super::content::keys(message),
         }
     }
 
@@ -407,10 +410,12 @@ pub struct ParticipantObject<'a> {
     member: bool,
     servers: Vec<&'a str>,
     away: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    external: bool,
 }
 
 impl<'a> ParticipantObject<'a> {
-    pub fn of(room: &'a str, person: &'a Participant) -> Self {
+    pub fn of(room: &'a str, person: &'a Participant, external: bool) -> Self {
         Self {
             room,
             nick: &person.nick,
@@ -419,6 +424,7 @@ impl<'a> ParticipantObject<'a> {
             member: person.member,
             servers: person.servers.iter().map(|slot| slot.as_str()).collect(),
             away: person.servers.is_empty(),
+            external,
         }
     }
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod changes;
 pub(crate) mod clock;
+mod content;
 pub mod csv;
 pub(crate) mod json;
 pub(crate) mod printer;

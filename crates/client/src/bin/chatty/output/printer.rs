@@ -1,16 +1,21 @@
 //! Prints results to standard output and everything else to standard error.
 
+use std::collections::BTreeSet;
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
 
+use chatty_client::Chat;
 use chatty_client::sanitize;
 use chatty_client::{Attached, DetailedMessage, Event, Happening, LostWhy, Message, Rejoin, What};
 use chatty_protocol::event::Retention;
 use chatty_protocol::features::cause::Cause;
-use chatty_protocol::id::Slot;
+use chatty_protocol::id::{AccountId, Slot};
 use chatty_protocol::session::{ClosedWhy, RoomClosed};
+use chatty_protocol::types::content::Content;
+use chatty_protocol::types::summary::{labelled_name, summarize};
 use chatty_view::author_label;
 
 use crate::Trouble;
+use crate::commands::profile::external_among;
 use crate::output::changes::marks;
 use crate::output::clock::format_time;
 use crate::output::json::{ClosedObject, EventObject, MessageObject};
@@ -96,16 +101,34 @@ impl Printer {
         }
     }
 
+    /// The authors to label as external. A failure must not keep the messages from being printed.
+    pub async fn external_authors(
+        self,
+        chat: &Chat,
+        messages: impl Iterator<Item = &DetailedMessage>,
+    ) -> Vec<AccountId> {
+        let authors = BTreeSet::from_iter(messages.map(|message| message.account));
+        match self.form {
+            OutputFormat::Json => Vec::new(),
+            OutputFormat::Plain => {
+                external_among(chat, authors.into_iter()).await.unwrap_or_default()
+            }
+        }
+    }
+
     /// Prints a list of messages. As text, edits, replies and reactions are marked.
-    pub fn messages(self, messages: &[DetailedMessage]) -> Result<(), Trouble> {
+    pub async fn messages(self, chat: &Chat, messages: &[DetailedMessage]) -> Result<(), Trouble> {
+        let external = self.external_authors(chat, messages.iter()).await;
         messages.iter().try_for_each(|message| {
-            self.print(&MessageObject::of(message), |paint| marked_line(paint, message, messages))
+            self.print(&MessageObject::of(message), |paint| {
+                marked_line(paint, message, messages, &external)
+            })
         })
     }
 
     pub fn pinned(self, message: &DetailedMessage) -> Result<(), Trouble> {
         self.print(&MessageObject::pinned(message), |paint| {
-            format!("{} {}", paint.dim("pinned"), marked_line(paint, message, &[]))
+            format!("{} {}", paint.dim("pinned"), marked_line(paint, message, &[], &[]))
         })
     }
 
@@ -146,8 +169,31 @@ pub fn message_line(paint: Paint, message: &Message) -> String {
     format!("{time} {room} {late}{nick}: {text}")
 }
 
-fn marked_line(paint: Paint, message: &DetailedMessage, listed: &[DetailedMessage]) -> String {
-    let line = message_line(paint, message);
+/// Like [`message_line`], with a summary for what was not typed, and a label if its author is among `external`.
+pub fn summary_line(paint: Paint, message: &DetailedMessage, external: &[AccountId]) -> String {
+    let summary = summarize(&message.content(), None, usize::MAX);
+    let text = match message.content() {
+        Content::Text(text) => text.to_owned(),
+        Content::Poll(_) => summary.into(),
+        // Here the link at its end is the only way to the original or the call.
+        Content::Forward { .. } | Content::Call => {
+            format!("{summary} {}", message.text.split_whitespace().last().unwrap_or_default())
+        }
+    };
+    let mut shown = Message { text, ..message.message.clone() };
+    if external.contains(&shown.account) && !shown.account.is_imported() {
+        shown.nick = labelled_name(shown.account, &shown.nick, true).into();
+    }
+    message_line(paint, &shown)
+}
+
+fn marked_line(
+    paint: Paint,
+    message: &DetailedMessage,
+    listed: &[DetailedMessage],
+    external: &[AccountId],
+) -> String {
+    let line = summary_line(paint, message, external);
     match marks(message, listed) {
         Some(marks) => format!("{line} {}", paint.dim(&marks)),
         None => line,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use chatty_client::sanitize::one_line;
 use chatty_view::{Author, FileStatus, FileSummary, ReactionSummary, TimelineEntry};
 
+use super::details;
 use crate::output::clock::format_time;
 use crate::transfers::{RESUME_HINT, percent};
 
@@ -52,12 +53,21 @@ impl Changes {
 }
 
 fn compare(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
-    let text = new.plain_text();
-    if new.is_edited && old.plain_text() != text {
+    let text = details::text(new);
+    if let Some(poll) = new.poll.as_ref().map(details::poll_text)
+        && old.poll.as_ref().map(details::poll_text).as_ref() != Some(&poll)
+    {
+        lines.push(poll);
+    }
+    if new.is_edited && old.plain_text() != new.plain_text() {
         lines.push(format!("{} edited a message: {text}", nick(new)));
     }
     lines.extend(old.file.as_ref().zip(new.file.as_ref()).and_then(|(a, b)| file_change(a, b)));
-    let message = format!("{}'s \"{}\"", nick(new), excerpt(&text));
+    let message = format!("{}'s \"{}\"", nick(new), excerpt(new.summary.as_ref().unwrap_or(&text)));
+    let buttons = details::buttons(new);
+    if buttons != details::buttons(old) {
+        lines.push(format!("{message} now has {}.", buttons.as_deref().unwrap_or("no buttons")));
+    }
     for reaction in &new.reactions {
         if let Some(who) = gained(&old.reactions, reaction) {
             lines.push(format!("{who} reacted with {} to {message}", reaction.emoji));

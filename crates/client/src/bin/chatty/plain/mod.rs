@@ -4,6 +4,7 @@
 //! editing, and output is append-only.
 
 mod changes;
+mod details;
 mod input;
 mod listings;
 mod transcript;
@@ -17,8 +18,8 @@ use chatty_view::account::user_commands::AccountCommand;
 use chatty_view::commands::grammar::{ParsedInput, parse, password_at, split};
 use chatty_view::commands::messages::MessageCommand;
 use chatty_view::{
-    Action, ActiveConversation, ComposerMode, ConnectionState, EntryId, HistoryState, Notification,
-    Snapshot, Viewport, Visibility, commands::confirm,
+    Action, ActiveConversation, Capability, ComposerMode, ConnectionState, EntryId, HistoryState,
+    Notification, Snapshot, Viewport, Visibility, commands::confirm,
 };
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep_until;
@@ -50,6 +51,9 @@ const NOTIFICATIONS_MAX: usize = 100;
 const HISTORY_DEFAULT: usize = 20;
 const HISTORY_MAX: usize = 1000;
 
+/// Activity would move replies out of the transcript, and the other two need it.
+const EXCLUDED: [Capability; 3] = [Capability::Activity, Capability::Plans, Capability::Reports];
+
 const GREETING: &str = "Type /help for commands, /history for earlier messages, or /quit to exit.";
 
 /// Runs the session until the user quits.
@@ -57,7 +61,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let mut options = args.options(Answers::Anywhere, REQUEST_TIMEOUT)?;
     options.direct = Direct::Take;
     let mut session = Session {
-        view: ViewSession::start(cluster, options).await?,
+        view: ViewSession::start_with_all_except(cluster, options, &EXCLUDED).await?,
         reader: Reader::default(),
         transcript: Transcript::new(Paint::of_stdout()),
         changes: Changes::default(),
@@ -247,14 +251,16 @@ impl Session {
             return self.finish_edit(line);
         }
         let draft = self.view.draft().to_owned();
-        if needs_confirmation(&draft) && line != draft {
+        if (needs_confirmation(&draft) || self.view.is_confirming()) && line != draft {
             if command == ParsedInput::Nothing {
                 return self.submit(draft);
             }
             self.view.act(Action::SetDraft(String::new()));
             printer::print("Cancelled.")?;
-            // An answer such as "no" is not a message.
-            if !line.starts_with('/') {
+            // An answer such as "no" is not a message, but a corrected message is.
+            if !line.starts_with('/')
+                && (needs_confirmation(&draft) || line.trim().eq_ignore_ascii_case("no"))
+            {
                 return Ok(());
             }
         }
@@ -325,7 +331,7 @@ impl Session {
         if line.is_empty() || self.view.draft() != line || self.password_prompt().is_some() {
             return Ok(());
         }
-        if needs_confirmation(&line) && self.view.is_confirming() {
+        if self.view.is_confirming() {
             return printer::print("To cancel, type no.");
         }
         // The view keeps a refused line for editing, which is not possible here.
@@ -374,11 +380,12 @@ impl Session {
             return Ok(());
         }
         let snapshot = self.view.snapshot(&ALL_ENTRIES).with_member_names();
-        if self.load_history(&snapshot) {
+        if self.load_history(&snapshot) || self.view.load_details(&snapshot, &self.notifications) {
             return Ok(());
         }
         let history = self.history.take().map(|request| request.count);
-        let notifications = std::mem::take(&mut self.notifications);
+        let mut notifications = std::mem::take(&mut self.notifications);
+        notifications.iter_mut().for_each(|notification| self.view.label_author(notification));
         let mut lines = self.transcript.update(&snapshot, &notifications, history);
         let entries = snapshot.active.as_ref().map(|active| active.entries.as_slice());
         let is_deleted = |link: &str| self.view.is_deleted(link);

@@ -10,6 +10,7 @@ use chatty_view::{
 };
 
 use super::changes::excerpt;
+use super::details;
 use crate::output::clock::{format_time, now_ms};
 use crate::output::printer::{Paint, count};
 use crate::terminal::widgets::annotations::reactor_names;
@@ -129,7 +130,9 @@ impl Transcript {
     }
 
     fn heading(&mut self, active: &ActiveConversation, lines: &mut Vec<String>) {
-        self.active.take_if(|heading| heading.id != active.id || heading.name != active.name);
+        // A room that is joined by name may turn out to have another ID.
+        self.active
+            .take_if(|heading| label(heading.id, &heading.name) != label(active.id, &active.name));
         let heading = self.active.get_or_insert_with(|| {
             lines.push(format!("Now in {}.", label(active.id, &active.name)));
             // The next line that the user enters replaces the draft.
@@ -217,6 +220,8 @@ impl Transcript {
             let had_unread = std::mem::replace(&mut printed.had_unread, has_unread);
             if summary.is_active || (had_unread && !has_unread) {
                 printed.is_unread_announced = false;
+            } else if summary.id.is_group_conversation() && summary.group.is_none() {
+                // Its members, who give it its name, are on their way.
             } else if has_unread && !std::mem::replace(&mut printed.is_unread_announced, true) {
                 let location = label(summary.id, &summary.name);
                 lines
@@ -229,6 +234,10 @@ impl Transcript {
 /// `#room` or `@nick`.
 pub fn label(id: ConversationId, name: &str) -> String {
     match id {
+        // No room's name has a space, but the title of an imported group does.
+        ConversationId::Room(_) if id.is_group_conversation() || name.contains(' ') => {
+            one_line(name)
+        }
         ConversationId::Room(_) => format!("#{}", one_line(name)),
         ConversationId::Person(_) => format!("@{}", one_line(name)),
     }
@@ -236,7 +245,7 @@ pub fn label(id: ConversationId, name: &str) -> String {
 
 /// A user's message is always one line, so that it can't imitate other output.
 pub fn render(entry: &TimelineEntry, paint: Paint) -> Vec<String> {
-    let text = entry.plain_text() + &notes(entry);
+    let text = details::text(entry) + &notes(entry);
     let time = paint.dim(&format_time(if entry.time_ms == 0 { now_ms() } else { entry.time_ms }));
     let nick = entry.author.as_ref().map(chatty_view::Author::label);
     let nick = paint.nick(nick.as_deref().filter(|nick| !nick.is_empty()).unwrap_or("you"));
@@ -265,8 +274,8 @@ fn notes(entry: &TimelineEntry) -> String {
     let reactions = entry.reactions.iter().map(|it| format!("{} {}", it.emoji, reactor_names(it)));
     let replies =
         (entry.reply_count > 0).then(|| count(entry.reply_count.into(), "reply", "replies"));
-    edited
-        .into_iter()
+    details::notes(entry)
+        .chain(edited)
         .chain(reactions)
         .chain(replies)
         .flat_map(|note| [" (".into(), note, ")".into()])

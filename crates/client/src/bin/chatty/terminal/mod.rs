@@ -34,7 +34,9 @@ use std::time::{Duration, Instant};
 
 use chatty_client::session::{Update, ViewSession};
 use chatty_client::{Cluster, Direct};
-use chatty_view::{Action, AttentionAction, ConversationId, EntryId, HistoryState, Snapshot};
+use chatty_view::{
+    Action, AttentionAction, Capability, ConversationId, EntryId, HistoryState, Snapshot,
+};
 use crossterm::event::Event;
 use ratatui::backend::CrosstermBackend;
 use ratatui::layout::{Position, Rect};
@@ -93,7 +95,9 @@ const COMPOSER_ROWS: usize = 8;
 pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let mut options = args.options(Answers::Anywhere, REQUEST_TIMEOUT)?;
     options.direct = Direct::Take;
-    let mut view = ViewSession::start_with_activity(cluster, options).await?;
+    // These would raise the count of Activity, and no screen here lists them.
+    let excluded = [Capability::Plans, Capability::Reports];
+    let mut view = ViewSession::start_with_all_except(cluster, options, &excluded).await?;
     view.rest_while_hidden();
     view.act(Action::SetUtcOffset(utc_offset_minutes()));
     let zone = LocalZone::system();
@@ -261,7 +265,7 @@ impl TerminalApp {
                     for _ in 0..UPDATES_PER_BATCH {
                         match next {
                             Some(Update::Ended(reason)) => return Ok(reason),
-                            Some(Update::Notification(call)) => self.notify(&call)?,
+                            Some(Update::Notification(mut notification)) => { self.view.label_author(&mut notification); self.notify(&notification)?; }
                             Some(Update::Changed) => {
                                 self.view.offer_password();
                                 due = due.max(RedrawUrgency::Soon);
@@ -415,6 +419,7 @@ impl TerminalApp {
     /// Reports the visible entries to the view, and prefetches older ones before the user reaches
     /// them.
     fn report_visible(&mut self, screen: &Snapshot) {
+        self.view.load_details(screen, &[]);
         for action in self.reading.report(&self.drawn, screen) {
             self.view.act(action);
         }

@@ -268,20 +268,21 @@ pub(crate) fn notify_all_by_default(
     context.write_own_of(account, registers::notify_all(account, room), &Switch::On)
 }
 
-/// Whether an account asked to be notified of every message in a room. That is the default for direct messages in a group.
+/// Messages in a group conversation notify as direct messages do.
+pub(crate) fn notifies_all_by_default(rooms: &Rooms, room: RoomId) -> bool {
+    room.is_conversation() || is_marked(rooms, room)
+}
+
+/// Whether an account is notified of every message in a room.
 pub(crate) fn notifies_all(rooms: &Rooms, account: AccountId, room: RoomId) -> bool {
     let chosen = rooms.get_or(registers::notify_all(account, room), Switch::Off);
-    chosen.map_or_else(
-        || room.is_conversation() || is_marked(rooms, room),
-        |switch| switch == Switch::On,
-    )
+    chosen.map_or_else(|| notifies_all_by_default(rooms, room), |switch| switch == Switch::On)
 }
 
 pub(crate) fn notify_all_rooms(rooms: &Rooms, account: AccountId) -> Option<NotifyAllRooms> {
     let chosen = rooms.features(NOTIFY_ALL, RoomId::own(account));
     let mut all = BTreeSet::from_iter(chosen.map(|(room, ..)| RoomId::new(room)));
-    let imported =
-        rooms.memberships(account).filter(|room| room.is_conversation() || is_marked(rooms, *room));
+    let imported = rooms.memberships(account).filter(|room| notifies_all_by_default(rooms, *room));
     all.extend(imported.take(NOTIFY_ALL_MAX));
     all.first()?;
     Some(NotifyAllRooms::new(

@@ -66,6 +66,19 @@ pub(crate) fn mark_invitation(context: &mut RequestContext<'_>, id: u128) -> Res
         .map(drop)
 }
 
+/// Makes an account external because its user was a guest in an imported chat. What an administrator has decided stays.
+pub(crate) fn keep_guest_external(
+    context: &mut RequestContext<'_>,
+    account: AccountId,
+) -> Result<(), Refusal> {
+    let rooms = context.rooms();
+    let was_member = rooms.identities_of(account).any(|identity| !rooms.was_guest(identity));
+    if was_member || rooms.can_administer(account) || rooms.has(registers::external(account)) {
+        return Ok(());
+    }
+    context.write_own_of(account, registers::external(account), &Some(External::default()))
+}
+
 const fn as_invite(request: &InviteExternal) -> Invite {
     Invite { room: Some(request.room), until_ms: request.until_ms, people: request.people }
 }

@@ -7,6 +7,7 @@ use crate::chat::features::timeline::replies::message_texts;
 use crate::chat::features::{FeatureHandler, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::button::{self, BUTTONS_BYTES_MAX, BUTTONS_MAX, Button};
+use crate::types::content::Kind;
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::message::Extras;
 use crate::wire::session::Level;
@@ -34,7 +35,7 @@ impl FeatureHandler for SendAsApp {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_buttons(&self.buttons)?;
-        let mut extras = Extras::new(self.reply, None);
+        let mut extras = Extras::new(self.reply, None).of_kind(Kind::Text);
         extras.is_thread_only = self.is_thread_only && self.reply.is_some();
         extras.buttons.clone_from(&self.buttons);
         context.send_message(self.to.clone(), self.text.clone(), Level::Replicated, extras);

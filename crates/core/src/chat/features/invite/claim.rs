@@ -12,6 +12,7 @@ pub use chatty_protocol::features::invite::claim::{
 use super::validity::{StoredInvitation, Validator};
 use super::{id, unknown, used_up};
 use crate::chat::access::Scope;
+use crate::chat::features::admin::external::keep_guest_external;
 use crate::chat::features::admin::identities::{
     ImportedIdentity, check_held_limit, imported_identity,
 };
@@ -151,6 +152,12 @@ impl FeatureHandler for ClaimIdentity {
                 return Err((Why::Busy, reason));
             }
             Some(_) => {
+                // Single sign-on has created the account without the link.
+                if context.rooms().was_guest(identity)
+                    && context.rooms().link(account).flatten().is_some()
+                {
+                    keep_guest_external(context, account)?;
+                }
                 context.change(registers::assignment(identity), &Some(account))?;
             }
         }

@@ -43,7 +43,8 @@ impl FeatureHandler for Who {
                 nick: context.nick_of(account),
                 rank: rooms.rank(room, account),
                 member: rooms.is_member(room, account),
-                servers: context.servers_of(account, Some(room)),
+                // Clients open a group conversation only to show it, as they do a direct one.
+                servers: context.servers_of(account, (!room.is_conversation()).then_some(room)),
             })
             .collect();
         let name = rooms.name(room).unwrap_or(id_and_name(&self.room).1).to_string();

@@ -117,7 +117,7 @@ impl FeatureHandler for ReportMessage {
         let mut evidence = Evidence { reason, text: "", access: event.access_dependencies() };
         // Only the very longest texts lose their end.
         let space = (BODY_BYTES_MAX - HEADER_BYTES_MAX).saturating_sub(to_bytes(&evidence).len());
-        let text = event.text().unwrap_or_default();
+        let text = event.readable_text().unwrap_or_default();
         evidence.text = &text[..text.floor_char_boundary(space)];
         let route = Route { room, author, recipients: self.recipients };
         context.change(register, &(route, Some((mid, evidence))))?;

@@ -46,7 +46,7 @@ pub(crate) fn user_profile(
             && is_like_another(&rooms.display_name(account)));
     let mut profile = bare_profile(rooms, account);
     (profile.name, profile.is_name_ambiguous) = (name, is_name_ambiguous);
-    profile.is_external = rooms.is_external(user);
+    profile.is_external = rooms.is_external(user) || (user.is_imported() && rooms.was_guest(user));
     if suspension(rooms, now_ms, account).is_some() {
         return profile;
     }

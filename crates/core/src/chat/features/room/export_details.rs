@@ -86,12 +86,14 @@ pub(crate) fn exported_user(chat: &Chat, now_ms: u64, account: AccountId) -> Exp
             email: String::new(),
             is_bot: false,
             is_deactivated: true,
+            is_external: false,
         }
         .build();
     }
     let identities = std::iter::once(account).chain(rooms.identities_of(account));
     let mut emails = identities.map(|identity| rooms.identity_contact(identity).email);
     ExportedUserFields {
+        is_external: profile.is_external,
         profile,
         email: emails.find(|email| !email.is_empty()).unwrap_or_default(),
         is_bot: rooms.identity(account).is_some_and(|identity| identity.is_bot),

@@ -21,6 +21,7 @@ use crate::types::annotation::{
 };
 use crate::types::attention::ACKNOWLEDGEMENT;
 use crate::types::button::Button;
+use crate::types::content::{Content, Kind, forward_text, forward_url};
 use crate::types::event::{Identity, TEXT_BYTES_MAX};
 use crate::types::id::Mid;
 use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageDetails, Reaction};
@@ -70,20 +71,31 @@ pub(crate) fn edit(
     buttons: &[Button],
 ) -> Result<(), Refusal> {
     let Some(details) = find(context, message)? else { return Ok(()) };
+    let before = context.found_text().to_owned();
+    let kind = details.extensions.mark().or_else(|| Poll::parse(&before).map(|_| Kind::Poll));
+    let text = &edited_text(kind.unwrap_or_default(), &before, text)?;
     // A file's caption may be empty.
     let labelled = details.file.map(|file| file.text_with(text));
     validate_text(labelled.as_deref().unwrap_or(text)).map_err(|reason| (Why::Invalid, reason))?;
-    let before = context.found_text().to_owned();
-    if Poll::parse(&before).is_some() {
-        return Err((
-            Why::Forbidden,
-            text!("poll-not-editable", "a poll can't be edited; delete it and make another"),
-        ));
-    }
     context.check_annotation(message.room)?;
     previews::on_edit(context, message, &before, text)?;
     let salt = context.chat.salts.next();
     context.annotate_with(message, AnnotationKind::Edit { text: text.to_owned(), salt }, buttons)
+}
+
+/// The text to store for an edit of a message of this kind.
+fn edited_text(kind: Kind, before: &str, text: &str) -> Result<String, Refusal> {
+    let reason = match (kind, Content::new(kind, text)) {
+        (_, Content::Forward { comment, .. }) => {
+            return Ok(forward_text(comment, forward_url(before)));
+        }
+        (Kind::Text | Kind::Forward(_), _) => return Ok(text.to_owned()),
+        (Kind::Poll, _) => {
+            text!("poll-not-editable", "a poll can't be edited; delete it and make another")
+        }
+        (Kind::Call, _) => text!("call-not-editable", "the start of a call can't be edited"),
+    };
+    Err((Why::Forbidden, reason))
 }
 
 /// Checks that the requester wrote a message, or can moderate it.
@@ -167,6 +179,9 @@ impl FeatureHandler for React {
             return permitted;
         }
         let Some(details) = find(context, self.message)? else { return Ok(()) };
+        if permitted.is_ok() {
+            super::polls::renew_closing(context, self.message, &details)?;
+        }
         if is_check_mark && details.attention.is_urgent_for(account) {
             if permitted.is_err() && !details.awaits_acknowledgement(account) {
                 context.done();

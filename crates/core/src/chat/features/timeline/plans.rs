@@ -17,6 +17,7 @@ use crate::store::plans::{FoundPlans, PlanQuery};
 use crate::text;
 use crate::types::annotation::AnnotationKind;
 use crate::types::event::{Change, Identity};
+use crate::types::extension::Extensions;
 use crate::types::flag::Flag;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::{first_sixteen, to_bytes};
@@ -138,8 +139,10 @@ impl FeatureHandler for ScheduleMessage {
         let (site, is_thread_only) =
             (members.site(&members.me).cloned(), self.is_thread_only && self.reply.is_some());
         let login = context.chat.sessions.credential(context.id).unwrap_or_default().to_ticket();
-        let content =
+        let mut content =
             ScheduledMessage::new(self.text.clone(), to, self.reply, is_thread_only, site);
+        // An older server ignores this, and the sender decides whether the message can have it.
+        content.extensions = Extensions::marking(self.extensions.mark());
         write(context, message.room, &content.to_change(message, login))
     }
 

@@ -6,10 +6,15 @@ use super::annotations::{REACTIONS_MAX, authorize_deletion, find};
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::sessions::messages::format;
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::store::Query;
 use crate::text;
+use crate::types::content::Content;
 use crate::types::event::Identity;
+use crate::types::id::AccountId;
+use crate::types::id::Mid;
+use crate::types::message::MessageDetails;
 use crate::types::note::{Note, Notes};
 use crate::wire::session::{Item, Why};
 
@@ -19,10 +24,53 @@ fn find_poll(
     message: Identity,
 ) -> Result<Option<Notes>, Refusal> {
     let Some(details) = find(context, message)? else { return Ok(None) };
-    if Poll::parse(context.found_text()).is_none() {
+    if !matches!(context.found_content(), Content::Poll(_)) {
         return Err((Why::Invalid, text!("not-a-poll", "that message is not a poll")));
     }
     Ok(Some(details.annotations.unwrap_or_default().notes))
+}
+
+/// Writes a closing in the author's name, so that it outlasts a moderator's account.
+fn close(context: &mut RequestContext<'_>, poll: Identity, mid: Mid) -> Result<(), Refusal> {
+    context.check_annotation(poll.room)?;
+    let closing = format::annotation(context.chat, context.node, context.now, &Note::Close);
+    context.annotate_as(poll.account, mid, poll, closing, &[])
+}
+
+/// Closes a poll again before its author reacts, if it may have a closing of format 6, which reactions displace.
+pub(super) fn renew_closing(
+    context: &mut RequestContext<'_>,
+    poll: Identity,
+    details: &MessageDetails,
+) -> Result<(), Refusal> {
+    let is_closed = details.annotations.as_ref().is_some_and(|state| state.notes.is_closed);
+    if !is_closed
+        || poll.account != context.account()
+        || details.extensions.mark().is_some()
+        || !format::begin_format_7(context.chat, context.node, context.now)
+    {
+        return Ok(());
+    }
+    // This ID loses to that of any closing of format 7, whose position decides which votes count.
+    close(context, poll, Mid::new(poll.mid.bits().saturating_add(2)))
+}
+
+/// Withdraws the votes that the requester cast before an import, so that they count once.
+fn withdraw_imported_votes(
+    context: &mut RequestContext<'_>,
+    poll: Identity,
+    notes: &Notes,
+    id: u32,
+) -> Result<(), Refusal> {
+    let has_voted =
+        |identity: &AccountId| notes.votes.iter().any(|option| option.includes(*identity));
+    for identity in
+        Vec::from_iter(context.rooms().identities_of(context.account()).filter(has_voted))
+    {
+        let none = format::annotation(context.chat, context.node, context.now, &Note::Vote(0, id));
+        context.annotate_as(identity, context.mid.unwrap_or_default(), poll, none, &[])?;
+    }
+    Ok(())
 }
 
 impl FeatureHandler for Vote {
@@ -41,7 +89,8 @@ impl FeatureHandler for Vote {
         let has_voted = notes.votes.iter().any(|option| option.includes(context.account()));
         if notes.is_closed {
             Err((Why::Forbidden, text!("poll-closed", "this poll is closed")))
-        } else if !Poll::parse(context.found_text()).is_some_and(|poll| poll.allows(self.choices)) {
+        } else if !matches!(context.found_content(), Content::Poll(poll) if poll.allows(self.choices))
+        {
             Err((
                 Why::Invalid,
                 text!("poll-choice-invalid", "this poll has no such option, or allows only one"),
@@ -58,7 +107,15 @@ impl FeatureHandler for Vote {
         } else {
             let bits = context.mid.unwrap_or_default().bits();
             let id = (bits ^ bits >> 64) as u32;
-            context.annotate(self.message, Note::Vote(self.choices, id).to_annotation())
+            context.check_annotation(self.message.room)?;
+            withdraw_imported_votes(context, self.message, &notes, id)?;
+            let vote = format::annotation(
+                context.chat,
+                context.node,
+                context.now,
+                &Note::Vote(self.choices, id),
+            );
+            context.annotate(self.message, vote)
         }
     }
 }
@@ -82,15 +139,7 @@ impl FeatureHandler for ClosePoll {
             context.done();
             return Ok(());
         }
-        // In the author's name, so that it outlasts a moderator's account.
-        context.check_annotation(self.message.room)?;
-        context.annotate_as(
-            self.message.account,
-            context.mid.unwrap_or_default(),
-            self.message,
-            Note::Close.to_annotation(),
-            &[],
-        )?;
+        close(context, self.message, context.mid.unwrap_or_default())?;
         context.rerun_when_settled();
         Ok(())
     }

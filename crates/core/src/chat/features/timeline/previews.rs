@@ -40,7 +40,7 @@ pub struct PreviewRequest {
 fn first_link(text: &str) -> Option<String> {
     let link = |span| match span {
         // A link to a message is shown as a quotation.
-        Span::Link(link) if !link.contains("#message/") => Some(link),
+        Span::Link(link) if !link.contains("#message/") && !link.contains("/#call/") => Some(link),
         _ => None,
     };
     spans(text, &MentionMatcher::default())

@@ -6,6 +6,7 @@ use super::replies::message_texts;
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::types::content::Kind;
 use crate::types::message::Extras;
 use crate::wire::session::Level;
 
@@ -25,7 +26,7 @@ impl FeatureHandler for SendTagged {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { to, text, is_literal, reply, tags } = self.clone();
-        let mut extras = Extras::new(reply, None);
+        let mut extras = Extras::new(reply, None).of_kind(Kind::Text);
         (extras.tags, extras.is_literal) = (tags, is_literal);
         context.send_message(to, text, Level::Stored, extras);
         Ok(())

@@ -34,6 +34,7 @@ impl FeatureHandler for SendMessage {
         let mut extras = Extras::new(reply, file.map(|file| *file));
         extras.is_thread_only = is_thread_only && reply.is_some();
         extras.is_urgent = is_urgent;
+        extras.kind = self.extensions.mark();
         context.send_message(to, text, level, extras);
         Ok(())
     }

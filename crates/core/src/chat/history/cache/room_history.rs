@@ -8,6 +8,7 @@ use crate::chat::features::timeline::conversations::{
     LastMessage, PREVIEW_BYTES_MAX, UNREAD_COUNT_MAX,
 };
 use crate::chat::rooms::read_state::ReadState;
+use crate::types::content::{Kind, kind_of};
 use crate::types::event::Body;
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::text::HighlightIndex;
@@ -98,11 +99,15 @@ pub(super) fn summarize(
         Body::Direct(msg) => (msg.nick, msg.text),
         _ => return None,
     };
-    if event.details().attention.is_thread_only {
+    let details = event.details();
+    if details.attention.is_thread_only {
         return None;
     }
     let besides = event.besides();
     let words = words.find_in(besides.manner.unmarked(&text).unwrap_or(&text));
+    if kind_of(details.extensions.mark(), &text, details.file.is_some()) != Kind::Text {
+        text = event.readable_text()?;
+    }
     let end = text.floor_char_boundary(PREVIEW_BYTES_MAX);
     text.truncate(end);
     text.shrink_to_fit();

@@ -1,5 +1,7 @@
 //! Checks planned messages against the cluster's limits, and appends their events to an import log.
 
+use std::borrow::Cow;
+
 use serde::{Deserialize, Serialize};
 
 use super::repair::Repair;
@@ -9,11 +11,13 @@ use crate::chat::Chat;
 use crate::chat::features::timeline::files::check_limits;
 use crate::chat::notifications::activity;
 use crate::chat::registers::ACTIVITY_USED;
+use crate::chat::sessions::messages::format;
 use crate::node::Node;
 use crate::node::import_log::ImportLog;
 use crate::store::imports::ImportOutcome;
 use crate::store::is_before_cutoff;
 use crate::types::event::{BODY_BYTES_MAX, Event, Identity};
+use crate::types::extension::Extensions;
 use crate::types::file::Attachment;
 use crate::types::id::{AccountId, EventId, RoomId};
 use crate::types::time::{Hlc, Now};
@@ -92,12 +96,35 @@ impl MessageWriter<'_> {
             || self.log.is_none() && self.node.check_feature(ACTIVITY_USED).is_ok()
     }
 
+    /// A message without what the cluster can't store yet, and whether it is written in format 7.
+    fn in_cluster_format<'m>(
+        &mut self,
+        message: &'m ImportedMessage,
+    ) -> (Cow<'m, ImportedMessage>, bool) {
+        let is_needed = !message.extensions.is_empty() || !message.notes.is_empty();
+        if !is_needed
+            || self.log.is_none()
+            || format::begin_format_7(self.chat, self.node, self.now)
+        {
+            return (Cow::Borrowed(message), is_needed);
+        }
+        (Cow::Owned(ImportedMessage { extensions: Extensions::NONE, ..message.clone() }), false)
+    }
+
     fn add(&mut self, message: &ImportedMessage) -> Result<(), ImportOutcome> {
         let Identity { room, account, .. } = message.identity;
         self.check(message)?;
         message.extras.file.iter().try_for_each(|file| self.check_file(account, file))?;
         let is_thread_only = message.is_thread_only && self.has_threads();
-        let events = message.events(self.access(room), is_thread_only, || self.chat.salts.next());
+        let (message, is_format_7) = self.in_cluster_format(message);
+        let message = &*message;
+        if !message.notes.is_empty() && self.log.is_some() {
+            self.chat
+                .begin_using_plans(self.node, self.now)
+                .map_err(|(_, reason)| ImportOutcome::Invalid(reason.into()))?;
+        }
+        let events = message
+            .events(self.access(room), is_thread_only, is_format_7, || self.chat.salts.next());
         self.append(message, events)?;
         if let (Some(log), Some(file)) = (&mut self.log, &message.extras.file) {
             log.reserve_file(self.node, account, file.stored_bytes());
@@ -110,6 +137,7 @@ impl MessageWriter<'_> {
             return Ok(());
         }
         self.check(message)?;
+        let message = &*self.in_cluster_format(message).0;
         let (access, salt) = (self.access(message.identity.room), self.chat.salts.next());
         self.append(message, repair.events(message, &access, salt, self.now.wall_ms))
     }

@@ -17,6 +17,7 @@ use crate::chat::features::account::email::{
 use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::notifications::Context;
 use crate::chat::notifications::Effect;
+use crate::chat::notifications::describe::{Description, describe};
 use crate::chat::notifications::{activity, push};
 use crate::chat::registers;
 use crate::chat::registers::values::{SentEmails, StoredAddress};
@@ -45,6 +46,8 @@ const READ_MAX: usize = 100;
 const READ_BYTES_MAX: usize = 1 << 20;
 /// The most messages that an email shows.
 const LISTED_MAX: usize = 20;
+/// How much of each it shows.
+const SUMMARY_CHARS_MAX: usize = 500;
 /// The most logs that an account's record names.
 const LOGS_MAX: usize = 64;
 
@@ -294,18 +297,20 @@ impl Emails {
         let preferences = email_preferences(context.rooms, account);
         let includes_text = preferences.includes_text
             && node.settings.stored.switch(EMAIL_INCLUDE_TEXT) != Some(false);
-        let describe = |line: &Line| {
-            let (author, text) = push::author_and_text(context, now_ms, &line.event)?;
-            let room = Some(line.event.room).filter(|room| !room.is_conversation());
+        let listed = |line: &Line| {
+            let Description { author, room, summary } =
+                describe(context, now_ms, account, &line.event, SUMMARY_CHARS_MAX)?;
             Some(MissedMessage {
                 message: line.identity()?,
-                room: room.and_then(|room| context.rooms.name(room)).map(str::to_owned),
-                author,
-                text: includes_text.then_some(text),
+                room,
+                author: author.to_string(),
+                author_label: author,
+                text: includes_text.then(|| summary.to_string()),
+                summary: includes_text.then_some(summary),
             })
         };
         let content = EmailContent::Missed {
-            messages: lines.iter().take(LISTED_MAX).filter_map(describe).collect(),
+            messages: lines.iter().take(LISTED_MAX).filter_map(listed).collect(),
             unlisted: lines.len().saturating_sub(LISTED_MAX),
             unsubscribe: stored.secret(&node.config.token_key, UNSUBSCRIPTIONS, account),
         };

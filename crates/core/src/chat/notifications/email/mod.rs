@@ -23,6 +23,7 @@ use crate::types::event::Identity;
 use crate::types::id::{AccountId, ReadToken};
 use crate::types::secret::Secret;
 use crate::types::time::{Key, Now, Time};
+use crate::types::translatable::Text;
 
 use letters::{LETTERS_MAX, Letter};
 use missed::Missed;
@@ -76,12 +77,16 @@ pub enum EmailContent {
 pub struct MissedMessage {
     /// Its ID, for the link.
     pub message: Identity,
-    /// The name of its room, or `None` for a direct message.
+    /// The name of its room, the other members of its group conversation, or `None` for a direct message.
     pub room: Option<String>,
     /// Its author's name.
     pub author: String,
     /// Its text, unless a setting leaves that out.
     pub text: Option<String>,
+    /// `author`, for translation.
+    pub author_label: Text,
+    /// `text`, for translation.
+    pub summary: Option<Text>,
 }
 
 /// The result of an attempt.

@@ -10,12 +10,14 @@ use super::rules::{Medium, Message, Reason};
 use super::{PendingMessage, RECHECK_DELAY, Task, rank_delay};
 use crate::bugs::bug;
 use crate::chat::features::account::push::subscriptions;
-use crate::chat::features::profiles::profile::user_profile;
 use crate::chat::notifications::Context;
+use crate::chat::notifications::describe::{Description, describe};
 use crate::node::Node;
-use crate::types::event::{Body, Event};
-use crate::types::message_style::Manner;
+use crate::types::content::Kind;
 use crate::types::push::{Occasion, Push, PushId};
+
+/// How much of a message a push shows.
+const SUMMARY_CHARS_MAX: usize = 200;
 
 /// What to do with a push that is due.
 pub(super) enum Decision {
@@ -23,24 +25,6 @@ pub(super) enum Decision {
     /// Decide again after this long.
     Wait(Duration),
     Drop,
-}
-
-/// A message as a notification shows it.
-pub(in crate::chat::notifications) fn author_and_text(
-    context: &Context<'_>,
-    now_ms: u64,
-    event: &Event,
-) -> Option<(String, String)> {
-    let author = match event.body() {
-        Some(Body::Msg(message)) if event.actor.is_webhook() => message.nick,
-        _ => user_profile(context.rooms, context.presence, now_ms, event.actor).label(),
-    };
-    let (text, manner) = (event.text()?, event.besides().manner);
-    let text = match (manner, manner.unmarked(text).unwrap_or(text)) {
-        (Manner::Done, action) => format!("{author} {action}"),
-        (Manner::Said | Manner::Notice, text) => text.to_owned(),
-    };
-    Some((author, text))
 }
 
 impl Pushes {
@@ -89,7 +73,8 @@ impl Pushes {
         }
         let mut all = subscriptions(context.rooms, recipient.account).map(|(_, it)| it);
         let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
-        let (author, text) = author_and_text(context, now_ms, event)?;
+        let Description { author, room, summary } =
+            describe(context, now_ms, recipient.account, event, SUMMARY_CHARS_MAX)?;
         let occasion = recipient.plan.map(|(occasion, _)| occasion);
         Some(
             PushFields {
@@ -97,13 +82,12 @@ impl Pushes {
                 subscription,
                 message: task.message,
                 // The user may have lost the room of an unsent message.
-                room: context
-                    .rooms
-                    .name(event.room)
-                    .filter(|_| occasion != Some(Occasion::NotSent))
-                    .map(str::to_owned),
-                author,
-                text,
+                room: room.filter(|_| occasion != Some(Occasion::NotSent)),
+                author: author.to_string(),
+                author_label: author,
+                text: summary.to_string(),
+                summary,
+                is_call: event.message_kind() == Kind::Call,
                 file: event.details().file,
                 time_ms: recipient.plan.map_or(event.wall_ms, |(_, due_ms)| due_ms),
                 urgency: reason.urgency(),

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::rules::Message;
-use crate::chat::features::account::push::notify_all_rooms;
+use crate::chat::features::account::push::{notifies_all_by_default, notify_all_rooms};
 use crate::chat::features::account::settings::{Setting, settings_of};
 use crate::chat::registers::PUSH_SUBSCRIPTION;
 use crate::chat::rooms::Rooms;
@@ -92,7 +92,9 @@ impl Interests {
         let mut accounts = BTreeSet::new();
         if let Some(other) = rooms.direct_with(message.room, message.actor) {
             accounts.insert(other);
-        } else if decoded.details.attention.room_mention == Some(RoomMention::Channel) {
+        } else if decoded.details.attention.room_mention == Some(RoomMention::Channel)
+            || notifies_all_by_default(rooms, message.room)
+        {
             accounts.extend(rooms.members(message.room));
         } else {
             let words = self.words_in(message);

@@ -42,6 +42,7 @@ use crate::types::push::{
     Occasion, Push, PushId, PushOutcome, PushSettings, Subscription, SubscriptionId, Urgency,
 };
 use crate::types::time::{Key, Now, Time};
+use crate::types::translatable::Text;
 use crate::wire::session::{Line, ServerState};
 
 use alerts::Alerts;
@@ -51,7 +52,6 @@ use notices::{Notice, Notices};
 use reminders::Reminders;
 use rules::{Medium, Message, Recipient};
 
-pub(super) use decision::author_and_text;
 pub(super) use interests::Interests;
 pub(super) use rules::is_missed;
 
@@ -177,6 +177,9 @@ impl Pushes {
                 urgent_round: None,
                 is_test: true,
                 occasion: None,
+                author_label: Text::default(),
+                summary: Text::default(),
+                is_call: false,
             }
             .build(),
         );

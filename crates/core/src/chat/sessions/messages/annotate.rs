@@ -1,5 +1,6 @@
 //! Writes annotations for the features that edit, delete and react to messages.
 
+use super::format;
 use super::mentions::mentioned_users;
 use crate::bugs::bug;
 use crate::chat::access::Permission;
@@ -12,12 +13,12 @@ use crate::node::Node;
 use crate::text;
 use crate::types::annotation::{Annotation, AnnotationKind};
 use crate::types::button::Button;
+use crate::types::content::Kind;
 use crate::types::event::{BODY_BYTES_MAX, Identity};
 use crate::types::id::{AccountId, Mid, RoomId};
-use crate::types::mentioned::MentionedUsers;
+use crate::types::message::EditTrailer;
 use crate::types::note::Note;
 use crate::types::time::{Hlc, Key, Now};
-use crate::types::to_bytes;
 use crate::wire::session::Why;
 
 impl Chat {
@@ -157,21 +158,19 @@ impl RequestContext<'_> {
         buttons: &[Button],
     ) -> Result<(), Refusal> {
         let Self { chat, node, now, id, lookup, .. } = self;
-        let mentioned = match (&kind, &*lookup) {
-            (AnnotationKind::Edit { text, .. }, MessageLookup::Found(before)) => {
-                mentioned_users(text, &chat.rooms, account, &before.details().mentioned)
-            }
-            _ => MentionedUsers::UNRECORDED,
-        };
-        let trailer = |length: usize| {
-            let bytes = to_bytes(&(&mentioned, buttons));
-            let fits = length + bytes.len() < BODY_BYTES_MAX;
-            if (mentioned.is_recorded() && fits) || !buttons.is_empty() {
-                bytes
-            } else {
-                Vec::new()
-            }
-        };
+        let mut trailer = EditTrailer { buttons: buttons.to_vec(), ..EditTrailer::default() };
+        if let (AnnotationKind::Edit { text, .. }, MessageLookup::Found(before)) = (&kind, &*lookup)
+        {
+            trailer.mentioned =
+                mentioned_users(text, &chat.rooms, account, &before.details().mentioned);
+            // An edit never makes another kind of a message.
+            let mark = before
+                .message_kind()
+                .mark_for(text)
+                .filter(|mark| *mark == Kind::Text && !bug!(EditMakesPoll));
+            trailer.extensions = format::extensions(chat, node, *now, mark);
+        }
+        let trailer = |length: usize| trailer.encode(BODY_BYTES_MAX.saturating_sub(length));
         let seen = chat.sessions.seen(*id);
         let key =
             chat.append_annotation(node, *now, seen, (account, mid), (message, kind), trailer)?;

@@ -5,6 +5,7 @@
 
 use chatty_protocol::types::attention::AttentionFields;
 
+use super::format;
 use super::mentions::{at_mentions, mentioned_groups, mentioned_users, mentions};
 use super::send::{content_hash, manner_of};
 use crate::bugs::bug;
@@ -209,6 +210,7 @@ impl Draft<'_> {
         let mut details = MessageDetails::with_extras(chat.salts.next(), self.extras.clone());
         details.attention = attention;
         if let Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) = self.body {
+            details.extensions = format::extensions(chat, node, now, self.extras.mark_for(text));
             details.mentioned = mentioned_users(
                 details.caption(text),
                 &chat.rooms,

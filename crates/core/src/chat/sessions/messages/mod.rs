@@ -5,6 +5,7 @@ pub(crate) mod acks;
 mod annotate;
 pub(crate) mod attention;
 mod evicted;
+pub(crate) mod format;
 pub(crate) mod mark_shown;
 pub(crate) mod mentions;
 pub(crate) mod recent;

@@ -4,6 +4,7 @@
 use super::acks::AckWaiter;
 use super::attention::Draft;
 use super::recent::MidLookup;
+use crate::types::content::Kind;
 
 use crate::bugs::bug;
 use crate::chat::Chat;
@@ -107,7 +108,7 @@ impl RequestContext<'_> {
         let body = Body::Msg(Msg { nick: webhook.nick(), text: text.to_owned() });
         // Beyond the limit, an ordinary message is better than a lost alert.
         let is_urgent = is_urgent && chat.sessions.rates.check_urgent(now.time, account).is_ok();
-        let mut extras = Extras::default();
+        let mut extras = Extras::default().of_kind(Kind::Text);
         extras.is_urgent = is_urgent;
         let draft = Draft { room, author: account, body: &body, extras: &extras };
         let refused = |(code, reason): Refusal| refusal(request, code, reason);

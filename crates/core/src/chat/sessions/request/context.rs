@@ -28,6 +28,7 @@ use crate::store::plans::FoundPlans;
 use crate::store::register::RegisterKey;
 use crate::store::{Query, Selection};
 use crate::text;
+use crate::types::content::Content;
 use crate::types::event::{Body, EncodedBody, Event, Identity, Join, Kick};
 use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, SessionId, Slot};
 use crate::types::time::{Hlc, Key, Now};
@@ -434,6 +435,14 @@ impl RequestContext<'_> {
         match &self.lookup {
             MessageLookup::Found(event) => event.text().unwrap_or_default(),
             _ => "",
+        }
+    }
+
+    /// What the message that was found says.
+    pub(crate) fn found_content(&self) -> Content<'_> {
+        match &self.lookup {
+            MessageLookup::Found(event) => Content::new(event.message_kind(), self.found_text()),
+            _ => Content::Text(""),
         }
     }
 

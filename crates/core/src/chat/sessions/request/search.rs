@@ -220,7 +220,7 @@ impl PendingSearch {
         {
             return None;
         }
-        let matches = self.query.pattern.find(event.text()?)?;
+        let matches = self.query.pattern.find(event.searchable_text()?)?;
         let room_name = chat.rooms.name(event.room).map(str::to_owned);
         Some(SearchHit::new(entry, room_name, matches))
     }

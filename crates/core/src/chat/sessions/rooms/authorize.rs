@@ -97,6 +97,14 @@ impl Chat {
         id: SessionId,
         room: RoomId,
     ) -> Result<(), Refusal> {
+        // A direct conversation has no name and no rules. To an external member it would look like a hidden room.
+        if room != RoomId::new(0)
+            && self.rooms.name(room).is_none()
+            && !self.rooms.is_deleted(room)
+            && self.rooms.is_external(self.sessions.account(id))
+        {
+            return Ok(());
+        }
         let authorized = self.check_access(
             node.clock.client_time_ms(now),
             self.sessions.account(id),

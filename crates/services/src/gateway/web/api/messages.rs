@@ -10,7 +10,9 @@ use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_core::id::Mid;
 use chatty_core::session::{Item, Level, Request, Send, Sent, Why, check_text};
 use chatty_core::types::annotation::check_reaction;
+use chatty_core::types::content::{Kind, forward_text};
 use chatty_core::types::message::{Extras, MessageRef, MessageUpdate, Reply};
+use chatty_core::types::message_link;
 use chatty_runtime::gateway::local::Rejection;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -22,7 +24,6 @@ use super::input::{Json, NoQuery};
 use super::parameters::{Account, IDEMPOTENCY_KEY, MessageId, MessageQuery};
 use crate::gateway::web::idempotency::IdempotencyKey;
 use chatty_core::chat::features::timeline::previews::RemovePreview;
-use chatty_core::event::Identity;
 
 const IDEMPOTENCY_KEY_BYTES_MAX: usize = 255;
 
@@ -145,10 +146,14 @@ impl Destination {
             );
             return call.feature_as(mid, message).await;
         }
+        let extras = extras.clone().of_kind(extras.kind.unwrap_or_default());
+        let is_marked = extras.mark_for(&text).is_some();
         call.request(|request| {
             let send = Send { request, to, mid, text, level: Level::Replicated };
             match (&extras.file, extras.reply) {
-                _ if extras.needs_activity() => SendMessage::request(send, extras.clone()),
+                _ if extras.needs_activity() || is_marked => {
+                    SendMessage::request(send, extras.clone())
+                }
                 (Some(file), reply) => SendFile::request(send, reply, (**file).clone()),
                 (None, Some(reply)) => SendReply::request(send, reply),
                 (None, None) => Request::Send(send),
@@ -193,7 +198,7 @@ pub(super) async fn send(
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Forward {
-    /// A room's name, or `@` and a user's. Those who can't read the original see only the link.
+    /// A room's name, or `@` and a user's. Those who can't read the original see only the comment.
     to: String,
     #[serde(default)]
     comment: String,
@@ -204,19 +209,16 @@ pub(super) async fn forward(
     query: MessageQuery,
     Json(forward): Json<Forward>,
 ) -> Result<Json<Receipt>, ApiError> {
-    let (_, Identity { room, account, mid }, _) = call.message(query.author).await?;
+    let (_, original, _) = call.message(query.author).await?;
     let address = inspect(&call.gateway, |replica| replica.web_address().map(str::to_owned))
         .await?
         .ok_or_else(ApiError::unexpected)?;
-    let text = format!(
-        "{}\n{}/#message/{room}/{account}/{mid}",
-        forward.comment,
-        address.trim_end_matches('/')
-    );
+    let text = forward_text(&forward.comment, &message_link::url(&address, original));
     check_text(&text).map_err(ApiError::invalid)?;
     let (key, conversation) = (idempotency_key(&call)?, call.find_conversation(&forward.to).await?);
     let to = Destination { conversation, reply: None, key, id: None };
-    let sent = to.post(&mut call, text.trim_start(), &Extras::default()).await?;
+    let sent =
+        to.post(&mut call, &text, &Extras::default().of_kind(Kind::Forward(original))).await?;
     Ok(Json(Receipt::new(to.conversation.name, &sent)))
 }
 

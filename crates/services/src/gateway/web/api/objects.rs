@@ -8,7 +8,9 @@ use chatty_core::event::Body;
 use chatty_core::id::AccountId;
 use chatty_core::session::Line;
 use chatty_core::types::attention::RoomMention;
+use chatty_core::types::content::Content;
 use chatty_core::types::message::{self, MessageAction, MessageUpdate};
+use chatty_core::types::message_link;
 use chatty_core::types::strings::hex;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -77,6 +79,25 @@ pub(super) struct Message {
     poll: Option<Poll>,
     #[serde(skip_serializing_if = "Option::is_none")]
     preview: Option<Preview>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    forward: Option<Original>,
+    /// Present if it says that a call has started.
+    #[serde(skip_serializing_if = "Not::not")]
+    call: bool,
+    /// The labels of an app's buttons.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    buttons: Vec<String>,
+}
+
+/// The message that a forward refers to, and the comment on it.
+#[derive(Serialize, JsonSchema)]
+struct Original {
+    /// What follows `#` in its URL.
+    link: String,
+    mid: String,
+    /// Its author's account ID.
+    author: String,
+    comment: String,
 }
 
 /// What the page of its first link says about itself.
@@ -160,8 +181,20 @@ impl Message {
             name: file.name,
             r#type: file.media_type,
         });
+        let content = event.content()?;
         Some(Self {
-            poll: Poll::of(&text, &state.notes),
+            call: content == Content::Call,
+            forward: match content {
+                Content::Forward { original, comment } => Some(Original {
+                    link: message_link::format(original),
+                    mid: original.mid.to_string(),
+                    author: original.account.to_string(),
+                    comment: comment.to_owned(),
+                }),
+                Content::Text(_) | Content::Poll(_) | Content::Call => None,
+            },
+            buttons: details.buttons.into_iter().map(|button| button.label).collect(),
+            poll: Poll::of(event, &state.notes),
             preview: state.notes.preview.map(|page| Preview {
                 link: page.link,
                 site: page.site,

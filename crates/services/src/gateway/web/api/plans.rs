@@ -90,7 +90,8 @@ pub(super) async fn schedule(
     let to = Destination::of(&mut call, new.reply_to, new.reply_to_author).await?;
     let mid = to.key.map_or_else(|| call.new_mid(), |key| Ok(key.mid(call.now_ms())))?;
     let request =
-        ScheduleMessage::new(to.conversation.target, new.text, new.at.0, to.reply, new.thread_only);
+        ScheduleMessage::new(to.conversation.target, new.text, new.at.0, to.reply, new.thread_only)
+            .marked_as_text();
     let items = call.feature_as(mid, request).await?;
     let scheduled: MessageScheduled = updates(&items).next().ok_or_else(ApiError::unexpected)?;
     let level =

@@ -3,7 +3,9 @@
 use chatty_core::chat::features::timeline::polls::{
     self, ClosePoll, ListVoters, OPTIONS_MAX, Vote, Voters,
 };
+use chatty_core::event::Event;
 use chatty_core::session::{Level, check_text};
+use chatty_core::types::content::{Content, Kind};
 use chatty_core::types::message::Extras;
 use chatty_core::types::note::Notes;
 use schemars::JsonSchema;
@@ -35,9 +37,9 @@ struct PollOption {
 }
 
 impl Poll {
-    /// `None` if the text is not a poll.
-    pub(super) fn of(text: &str, notes: &Notes) -> Option<Self> {
-        let poll = polls::Poll::parse(text)?;
+    /// `None` if the message is not a poll.
+    pub(super) fn of(message: &Event, notes: &Notes) -> Option<Self> {
+        let Content::Poll(poll) = message.content()? else { return None };
         let option = |(nth, text): (usize, &&str)| PollOption {
             text: (*text).to_owned(),
             votes: notes.votes.get(nth).map_or(0, |votes| votes.count()),
@@ -88,7 +90,7 @@ pub(super) async fn create(
         .map_err(|reason| ApiError::invalid(reason.to_string()))?;
     check_text(&text).map_err(ApiError::invalid)?;
     let to = Destination::of(&mut call, None, None).await?;
-    let sent = to.post(&mut call, &text, &Extras::default()).await?;
+    let sent = to.post(&mut call, &text, &Extras::default().of_kind(Kind::Poll)).await?;
     Ok(Json(Receipt::new(to.conversation.name, &sent)))
 }
 
@@ -119,7 +121,5 @@ pub(super) async fn voters(
         .ok_or_else(ApiError::unexpected)?;
     let mut notes = line.event.details().annotations.unwrap_or_default().notes;
     notes.votes = voters.votes;
-    Poll::of(line.event.text().unwrap_or_default(), &notes)
-        .map(Json)
-        .ok_or_else(ApiError::unexpected)
+    Poll::of(&line.event, &notes).map(Json).ok_or_else(ApiError::unexpected)
 }

@@ -4,7 +4,7 @@ use super::*;
 use crate::model::{PeopleAction, PeopleChange, RequestStatus};
 
 /// Adds a member of `deck` who has a full name.
-fn named(team: &mut Team, nick: &str, name: &str) -> usize {
+pub(super) fn named(team: &mut Team, nick: &str, name: &str) -> usize {
     let user = team.add(nick, Vec::new(), true);
     let change =
         PeopleChange::UpdateProfile { name: Some(name.into()), title: None, time_zone: None };

@@ -23,6 +23,17 @@ fn each_message_notifies_once() {
 }
 
 #[test]
+fn covered_conversation_notifies() {
+    let mut team = Team::new();
+    team.act(BOB, Action::Open(deck()));
+    for (is_covered, text) in [(true, "@bob tea"), (false, "@bob cake")] {
+        team.act(BOB, Action::SetCovered(is_covered));
+        team.types(ANN, text);
+    }
+    assert_eq!(team.notified(BOB), ["@bob tea"]);
+}
+
+#[test]
 fn urgent_message_reminds_until_it_is_acknowledged() {
     let mut team = Team::new();
     team.act(BOB, Action::Open(deck()));

@@ -23,7 +23,7 @@ fn edit_and_deletion_reach_timeline_quote_thread_and_pins() {
 
     front_end.updates(&root, edited(2, "**pea** soup"));
     front_end.updates(&reply, edited(2, "good"));
-    assert_eq!(front_end.texts(), ["pea soup", "good", "pinned:\n  cook: **pea** soup"]);
+    assert_eq!(front_end.texts(), ["pea soup", "good", "pinned:\n  cook: pea soup"]);
     assert_eq!(front_end.entry("good").quote.unwrap().text, "pea soup");
     let thread = front_end.active().thread.unwrap();
     assert!(thread.root.unwrap().is_edited);

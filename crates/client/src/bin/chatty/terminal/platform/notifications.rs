@@ -1,12 +1,13 @@
 //! Notifies a user who is looking elsewhere, with the bell, a desktop notification and the window's
 //! title.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use chatty_client::sanitize;
 use chatty_view::{ConversationId, ConversationSummary};
 
-/// The minimum interval between notifications.
+/// The minimum interval between one conversation's notifications.
 const MIN_INTERVAL: Duration = Duration::from_secs(2);
 /// The maximum length of a notification's text, in characters.
 const CHARACTERS_MAX: usize = 200;
@@ -72,7 +73,8 @@ pub struct Notifier {
     /// The Linux console would print a title as text.
     has_title: bool,
     focus: WindowFocus,
-    last: Option<Instant>,
+    /// When each conversation last notified, if that was within [`MIN_INTERVAL`].
+    recent: BTreeMap<ConversationId, Instant>,
     /// The mention count that is currently in the title.
     mentions: Option<usize>,
 }
@@ -93,7 +95,7 @@ impl Notifier {
             is_in_tmux: variable("TMUX").is_some(),
             has_title: !is("TERM", "linux") && !is("TERM", "dumb"),
             focus: WindowFocus::Focused,
-            last: None,
+            recent: BTreeMap::new(),
             mentions: None,
         }
     }
@@ -103,15 +105,16 @@ impl Notifier {
         self.focus = focus;
     }
 
-    /// Notifies the user, unless they are looking at the conversation or were notified just now. An urgent
+    /// Notifies the user, unless they are looking at the conversation or were just notified of it. An urgent
     /// message always notifies.
     pub fn notify(&mut self, now: Instant, alert: &Alert<'_>) -> Option<String> {
         let is_seen = self.focus == WindowFocus::Focused && alert.active == Some(alert.conv);
-        let is_too_soon = self.last.is_some_and(|last| now.duration_since(last) < MIN_INTERVAL);
+        self.recent.retain(|_, last| now.duration_since(*last) < MIN_INTERVAL);
+        let is_too_soon = self.recent.contains_key(&alert.conv);
         if !alert.is_urgent && (is_seen || is_too_soon) {
             return None;
         }
-        self.last = Some(now);
+        self.recent.insert(alert.conv, now);
         // A semicolon would end the title, and after a number would form a different command.
         let (title, text) = (clean(alert.title).replace(';', ","), clean(alert.text));
         let sequence = match self.protocol {
@@ -211,6 +214,14 @@ mod tests {
         let mut is_called =
             |ms| notifier.notify(now + Duration::from_millis(ms), &call(GALLEY)).is_some();
         assert_eq!([0, 1999, 2000, 3999].map(&mut is_called), [true, false, true, false]);
+    }
+
+    #[test]
+    fn one_conversation_does_not_silence_another() {
+        let mut notifier = notifier(&[]);
+        let now = Instant::now();
+        notifier.on_focus(WindowFocus::Unfocused);
+        assert!([DECK, GALLEY].iter().all(|conv| notifier.notify(now, &call(*conv)).is_some()));
     }
 
     #[test]

@@ -86,7 +86,9 @@ fn status(panel: &ActivityPanel, theme: &Theme) -> StyledSpan<'static> {
     let text = match (&panel.status, panel.filter) {
         (RequestStatus::Failed(reason), _) => return StyledSpan::new(reason.clone(), theme.alert),
         (RequestStatus::Pending, _) if panel.items.is_empty() => "Loading…",
-        _ if panel.is_incomplete => "Some may be missing, because the server is still catching up.",
+        _ if panel.is_incomplete => {
+            "Some may be missing, because a server is behind or unreachable."
+        }
         _ if !panel.items.is_empty() => "",
         _ if panel.has_more => "Press Down to look further back.",
         (_, ActivityFilter::Unread) => "You are all caught up.",

@@ -1,5 +1,6 @@
 //! What is shown around a message: the quote above it, and its acknowledgements, reactions and thread below.
 
+use chatty_client::sanitize::one_line;
 use chatty_view::{
     Action, AppAction, AttentionAction, Author, PollAction, PollOption, Quote, ReactionSummary,
     TimelineEntry,
@@ -89,13 +90,31 @@ pub fn thread_row(
     Some(row)
 }
 
+/// The message that it forwards or links to, which a click opens, and the title of its linked page.
+pub fn link_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Row<'static>> {
+    let mut lines = Vec::new();
+    if let Some(quotation) = &entry.quotation
+        && let Some(text) = quotation.plain_text()
+    {
+        let open = ClickTarget::Act(Action::OpenMessage(quotation.link.clone()));
+        lines.extend(
+            text.lines()
+                .map(|line| StyledSpan::new(one_line(line), Style::new()).clickable(open.clone())),
+        );
+    }
+    lines.extend(entry.preview.iter().map(|page| {
+        StyledSpan::new(one_line(&format!("{} · {}", page.title, page.site)), theme.dim)
+    }));
+    let rows = lines.into_iter().flat_map(|line| wrap(&[line], width.saturating_sub(2)));
+    rows.map(|row| [StyledSpan::new("│ ", theme.dim)].into_iter().chain(row).collect()).collect()
+}
+
 /// A poll's options, which a click chooses, and how to vote.
 pub fn poll_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Row<'static>> {
     let Some(poll) = &entry.poll else { return Vec::new() };
     let option = |(nth, option): (u8, &PollOption)| {
         let (mark, style) = if option.is_mine { ('x', theme.accent) } else { (' ', Style::new()) };
-        let label =
-            format!("[{mark}] {}. {}", nth + 1, chatty_client::sanitize::one_line(&option.text));
+        let label = format!("[{mark}] {}. {}", nth + 1, one_line(&option.text));
         let toggle = ClickTarget::Act(Action::Poll(PollAction::Toggle(entry.id, nth)));
         let more = if option.voters.len() < option.count as usize { ", …" } else { "" };
         let votes = if option.count == 0 {
@@ -142,7 +161,7 @@ pub fn reaction_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Ro
     let buttons = entry.app.iter().flat_map(|app| &app.buttons).map(|button| {
         let style = if button.is_dangerous { theme.alert } else { theme.accent };
         (
-            format!("[{}]", chatty_client::sanitize::one_line(&button.label)),
+            format!("[{}]", one_line(&button.label)),
             style,
             Action::Apps(AppAction::Click(button.click)),
         )

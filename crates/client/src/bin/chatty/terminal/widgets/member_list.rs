@@ -56,6 +56,7 @@ fn draw_member(canvas: &mut Canvas<'_>, row: Rect, person: &Member, me: &str, cl
         }
         _ => (theme.dim, String::new()),
     };
+    let note = person.tag.or(person.is_external.then_some("external")).map_or(note, str::to_owned);
     canvas.drawn.hits.push((row, ClickTarget::Person(person.account)));
     let taken = if note.is_empty() { 0 } else { text_width(&note) + 1 };
     canvas.text(row.x, row.y, row.width.saturating_sub(taken), &person.nick, style);

@@ -68,7 +68,7 @@ pub fn summary(search: &SearchState) -> String {
         (_, hits) if search.has_more => format!("{} so far.", count(hits, "result", "results")),
         (_, hits) => format!("{}.", count(hits, "result", "results")),
     };
-    let warning = " Some may be missing, because the server is still catching up.";
+    let warning = " Some may be missing, because a server is behind or unreachable.";
     if search.is_incomplete { found + warning } else { found }
 }
 

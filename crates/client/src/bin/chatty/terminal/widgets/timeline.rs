@@ -15,7 +15,9 @@ use jiff::civil::Date;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use super::annotations::{poll_rows, quote_row, reaction_rows, thread_row, urgency_rows};
+use super::annotations::{
+    link_rows, poll_rows, quote_row, reaction_rows, thread_row, urgency_rows,
+};
 use super::attachment;
 use super::message_text::{TextLayout, inline};
 use crate::terminal::draw::canvas::Canvas;
@@ -161,7 +163,8 @@ impl NamePlacement {
             return Self::Above;
         }
         let names = active.entries.iter().filter_map(|entry| entry.author.as_ref());
-        let widths = names.map(|who| text_width(&who.nick).max(who.tag.map_or(0, text_width)));
+        let widths =
+            names.map(|who| text_width(&who.nick).max(who.shown_tag().map_or(0, text_width)));
         let longest = widths.max().unwrap_or_default().min(width);
         let most = (width / 20 * 4).min(16);
         Self::Beside(longest.next_multiple_of(4).clamp(4, most))
@@ -256,7 +259,9 @@ impl TimelineLayout<'_> {
         };
         let between = if entry.kind == EntryKind::Notice { ": " } else { " " };
         let is_named = entry.kind == EntryKind::Message && before.is_none();
-        let tag = who.and_then(|who| who.tag).map(|tag| StyledSpan::new(format!("({tag})"), soft));
+        let tag = who
+            .and_then(|who| who.shown_tag())
+            .map(|tag| StyledSpan::new(format!("({tag})"), soft));
         let space = || StyledSpan::new(" ", Style::new());
         let mut lead: Row<'l> = Vec::from_iter(lead);
         if !lead.is_empty() {
@@ -348,6 +353,11 @@ impl TimelineLayout<'_> {
         let style = if is_dim { theme.dim } else { Style::new() };
         let text = entry.poll.as_ref().map_or(&entry.text, |poll| &poll.question);
         let mut rows = TextLayout { theme, style, width }.rows(lead, text, notes);
+        // A forward without a comment starts beside its author.
+        if entry.quotation.is_some() {
+            rows.pop_if(|row| row.iter().all(|span| span.text.is_empty()));
+        }
+        rows.extend(link_rows(entry, theme, width));
         rows.extend(poll_rows(entry, theme, width));
         rows.extend(urgency_rows(entry, theme, width));
         rows.extend(reaction_rows(entry, theme, width));
@@ -415,7 +425,7 @@ impl TimelineLayout<'_> {
         match (self.names, &entry.author, entry.kind) {
             (NamePlacement::Beside(names), Some(who), EntryKind::Message) => {
                 // Without the tag, which is off screen, the name would pass for a real user's.
-                let name = match who.tag {
+                let name = match who.shown_tag() {
                     Some(tag) => StyledSpan::new(truncate(tag, names), self.theme.dim),
                     None => self.author_span(who, names),
                 };

@@ -8,6 +8,7 @@ use crate::bugs::bug;
 use crate::chat::access::suspension;
 use crate::chat::features::account::email::adopt_verified;
 use crate::chat::features::account::settings::Switch;
+use crate::chat::features::admin::external::keep_guest_external;
 use crate::chat::features::profiles::imported_field;
 use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::registers;
@@ -121,6 +122,13 @@ pub(crate) fn link(
                 &Lapse::REPLACED,
             )?;
         }
+    }
+    let address = proof.email.0.as_deref().unwrap_or_default();
+    if account == found.derived
+        && !proof.identity.is_admin
+        && context.rooms().is_address_of_guest(address)
+    {
+        keep_guest_external(context, account)?;
     }
     // The link comes last, so that the next login completes what a crash interrupts.
     context.give_name(account, nick_candidates(&proof.identity))?;

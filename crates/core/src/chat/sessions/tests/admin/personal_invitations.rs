@@ -46,7 +46,7 @@ fn invited() -> (Cluster, User, Secret) {
 
 impl Cluster {
     /// Imports a member of a private room.
-    fn import_person(&mut self, user: &ImportedUser) {
+    pub(super) fn import_person(&mut self, user: &ImportedUser) {
         let (now, replica) = (self.servers.now, self.servers.replicas[0].as_mut().unwrap());
         let room = ImportedRoom::new("plans".into(), ImportedRoomKind::Private, "plans".into());
         replica.import_user(now, SOURCE, user).unwrap();
@@ -62,12 +62,12 @@ impl Cluster {
         InviteIdentities::new(all.collect(), self.servers.now.wall_ms + VALID_MS)
     }
 
-    fn personal_links(&mut self, owner: &User) -> Vec<Secret> {
+    pub(super) fn personal_links(&mut self, owner: &User) -> Vec<Secret> {
         self.succeeds(owner, &self.invite_everyone());
         self.update::<PersonalInvitations>().invitations.into_iter().map(|it| it.secret).collect()
     }
 
-    fn claim(&mut self, user: &User, secret: &Secret) -> String {
+    pub(super) fn claim(&mut self, user: &User, secret: &Secret) -> String {
         self.submit(user, &ClaimIdentity::new(secret.clone()))
     }
 

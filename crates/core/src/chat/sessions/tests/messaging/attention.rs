@@ -54,6 +54,7 @@ pub(crate) fn tea() -> RoomId {
 
 pub(crate) fn plain(text: &str) -> SendMessage {
     SendMessageFields {
+        extensions: Default::default(),
         to: room("tea"),
         text: text.into(),
         level: Level::Stored,

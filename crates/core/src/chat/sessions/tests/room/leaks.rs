@@ -169,6 +169,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
             .build();
     let message_with = |is_urgent| {
         SendMessageFields {
+            extensions: Default::default(),
             to: Target::Room(name()),
             text: "@ann, what?".into(),
             level,

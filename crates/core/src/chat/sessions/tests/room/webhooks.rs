@@ -187,7 +187,7 @@ fn a_push_has_the_webhooks_name() {
     setup.post("@ann the site is down");
     setup.world.pass_ms(10_000);
     let push = setup.world.replica.poll_push().unwrap();
-    assert_eq!((&*push.author, &*push.text), ("alerts~hook", "@ann the site is down"));
+    assert_eq!((&*push.author, &*push.text), ("alerts (bot)", "@ann the site is down"));
 }
 
 #[test]

@@ -11,6 +11,7 @@ use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::profiles::UpdateProfile;
 use crate::chat::features::user_ref::UserRef;
+use crate::chat::import::rooms::ImportedUser;
 use crate::chat::rooms::profiles::ProfileField;
 use crate::kit::with;
 use crate::node::setting_table::{SSO_ADMIN_GROUP, SSO_ISSUER, Setting};
@@ -281,4 +282,25 @@ fn rejected_client_is_an_outage_on_all_servers_until_a_login_succeeds() {
     cluster.skip(WEEK);
     cluster.probe(0, true);
     refused(cluster.resume(0, &ann), "has expired");
+}
+
+#[test]
+fn imported_guest_who_signs_on_is_an_external_member() {
+    let (mut cluster, owner) = with_provider();
+    let guest = ImportedUser::new("1".into(), "gil".into(), false);
+    cluster.import_person(&ImportedUser {
+        email: "gil@example.org".into(),
+        is_external: true,
+        ..guest
+    });
+    let link = cluster.personal_links(&owner).remove(0);
+
+    let same_address = with!(identity("gil"), email = "Gil@example.org".into());
+    let user = cluster.choose(0, &same_address, AccountChoice::Create).unwrap();
+    assert!(cluster.converged().is_external(user.account));
+
+    let user = cluster.sign_on(0, "gilbert").unwrap();
+    assert!(!cluster.converged().is_external(user.account));
+    cluster.claim(&user, &link);
+    assert!(cluster.converged().is_external(user.account));
 }

@@ -2,16 +2,22 @@
 //!
 //! A link holds only IDs, so it survives renames, and reveals no names to those who can't read the message.
 
-use chatty_protocol::event::Identity;
+use crate::types::event::Identity;
 
 const PREFIX: &str = "message/";
 
-pub(crate) fn format(Identity { room, account, mid }: Identity) -> String {
+/// The link to a message.
+pub fn format(Identity { room, account, mid }: Identity) -> String {
     format!("{PREFIX}{room}/{account}/{mid}")
 }
 
+/// The URL of a message in the web app at this address.
+pub fn url(web_address: &str, message: Identity) -> String {
+    format!("{}/#{}", web_address.trim_end_matches('/'), format(message))
+}
+
 /// The message of a link, or of a URL with one as its fragment.
-pub(crate) fn parse(link: &str) -> Option<Identity> {
+pub fn parse(link: &str) -> Option<Identity> {
     let fragment = link.trim().rsplit('#').next()?;
     let mut ids = fragment.strip_prefix(PREFIX)?.split('/');
     let (room, account, mid) = (ids.next()?, ids.next()?, ids.next()?);
@@ -25,7 +31,7 @@ pub(crate) fn parse(link: &str) -> Option<Identity> {
 
 #[cfg(test)]
 mod tests {
-    use chatty_protocol::id::{AccountId, Mid, RoomId};
+    use crate::types::id::{AccountId, Mid, RoomId};
 
     use super::*;
 

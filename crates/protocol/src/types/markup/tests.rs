@@ -4,6 +4,7 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::*;
+use crate::types::summary::plain;
 
 /// Writes each span as a letter for its kind and its content in braces.
 fn notation(spans: &[TextSpan]) -> String {

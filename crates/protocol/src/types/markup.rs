@@ -8,15 +8,16 @@
 //! text, in which everything that must not count as markup is replaced byte for byte.
 
 mod mask;
+mod span;
 mod table;
 
 use std::ops::Range;
 
-use chatty_protocol::types::strings::invisible::is_invisible;
+use crate::types::strings::invisible::is_invisible;
 use pulldown_cmark::{Event, LinkType, Options, Parser, Tag};
 
-use crate::model::TextSpan;
-use crate::text::{self, MentionMatcher, Span};
+use crate::types::text::{self, MentionMatcher, Span};
+pub use span::{Alignment, TextSpan};
 
 /// How deep quotes and lists nest. Deeper ones stay as typed.
 const BLOCK_DEPTH_MAX: usize = 4;
@@ -30,7 +31,7 @@ const LEAD: &str = "x ";
 /// A parsed text that has markup. Code, bare URLs and names are still part of its [`TextSpan::Text`] leaves, because
 /// the names to highlight change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Markup {
+pub struct Markup {
     spans: Vec<TextSpan>,
     /// The same with tables, if it has a table or code in a named language.
     rich: Option<Vec<TextSpan>>,
@@ -38,7 +39,7 @@ pub(crate) struct Markup {
 
 /// Which tables to recognize.
 #[derive(Clone, Copy)]
-pub(crate) enum Tables {
+pub enum Tables {
     None,
     Markdown,
     /// Also those without a row of dashes, which webhooks and imports make of Slack's table blocks.
@@ -47,7 +48,7 @@ pub(crate) enum Tables {
 
 impl Markup {
     /// Parses a text. `None` if it has no markup.
-    pub(crate) fn parse(typed: &str, tables: Tables) -> Option<Self> {
+    pub fn parse(typed: &str, tables: Tables) -> Option<Self> {
         let is_numbered = |line: &str| line.starts_with(|c: char| c.is_ascii_digit());
         let may_be_rich = typed.contains('\n') && typed.contains(['|', '`']);
         if !may_be_rich
@@ -75,33 +76,28 @@ impl Markup {
     }
 
     /// Whether [`Self::spans`] leaves out any markup.
-    pub(crate) fn has_styles(&self) -> bool {
+    pub fn has_styles(&self) -> bool {
         !matches!(self.spans[..], [TextSpan::Text(_)])
     }
 
     /// The spans to show, with these names highlighted.
-    pub(crate) fn spans(&self, names: &MentionMatcher) -> Vec<TextSpan> {
+    pub fn spans(&self, names: &MentionMatcher) -> Vec<TextSpan> {
         finish(&self.spans, names, Leaves::Plain)
     }
 
     /// The same with its tables and the languages of its code, if it has any.
-    pub(crate) fn rich_spans(&self, names: &MentionMatcher) -> Option<Vec<TextSpan>> {
+    pub fn rich_spans(&self, names: &MentionMatcher) -> Option<Vec<TextSpan>> {
         Some(finish(self.rich.as_ref()?, names, Leaves::WithLanguages))
     }
 }
 
-/// A text without its markup.
-pub(crate) fn plain(text: &str) -> String {
-    plain_of(text, Markup::parse(text, Tables::None).as_ref())
-}
-
-/// Like [`plain`], for a text that is already parsed.
-pub(crate) fn plain_of(text: &str, markup: Option<&Markup>) -> String {
+/// The spans of a text, without highlighted names.
+pub fn parse(text: &str) -> Vec<TextSpan> {
     let names = MentionMatcher::default();
-    TextSpan::plain_text(&match markup {
+    match Markup::parse(text, Tables::None) {
         Some(markup) => markup.spans(&names),
         None => text::spans(text, &names).into_iter().map(Into::into).collect(),
-    })
+    }
 }
 
 /// What to find in a tree's leaves.

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::text::{MentionMatcher, Span, spans};
+use crate::types::text::{MentionMatcher, Span, spans};
 
 /// Replaces each byte of code and URLs, which then count as words.
 const WORD: u8 = b'x';

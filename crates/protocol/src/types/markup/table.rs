@@ -1,7 +1,7 @@
 //! Tables, as in GitHub's Markdown: a header, a row of dashes, and the rows, with `|` between their cells.
 
+use super::{Alignment, TextSpan};
 use super::{Line, Tables, inline, mask};
-use crate::model::{Alignment, TextSpan};
 
 /// Wider tables stay as typed.
 const COLUMNS_MAX: usize = 32;

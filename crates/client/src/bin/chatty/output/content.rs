@@ -1,0 +1,49 @@
+//! The JSON keys that only some kinds of message have. They are those of the HTTP API.
+
+use chatty_client::DetailedMessage;
+use chatty_protocol::types::content::Content;
+use chatty_protocol::types::message_link;
+use chatty_protocol::types::note::Notes;
+use chatty_protocol::types::poll::Poll;
+use serde_json::{Map, Value, json};
+
+pub(super) fn keys(message: &DetailedMessage) -> Map<String, Value> {
+    let content = match message.content() {
+        Content::Text(_) => None,
+        Content::Poll(poll) => Some(("poll", poll_object(&poll, &message.notes))),
+        Content::Forward { original, comment } => {
+            let object = json!({
+                "link": message_link::format(original),
+                "mid": original.mid.to_string(),
+                "author": original.account.to_string(),
+                "comment": comment,
+            });
+            Some(("forward", object))
+        }
+        Content::Call => Some(("call", true.into())),
+    };
+    let preview = message.notes.preview.as_ref().map(|page| ("preview", json!(page)));
+    let groups =
+        message.attention.groups.iter().map(|group| &group.name).filter(|name| !name.is_empty());
+    let buttons = message.buttons.iter().map(|button| &button.label);
+    let list = |key, items: Vec<&String>| (!items.is_empty()).then(|| (key, json!(items)));
+    let all =
+        [content, preview, list("groups", groups.collect()), list("buttons", buttons.collect())];
+    all.into_iter().flatten().map(|(key, value)| (key.to_owned(), value)).collect()
+}
+
+fn poll_object(poll: &Poll<'_>, notes: &Notes) -> Value {
+    let options = poll.options.iter().enumerate().map(|(nth, text)| {
+        let votes = notes.votes.get(nth);
+        let nicks =
+            Vec::from_iter(votes.iter().flat_map(|votes| &votes.users).map(|(_, nick)| nick));
+        json!({ "text": text, "votes": votes.map_or(0, |votes| votes.count()), "nicks": nicks })
+    });
+    json!({
+        "question": poll.question,
+        "multiple": poll.is_multiple,
+        "closed": notes.is_closed,
+        "voters": notes.voters,
+        "options": Vec::from_iter(options),
+    })
+}

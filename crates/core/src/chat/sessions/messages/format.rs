@@ -1,0 +1,42 @@
+//! Chooses between the forms of format 7 and those of 0.4.0, which would drop extensions and miss the new votes.
+
+use crate::chat::sessions::request::write::Author;
+use crate::chat::{Chat, registers};
+use crate::node::Node;
+use crate::types::annotation::AnnotationKind;
+use crate::types::content::Kind;
+use crate::types::extension::Extensions;
+use crate::types::id::AccountId;
+use crate::types::note::Note;
+use crate::types::time::Now;
+
+/// Returns whether every server has format 7. The first time, it writes the marker that keeps older ones away.
+pub(crate) fn begin_format_7(chat: &mut Chat, node: &mut Node, now: Now) -> bool {
+    let marker = registers::extensions_used();
+    let nobody = Author::without_session(AccountId::new(0));
+    chat.rooms.has(marker) || chat.write_change(node, now, nobody, marker, &()).is_ok()
+}
+
+/// The extensions to store for a mark.
+pub(crate) fn extensions(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    mark: Option<Kind>,
+) -> Extensions {
+    Extensions::marking(mark.filter(|_| begin_format_7(chat, node, now)))
+}
+
+/// The annotation to store for a vote or a closing.
+pub(crate) fn annotation(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    note: &Note,
+) -> AnnotationKind {
+    if begin_format_7(chat, node, now) {
+        note.to_lasting_annotation()
+    } else {
+        note.to_annotation()
+    }
+}

@@ -1,0 +1,100 @@
+//! The tagged fields at the end of a message or an edit, from format 7 on.
+//!
+//! An odd tag is *content*, which an edit replaces and withholding removes. An even tag stays with the message. So a
+//! program can handle the tags of later versions without knowing them.
+
+use serde::{Deserialize, Serialize};
+use serde_bytes::ByteBuf;
+
+use super::content::Kind;
+use super::to_bytes;
+
+/// The most extensions in a list.
+pub const EXTENSIONS_MAX: usize = 32;
+
+const TEXT: u16 = 1;
+const POLL: u16 = 2;
+const FORWARD: u16 = 4;
+const CALL: u16 = 6;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Extension {
+    tag: u16,
+    value: ByteBuf,
+}
+
+impl Extension {
+    const fn is_content(&self) -> bool {
+        self.tag % 2 == 1
+    }
+}
+
+/// A list of extensions, in ascending order of their tags.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+pub struct Extensions(Vec<Extension>);
+
+impl<'de> Deserialize<'de> for Extensions {
+    fn deserialize<D: serde::Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        let list = Vec::<Extension>::deserialize(from)?;
+        if list.len() > EXTENSIONS_MAX || !list.is_sorted_by(|first, second| first.tag < second.tag)
+        {
+            return Err(serde::de::Error::custom("too many extensions, or tags out of order"));
+        }
+        Ok(Self(list))
+    }
+}
+
+impl Extensions {
+    pub const NONE: Self = Self(Vec::new());
+
+    /// Decodes a list, and ignores what follows it. A malformed one counts as empty, which leaves the text readable.
+    pub fn decode(bytes: &[u8]) -> Self {
+        postcard::from_bytes(bytes).unwrap_or_default()
+    }
+
+    /// The bytes to append. An empty list has none.
+    pub fn encode(&self) -> Vec<u8> {
+        if self.is_empty() { Vec::new() } else { to_bytes(self) }
+    }
+
+    pub const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The list that has only this mark.
+    pub fn marking(mark: Option<Kind>) -> Self {
+        let (tag, value) = match mark {
+            None => return Self::NONE,
+            Some(Kind::Text) => (TEXT, Vec::new()),
+            Some(Kind::Poll) => (POLL, Vec::new()),
+            Some(Kind::Forward(original)) => (FORWARD, to_bytes(&original)),
+            Some(Kind::Call) => (CALL, Vec::new()),
+        };
+        Self(vec![Extension { tag, value: value.into() }])
+    }
+
+    /// The kind that the list gives its message. `TEXT` counts last, so that an edit can't change a message's kind.
+    pub fn mark(&self) -> Option<Kind> {
+        self.0.iter().rev().find_map(|extension| match extension.tag {
+            TEXT => Some(Kind::Text),
+            POLL => Some(Kind::Poll),
+            FORWARD => postcard::from_bytes(&extension.value).ok().map(Kind::Forward),
+            CALL => Some(Kind::Call),
+            _ => None,
+        })
+    }
+
+    /// Only the content.
+    #[must_use]
+    pub fn content(&self) -> Self {
+        Self(self.0.iter().filter(|extension| extension.is_content()).cloned().collect())
+    }
+
+    /// Replaces the content by that of an edit.
+    pub fn replace_content(&mut self, edit: &Self) {
+        self.0.retain(|extension| !extension.is_content());
+        self.0.extend(edit.content().0);
+        self.0.truncate(EXTENSIONS_MAX);
+        self.0.sort_by_key(|extension| extension.tag);
+    }
+}

@@ -1,0 +1,10 @@
+push-file = [Datei: { $name }, { $size }] { $caption }
+push-call = Hat einen Anruf gestartet
+push-author-bot = { $name } (Bot)
+push-author-app = { $name } (App)
+push-author-imported = { $name } (importiert)
+push-author-external = { $name } (extern)
+push-poll = Umfrage: { $poll }
+push-forward = Hat eine Nachricht weitergeleitet
+push-forward-comment = Hat eine Nachricht weitergeleitet: { $comment }
+push-group = Gruppenunterhaltung

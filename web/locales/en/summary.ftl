@@ -1,0 +1,12 @@
+## Messages outside the timeline. Emails use these too, so they can have only arguments, and no other syntax.
+
+push-file = [file: { $name }, { $size }] { $caption }
+push-call = Started a call
+push-author-bot = { $name } (bot)
+push-author-app = { $name } (app)
+push-author-imported = { $name } (imported)
+push-author-external = { $name } (external)
+push-poll = Poll: { $poll }
+push-forward = Forwarded a message
+push-forward-comment = Forwarded a message: { $comment }
+push-group = a group conversation

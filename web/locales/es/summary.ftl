@@ -1,0 +1,10 @@
+push-file = [archivo: { $name }, { $size }] { $caption }
+push-call = Inició una llamada
+push-author-bot = { $name } (bot)
+push-author-app = { $name } (app)
+push-author-imported = { $name } (importado)
+push-author-external = { $name } (externo)
+push-poll = Encuesta: { $poll }
+push-forward = Reenvió un mensaje
+push-forward-comment = Reenvió un mensaje: { $comment }
+push-group = una conversación de grupo

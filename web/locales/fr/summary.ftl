@@ -1,0 +1,10 @@
+push-file = [fichier : { $name }, { $size }] { $caption }
+push-call = A lancé un appel
+push-author-bot = { $name } (bot)
+push-author-app = { $name } (appli)
+push-author-imported = { $name } (importé)
+push-author-external = { $name } (externe)
+push-poll = Sondage : { $poll }
+push-forward = A transféré un message
+push-forward-comment = A transféré un message : { $comment }
+push-group = une conversation de groupe

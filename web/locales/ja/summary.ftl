@@ -1,0 +1,10 @@
+push-file = [ファイル：{ $name }、{ $size }] { $caption }
+push-call = 通話を開始しました
+push-author-bot = { $name } (ボット)
+push-author-app = { $name }（アプリ）
+push-author-imported = { $name } (インポート)
+push-author-external = { $name }（外部）
+push-poll = 投票: { $poll }
+push-forward = メッセージを転送しました
+push-forward-comment = メッセージを転送しました: { $comment }
+push-group = グループの会話
