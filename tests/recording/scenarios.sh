@@ -289,6 +289,27 @@ scenario_format_6() {
   stop_all
 }
 
+# What format 7 added: marks on messages and edits, and votes and closings with limits of their own.
+scenario_format_7() {
+  local messages=/rooms/lobby/messages checklist=$'📊 Status\n☐ build\n☐ deploy' poll
+  at=(--server s1)
+  {
+    on desk ann register <<<'correct horse'
+    as ann join lobby
+    token=$(as ann token create 'tea bot' | jq -r .token)
+    as ann send lobby "$checklist"
+    as ann edit lobby "$(as ann send lobby draft | jq -r .mid)" "$checklist"
+    poll=$(api POST /rooms/lobby/polls '{"question":"Tea?","options":["Green","Black"]}' | jq -r .mid)
+    api PUT "$messages/$poll/votes" '{"options":[2]}'
+    api PUT "$messages/$poll/closed"
+    api POST "$messages/$poll/forward" '{"to":"lobby","comment":"see this"}'
+  } >/dev/null
+  wait_converged
+  back_up
+  query ann history lobby >"$work/queries.jsonl"
+  stop_all
+}
+
 # A small cluster with a roster. Its users have passwords, so that their names never expire.
 scenario_roster() {
   at=(--server s1)

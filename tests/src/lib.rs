@@ -25,6 +25,7 @@ mod released;
 pub mod roster;
 mod server;
 pub mod system;
+pub mod team;
 mod terminal;
 pub mod volumes;
 mod wait;

@@ -7,3 +7,4 @@ mod frontends;
 mod resilience;
 mod commands;
 mod project;
+mod team;

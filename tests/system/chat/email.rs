@@ -16,14 +16,14 @@ use serde_json::Value;
 
 const PASSWORD: &str = "correct horse";
 
-struct Smtp {
+pub struct Smtp {
     process: Child,
     folder: PathBuf,
     host: String,
 }
 
 impl Smtp {
-    fn start(cluster: &TestCluster, security: &str) -> Self {
+    pub fn start(cluster: &TestCluster, security: &str) -> Self {
         let folder = cluster.folder().join(security);
         let mut process = Command::new("python3")
             .arg(repository().join("tests/email/server.py"))
@@ -43,7 +43,7 @@ impl Smtp {
         self.folder.join(name).display().to_string()
     }
 
-    fn set_up(&self, cluster: &TestCluster, options: &[&str]) -> Result<String, String> {
+    pub fn set_up(&self, cluster: &TestCluster, options: &[&str]) -> Result<String, String> {
         let command = ["email", "setup", "--host", &self.host, "--from", "chat@example.org"];
         operate(cluster, &[&command, options].concat())
     }
@@ -61,7 +61,7 @@ impl Smtp {
 
     /// Waits for the `nth` email, counting from 1.
     #[track_caller]
-    fn wait_for(&self, nth: usize) -> Value {
+    pub fn wait_for(&self, nth: usize) -> Value {
         eventually(&format!("email {nth}"), LONG, || {
             let received = self.received();
             received.get(nth - 1).cloned().ok_or_else(|| format!("{received:?}"))
@@ -76,7 +76,7 @@ impl Drop for Smtp {
     }
 }
 
-fn operate(cluster: &TestCluster, arguments: &[&str]) -> Result<String, String> {
+pub fn operate(cluster: &TestCluster, arguments: &[&str]) -> Result<String, String> {
     let config = cluster.server("s1").config().display().to_string();
     let done = cluster.run_server_command(&[arguments, &["--config", &config]].concat());
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
@@ -90,12 +90,12 @@ fn assert_fails(result: Result<String, String>, expected: &str) {
 
 /// The secret of the link in an email's plain part.
 #[track_caller]
-fn secret_in<'a>(email: &'a Value, kind: &str) -> &'a str {
+pub fn secret_in<'a>(email: &'a Value, kind: &str) -> &'a str {
     let (_, rest) = email["text"].as_str().unwrap().split_once(&format!("/#{kind}/")).unwrap();
     rest.lines().next().unwrap()
 }
 
-fn post(cluster: &TestCluster, path: &str, body: &str) -> u16 {
+pub fn post(cluster: &TestCluster, path: &str, body: &str) -> u16 {
     http_request("POST", &format!("{}{path}", cluster.web_address("s1")), &[], body.as_bytes())
         .status
 }

@@ -6,7 +6,7 @@ mod activity;
 mod administration;
 mod calls;
 mod external;
-mod email;
+pub mod email;
 mod files;
 mod group_conversations;
 mod identities;

@@ -15,4 +15,4 @@ mod plain;
 mod single_sign_on;
 mod terminal;
 mod web_onboarding;
-mod web_push;
+pub mod web_push;

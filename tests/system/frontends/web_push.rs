@@ -17,22 +17,22 @@ use chatty_tests::{Browser, LONG, Server, TestCluster, eventually, http_get, rep
 use serde_json::{Value, json};
 
 /// A cluster that may push to a service of its own.
-struct PushTest {
+pub struct PushTest {
     servers: Vec<Server>,
     service: Child,
     /// The service's port and the subscriptions' keys.
     greeting: Value,
     requests: Arc<Mutex<Vec<Value>>>,
-    cluster: TestCluster,
+    pub cluster: TestCluster,
 }
 
 impl PushTest {
     /// Returns `None` where Node is missing. `keys` are added to the `[push]` section.
     fn start(servers: usize, keys: &str) -> Option<Self> {
-        if !Browser::is_available() {
-            return None;
-        }
-        let cluster = TestCluster::stopped(servers);
+        Browser::is_available().then(|| Self::start_stopped(TestCluster::stopped(servers), keys))
+    }
+
+    pub fn start_stopped(cluster: TestCluster, keys: &str) -> Self {
         let mut service = Command::new("node")
             .arg(repository().join("tests/browser/push-service.js"))
             .arg(cluster.folder())
@@ -56,14 +56,14 @@ impl PushTest {
         };
         let servers = cluster.names().iter().map(start).collect();
         cluster.wait_linked();
-        Some(Self { servers, service, greeting, requests, cluster })
+        Self { servers, service, greeting, requests, cluster }
     }
 
     fn origin(&self) -> String {
         format!("https://127.0.0.1:{}", self.greeting["port"])
     }
 
-    fn subscription(&self, path: &str) -> Subscription {
+    pub fn subscription(&self, path: &str) -> Subscription {
         let bytes = |key: &str| serde_json::from_value(self.greeting[key].clone()).unwrap();
         Subscription::new(format!("{}{path}", self.origin()), bytes("p256dh"), bytes("auth"))
     }
@@ -83,7 +83,7 @@ impl PushTest {
         chat
     }
 
-    fn requests_to(&self, path: &str) -> Vec<Value> {
+    pub fn requests_to(&self, path: &str) -> Vec<Value> {
         let requests = self.requests.lock().unwrap().clone();
         assert!(requests.iter().all(|request| request["error"].is_null()), "{requests:?}");
         requests.into_iter().filter(|request| request["path"] == path).collect()
@@ -91,7 +91,7 @@ impl PushTest {
 
     /// Waits for the `nth` request to a path, counting from 1.
     #[track_caller]
-    fn wait_for(&self, path: &str, nth: usize) -> Value {
+    pub fn wait_for(&self, path: &str, nth: usize) -> Value {
         eventually(&format!("request {nth} to {path}"), LONG, || {
             let log = || self.servers.iter().map(|server| server.log_tail(5)).collect();
             self.requests_to(path).get(nth - 1).cloned().ok_or_else(log)

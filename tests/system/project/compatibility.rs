@@ -15,6 +15,7 @@ mod browser_storage;
 mod coverage;
 mod credentials;
 mod http_api;
+mod message_kinds;
 
 const ROOM: &str = "lobby";
 
@@ -118,6 +119,11 @@ fn format_6_data_opens_complete() {
 #[test]
 fn format_6_data_from_last_release_opens_complete() {
     assert_format_6_opens(Release::LAST.sample("format-6"));
+}
+
+#[test]
+fn format_7_data_opens_complete() {
+    assert_every_disk_and_the_backup_open(ReleaseFixture::unreleased("format-7"));
 }
 
 fn assert_format_6_opens(sample: ReleaseFixture) {

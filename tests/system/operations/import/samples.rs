@@ -106,3 +106,22 @@ fn general_channel_is_joined_by_newcomers_and_an_export_names_what_it_loses() {
     let landing = records.lines().find(|line| line.contains(r#""name":"landing""#)).unwrap();
     assert!(landing.contains(r#""default":true"#), "{landing}");
 }
+
+#[test]
+fn odd_messages_are_imported_without_a_false_note() {
+    let cluster = TestCluster::up(1);
+    summary_of(&mut sample(&cluster, "slack", "bot-preview-only"));
+    assert_eq!(
+        texts(&cluster.history("s1", "bot-preview-only")),
+        ["Harbour Office\nThe harbour closes at six today.\nhttps://news.example.org/7"]
+    );
+
+    let summary = summary_of(sample(&cluster, "mattermost", "early-reply").args(["--source", "a"]));
+    assert!(!summary.to_string().contains("thread is missing"), "{summary}");
+    let thread = cluster.history("s1", "plans");
+    assert_eq!(thread[0]["reply_to"], thread[1]["mid"]);
+
+    let summary = summary_of(sample(&cluster, "mattermost", "no-members").args(["--source", "b"]));
+    assert_eq!(counts(&summary), [2, 0, 0]);
+    assert!(cluster.user("eve").ok(&["search", "parcel"]).is_empty());
+}
