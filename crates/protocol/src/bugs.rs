@@ -439,6 +439,16 @@ mod chosen {
         ArchivedWrites = "archived-writes",
         /// A user is added to a room by someone whom they have blocked.
         BlockerAdded = "blocker-added",
+        /// An app can hold a role.
+        AppHoldsRole = "app-holds-role",
+        /// A newcomer takes the name of a user group.
+        GroupLosesName = "group-loses-name",
+        /// An app reads on after the person behind it has lost their access.
+        AppReadsOn = "app-reads-on",
+        /// A bot's urgent message is refused for its recipients.
+        AlertRefused = "alert-refused",
+        /// An urgent message waits for an inactive user.
+        InactiveUserPaged = "inactive-user-paged",
         /// A retry adds a user who has left the room since.
         AddedAgain = "added-again",
         /// A room's list of files includes withheld messages.

@@ -205,9 +205,7 @@ fn a_webhook_mentions_the_room_and_sends_urgent_messages() {
     let cluster = TestCluster::up(1);
     let (ann, created) = webhook(&cluster);
     let post = |payload: Value| post(urls(&created)[0], &[], &payload.to_string());
-    let refused = post(json!({"text": "down", "urgent": true}));
-    assert_eq!(refused.outcome(), "400 invalid_payload");
-    assert!(refused.text().contains('@'), "{}", refused.text());
+    assert_eq!(post(json!({"text": "down", "urgent": true})).outcome(), "200 ok");
     for text in ["<!channel> <!here> down", "<!everyone> down", "<!here> down", "`<!here>`"] {
         assert_eq!(post(json!({"text": text})).outcome(), "200 ok");
     }
@@ -216,7 +214,7 @@ fn a_webhook_mentions_the_room_and_sends_urgent_messages() {
     let column = |command: &[&str], key: &str| {
         Value::from_iter(ann.ok(command).iter().map(|message| message[key].clone()))
     };
-    let mentions = json!(["channel", "channel", "here", null, null]);
+    let mentions = json!([null, "channel", "channel", "here", null, null]);
     assert_eq!(column(&["history", "ops"], "room_mention"), mentions);
     assert_eq!(column(&["activity"], "kind"), json!(["urgent", "channel", "channel"]));
     assert_eq!(column(&["activity"], "urgent_for")[0][0]["nick"], "ann");

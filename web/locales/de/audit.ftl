@@ -97,3 +97,5 @@ audit-app-created = { $actor } hat die App { $target } erstellt
 audit-app-changed = { $actor } hat die App { $target } geändert
 audit-app-tokens-replaced = { $actor } hat die Token der App { $target } ersetzt
 audit-app-removed = { $actor } hat die App { $target } entfernt
+audit-poll-closed = { $actor } hat in { $room } eine Umfrage von { $target } beendet
+audit-provider-refused = Der Anmeldeanbieter hat den Zugang von { $target } beendet

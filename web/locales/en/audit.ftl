@@ -97,3 +97,5 @@ audit-app-created = { $actor } created the app { $target }
 audit-app-changed = { $actor } changed the app { $target }
 audit-app-tokens-replaced = { $actor } replaced the tokens of the app { $target }
 audit-app-removed = { $actor } removed the app { $target }
+audit-poll-closed = { $actor } closed a poll by { $target } in { $room }
+audit-provider-refused = The sign-on provider ended the access of { $target }

@@ -97,3 +97,5 @@ audit-app-created = { $actor } creó la app { $target }
 audit-app-changed = { $actor } cambió la app { $target }
 audit-app-tokens-replaced = { $actor } reemplazó los tokens de la app { $target }
 audit-app-removed = { $actor } eliminó la app { $target }
+audit-poll-closed = { $actor } cerró una encuesta de { $target } en { $room }
+audit-provider-refused = El proveedor de inicio de sesión puso fin al acceso de { $target }

@@ -97,3 +97,5 @@ audit-app-created = { $actor } a créé l’application { $target }
 audit-app-changed = { $actor } a modifié l’application { $target }
 audit-app-tokens-replaced = { $actor } a remplacé les jetons de l’application { $target }
 audit-app-removed = { $actor } a supprimé l’application { $target }
+audit-poll-closed = { $actor } a clos un sondage de { $target } dans { $room }
+audit-provider-refused = Le fournisseur d’identité a mis fin à l’accès de { $target }

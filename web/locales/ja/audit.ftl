@@ -97,3 +97,5 @@ audit-app-created = { $actor }がアプリ{ $target }を作成しました
 audit-app-changed = { $actor }がアプリ{ $target }を変更しました
 audit-app-tokens-replaced = { $actor }がアプリ{ $target }のトークンを再発行しました
 audit-app-removed = { $actor }がアプリ{ $target }を削除しました
+audit-poll-closed = { $actor }が{ $room }で{ $target }の投票を締め切りました
+audit-provider-refused = サインオンプロバイダーが{ $target }のアクセスを終了しました

@@ -89,6 +89,7 @@ pub(crate) struct Chat {
     pub(crate) calls: calls::Calls,
     /// The commands and clicks that the driver is to send to request URLs.
     pub(crate) app_requests: Vec<features::apps::AppRequest>,
+    pub(crate) interactions: features::apps::recent::RecentInteractions,
     /// The pages that the driver is to fetch.
     pub(crate) preview_requests: Vec<features::timeline::previews::PreviewRequest>,
     pub(crate) scheduler: scheduler::Scheduler,
@@ -132,6 +133,7 @@ impl Chat {
             salts: Salts::default(),
             calls: calls::Calls::default(),
             app_requests: Vec::new(),
+            interactions: Default::default(),
             preview_requests: Vec::new(),
             site_batch: SiteBatch::default(),
             public_urls: Vec::new(),

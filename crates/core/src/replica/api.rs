@@ -1,6 +1,7 @@
-//! What the HTTP API and the IRC gateway read outside their sessions. None of it checks access.
+//! What the HTTP API and the IRC gateway read outside their sessions. It checks access only where it says so.
 
 use super::Replica;
+use crate::chat::access::{DirectoryVisibility, directory_visibility};
 use crate::chat::features::account::certificate::{self, Fingerprint};
 use crate::chat::features::account::login::LoggedIn;
 use crate::chat::features::members::lookup::User;
@@ -11,6 +12,14 @@ impl Replica {
     /// What everyone can know about a user.
     pub fn user(&self, account: AccountId) -> User {
         users::user(&self.chat, account)
+    }
+
+    /// A room's name, if an account may know of the room.
+    pub fn visible_room_name(&self, account: AccountId, room: RoomId) -> Option<String> {
+        let rooms = &self.chat.rooms;
+        let is_visible = directory_visibility(rooms, account, room) != DirectoryVisibility::Nothing
+            || !(self.is_private_room(room) || rooms.is_external(account));
+        rooms.name(room).filter(|_| is_visible).map(str::to_owned)
     }
 
     /// The name of a room, or `@` and that of the other user in an account's direct conversation.

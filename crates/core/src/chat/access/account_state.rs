@@ -42,7 +42,7 @@ impl Inactivity {
     pub(crate) const fn stops(self, scope: Scope) -> bool {
         match scope {
             Scope::Anonymous | Scope::Visitor | Scope::Guest | Scope::Login | Scope::App => true,
-            Scope::ApiToken | Scope::Bot => !matches!(self, Self::LacksFactor),
+            Scope::ApiToken | Scope::Bot | Scope::PostingBot => !matches!(self, Self::LacksFactor),
             // A room's alerts must not stop because someone has left or is on holiday.
             Scope::Webhook => matches!(self, Self::Suspended | Self::RefusedByProvider),
         }

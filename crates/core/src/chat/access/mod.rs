@@ -262,7 +262,9 @@ pub(crate) fn check_permission(
     }
     // The user may have become the founder since.
     let is_quiet = members::is_quiet(rooms, room, by) && !is_founder(rooms, room, by);
-    if is_quiet && !bug!(QuietWrites) {
+    let is_person_silenced =
+        rooms.person_behind(by).is_some_and(|person| is_silenced(rooms, room, person));
+    if (is_quiet || is_person_silenced || rooms.is_cut_off(room, by)) && !bug!(QuietWrites) {
         return Err(Denied::Quiet);
     }
     let writes = match rules.writers {
@@ -355,7 +357,12 @@ pub(crate) fn removal_of(
             Some(Removal { by: by.clone(), reason: reason.clone(), ban: None })
         }
         // That user could read the room with the app's token.
-        _ => removal_of(rooms, now_ms, rooms.app(account)?.0, room),
+        _ => removal_of(
+            rooms,
+            now_ms,
+            rooms.person_behind(account).filter(|_| account.is_app())?,
+            room,
+        ),
     }
 }
 

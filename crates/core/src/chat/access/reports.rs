@@ -13,6 +13,10 @@ fn is_moderator(rooms: &Rooms, now_ms: u64, user: AccountId, room: RoomId) -> bo
         && check_permission(rooms, now_ms, user, room, None, Permission::DeleteMessages).is_ok()
 }
 
+fn is_reported(rooms: &Rooms, user: AccountId, author: AccountId) -> bool {
+    rooms.is_author(user, author) || rooms.person_behind(author) == Some(user)
+}
+
 /// Whether a user receives a report now. `administers` is whether they act as an administrator.
 pub(crate) fn receives(
     rooms: &Rooms,
@@ -25,7 +29,7 @@ pub(crate) fn receives(
     let as_administrator = administers && recipients != Recipients::Moderators;
     let as_moderator =
         || recipients != Recipients::Administrators && is_moderator(rooms, now_ms, user, room);
-    !rooms.is_author(user, author) && (as_administrator || as_moderator())
+    !is_reported(rooms, user, author) && (as_administrator || as_moderator())
 }
 
 /// Where a user can send a report, with the default first. Each choice reaches someone else.
@@ -37,7 +41,7 @@ pub(crate) fn choices(
 ) -> Vec<Recipients> {
     let Identity { room, account: author, .. } = message;
     let is_other = |user: AccountId| {
-        user != reporter && !rooms.is_author(user, author) && !is_removed(rooms, now_ms, user)
+        user != reporter && !is_reported(rooms, user, author) && !is_removed(rooms, now_ms, user)
     };
     let has_moderator =
         rooms.members(room).any(|user| is_moderator(rooms, now_ms, user, room) && is_other(user));

@@ -25,6 +25,8 @@ pub(crate) enum Scope {
     ApiToken,
     /// The token of an app.
     Bot,
+    /// The same, while the person behind the app can't read.
+    PostingBot,
     Webhook,
 }
 
@@ -38,6 +40,7 @@ impl Scope {
             | Self::App
             | Self::ApiToken
             | Self::Bot
+            | Self::PostingBot
             | Self::Webhook => false,
         }
     }
@@ -94,7 +97,13 @@ impl Credential {
 
     pub(crate) fn scope(self, rooms: &Rooms, account: AccountId) -> Scope {
         if self.api_token.is_some() {
-            return if account.is_app() { Scope::Bot } else { Scope::ApiToken };
+            return if rooms.can_only_post(account) {
+                Scope::PostingBot
+            } else if account.is_app() {
+                Scope::Bot
+            } else {
+                Scope::ApiToken
+            };
         }
         if self.login.is_none() {
             return if account.is_of_visitor() { Scope::Visitor } else { Scope::Guest };

@@ -44,6 +44,8 @@ pub(crate) struct NickIndex {
     freed: BTreeMap<AccountId, Key>,
     /// The deleted accounts, by suffix.
     deleted: BTreeSet<(String, AccountId)>,
+    /// The folded names of the user groups. No account holds one, or it would get the group's alerts.
+    groups: BTreeSet<String>,
 }
 
 /// The kind of a claim, and the event that made it.
@@ -75,6 +77,15 @@ impl NickIndex {
     ) -> BTreeSet<AccountId> {
         let (before, now) = (self.claims_of(account, before), self.claims_of(account, now));
         self.replace(account, before, now)
+    }
+
+    /// Takes the folded names of all user groups. Returns the accounts whose names change.
+    pub(crate) fn on_groups_change(&mut self, groups: BTreeSet<String>) -> BTreeSet<AccountId> {
+        let changed = groups.symmetric_difference(&self.groups);
+        let renamed =
+            changed.filter_map(|name| self.claims.get(name)?.values().next().copied()).collect();
+        self.groups = groups;
+        renamed
     }
 
     /// Handles a change to a visitor's names.
@@ -211,6 +222,9 @@ impl NickIndex {
     }
 
     fn holder_of(&self, folded: &str) -> Option<AccountId> {
+        if self.groups.contains(folded) && !bug!(GroupLosesName) {
+            return None;
+        }
         let claims = self.claims.get(folded)?;
         let first = if bug!(LaterKeeps) { claims.iter().next_back() } else { claims.iter().next() };
         let ((kind, _), account) = first?;

@@ -22,7 +22,7 @@ impl<R> Access<R> {
 
 /// The scopes that may send a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Scopes(u8);
+pub(crate) struct Scopes(u16);
 
 impl Scopes {
     /// Only before the attach.
@@ -149,8 +149,8 @@ impl<R: FeatureHandler> Handler for R {
 pub(crate) fn scopes_of(request: &Request) -> Scopes {
     match request {
         Request::Attach(_) | Request::Unattended(_) => Scopes::ANONYMOUS,
-        Request::Send(_) | Request::Detach(_) => Scopes::API,
-        Request::Ping(_) => Scopes::API.and(Scope::Anonymous),
+        Request::Send(_) | Request::Detach(_) => Scopes::API.and(Scope::PostingBot),
+        Request::Ping(_) => Scopes::API.and(Scope::PostingBot).and(Scope::Anonymous),
         Request::Status(_) | Request::Verify(_) => Scopes::CHAT.and(Scope::Anonymous),
         Request::Open(_)
         | Request::Close(_)

@@ -23,11 +23,13 @@ use crate::chat::features::account::reset::logout_reason;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::account_kinds::{Ability, AccountKind};
 use crate::chat::rooms::ownership::owner;
 use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::token::DeviceScope;
+use crate::types::translatable::Text;
 use crate::wire::session::Why;
 
 /// A role in the chat as a whole. Each has the permissions of the earlier ones.
@@ -183,23 +185,36 @@ impl RequestContext<'_> {
         Err((Why::Forbidden, reason))
     }
 
-    /// Checks that a user can be given a role. Only administrators learn why not.
-    pub(crate) fn require_eligible(&self, user: AccountId) -> Result<(), Refusal> {
-        if self.rooms().is_external(user) {
-            return Err((
-                Why::Forbidden,
-                text!("external-has-no-role", "an external member can't have a role"),
-            ));
-        }
-        self.require_active(user)
+    /// Checks that an account can be given a role or a voice.
+    pub(crate) fn require_able(&self, user: AccountId, ability: Ability) -> Result<(), Refusal> {
+        let kind = self.rooms().account_kind(user);
+        let reason = match kind {
+            _ if kind.can(ability) => return self.require_present(user),
+            AccountKind::External => {
+                text!("external-has-no-role", "an external member can't have a role")
+            }
+            AccountKind::App | AccountKind::Webhook => {
+                text!("app-has-no-role", "an app can't have a role")
+            }
+            AccountKind::Member | AccountKind::Imported => {
+                text!("no-such-account", "there is no such account")
+            }
+        };
+        Err((Why::Forbidden, reason))
     }
 
     /// Checks that a user is an active person.
     pub(crate) fn require_active(&self, user: AccountId) -> Result<(), Refusal> {
-        let (rooms, now_ms) = (self.rooms(), self.clock_ms());
         if user.is_app() {
             return Err((Why::Forbidden, text!("app-has-no-role", "an app can't have a role")));
         }
+        self.require_present(user)
+    }
+
+    /// Checks that an account was not removed from the chat. Only administrators learn why it was.
+    fn require_present(&self, user: AccountId) -> Result<(), Refusal> {
+        let rooms = self.rooms();
+        let now_ms = self.clock_ms();
         if !access::is_removed(rooms, now_ms, user) {
             return Ok(());
         }
@@ -217,10 +232,14 @@ impl RequestContext<'_> {
     pub(crate) fn can_add(&self, user: AccountId) -> bool {
         let is_blocked = ignores(self.rooms(), user, self.account()) && !bug!(BlockerAdded);
         !(is_blocked
-            || user.is_webhook()
-            || user.is_imported()
+            || !self.rooms().account_kind(user).can(Ability::BeAddedToRoom)
             || access::is_removed(self.rooms(), self.clock_ms(), user))
     }
+}
+
+/// Why an app can't read.
+pub(crate) fn posting_only() -> Text {
+    "this app can only post, because its responsible user was deleted or has to log in again; an administrator can remove it and create it again".into()
 }
 
 /// The refusal for a credential whose scope a request does not have.
@@ -229,6 +248,7 @@ fn outside_scope(scope: Scope, device: DeviceScope, allowed: Scopes) -> Refusal 
         return (Why::Invalid, "send this before attaching, on a new connection".into());
     }
     let reason = match scope {
+        Scope::PostingBot => posting_only(),
         _ if allowed == Scopes::BOT && scope != Scope::ApiToken => "only an app can do that".into(),
         Scope::Anonymous | Scope::Webhook => "attach first".into(),
         Scope::Visitor => "you need an account for that; register first".into(),

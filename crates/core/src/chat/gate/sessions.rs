@@ -79,6 +79,13 @@ impl Chat {
         for id in Vec::from_iter(self.sessions.index.of(account)) {
             let Some(credential) = self.sessions.credential(id) else { continue };
             match check_credential(&self.rooms, now_ms, account, credential) {
+                Ok(()) if self.rooms.can_only_post(account) && self.sessions.is_listening(id) => {
+                    self.reject_session(
+                        node,
+                        id,
+                        refusal(SESSION, Why::Forbidden, super::posting_only()),
+                    );
+                }
                 Ok(()) => {}
                 // A user who has just registered gets their response and their token first.
                 Err((Why::SecondFactorRequired, _)) if self.sessions.awaits_review(id) => {}

@@ -6,7 +6,7 @@ use super::{Access, Audit, ChatRank, Needs};
 use crate::chat::access::{self, Inactivity, Scope};
 use crate::chat::features::*;
 
-const SCOPES: [(Scope, &str); 7] = [
+const SCOPES: [(Scope, &str); 8] = [
     (Scope::Anonymous, "none"),
     (Scope::Visitor, "visitor"),
     (Scope::Guest, "guest"),
@@ -14,6 +14,7 @@ const SCOPES: [(Scope, &str); 7] = [
     (Scope::App, "app"),
     (Scope::ApiToken, "API"),
     (Scope::Bot, "bot"),
+    (Scope::PostingBot, "posting bot"),
 ];
 
 fn row<R>(name: &str, access: Access<R>) -> [String; 4] {

@@ -51,10 +51,14 @@ impl Rooms {
         self.has(registers::account_erasure(account))
     }
 
-    /// The event that deleted a room's founder.
+    /// The event that deleted a room's founder, or that gave the room to an app.
     pub(crate) fn founder_deletion(&self, room: RoomId) -> Option<Key> {
         self.creator(room)?;
-        self.account_deletion(self.appointed_founder(room)?)
+        let founder = self.appointed_founder(room)?;
+        if self.is_ineligible_app(founder) {
+            return self.written_by(&registers::founder(room).raw());
+        }
+        self.account_deletion(founder)
     }
 
     /// Removes everything that a deleted account had, except for its ownership of the cluster.
@@ -128,6 +132,12 @@ impl Rooms {
         let stored = self.stored_membership(room, account);
         let (joined, _) = stored.filter(|(_, state)| **state == Membership::Joined)?;
         if !self.is_member(room, account) || joined > deletion || bug!(RoomsOrphaned) {
+            return None;
+        }
+        // An external member who becomes a full member later must not displace the heir.
+        if !self.can_hold_role(account)
+            || self.winner(&registers::external(account).raw()) > Some(deletion)
+        {
             return None;
         }
         let was_moderator = self.role(room, account) == Rank::Op

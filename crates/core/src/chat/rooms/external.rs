@@ -33,19 +33,35 @@ impl Rooms {
 
     /// Whether the role in this register still counts. Becoming an external member ends it permanently.
     pub(super) fn keeps_role(&self, account: AccountId, register: &RegisterKey) -> bool {
-        !self.is_external(account)
+        self.can_hold_role(account)
             && self.winner(&registers::external(account).raw()) <= self.winner(register)
     }
 
-    fn share_a_room(&self, one: AccountId, other: AccountId) -> bool {
-        let mut rooms = self.memberships(other).chain(self.identity_rooms(other));
-        one == other || rooms.any(|room| self.is_member(room, one) && self.name(room).is_some())
+    /// The rooms and group conversations that two users are both in.
+    fn shared_rooms(&self, one: AccountId, other: AccountId) -> impl Iterator<Item = RoomId> {
+        let rooms = self.memberships(other).chain(self.identity_rooms(other));
+        rooms.filter(move |room| self.is_member(*room, one) && self.name(*room).is_some())
+    }
+
+    /// Whether two users can exchange messages outside rooms. A group conversation doesn't count as a shared room, because nobody can be removed from it.
+    pub(crate) fn can_converse(&self, one: AccountId, other: AccountId) -> bool {
+        one == other
+            || !(self.is_external(one) || self.is_external(other))
+            || self.shared_rooms(one, other).any(|room| !room.is_conversation())
+    }
+
+    /// Whether this is a group conversation with someone with whom an external member no longer shares a room.
+    pub(crate) fn is_cut_off(&self, room: RoomId, account: AccountId) -> bool {
+        room.is_conversation()
+            && self.is_external(account)
+            && self.members(room).any(|other| !self.can_converse(account, other))
     }
 
     /// Whether a user must be treated as nonexistent for a viewer.
     pub(crate) fn hides_user(&self, viewer: AccountId, user: AccountId) -> bool {
         self.is_external(viewer)
-            && !self.share_a_room(viewer, user)
+            && viewer != user
+            && self.shared_rooms(viewer, user).next().is_none()
             && !self.has_direct(RoomId::direct(viewer, user))
             && !bug!(ExternalSeesEveryone)
     }
@@ -67,7 +83,16 @@ impl Rooms {
         if self.hides_user(from, to) {
             return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
         }
-        if !(self.is_external(from) || self.is_external(to)) || self.share_a_room(from, to) {
+        self.check_can_converse(from, to)
+    }
+
+    /// See [`Self::can_converse`].
+    pub(crate) fn check_can_converse(
+        &self,
+        one: AccountId,
+        other: AccountId,
+    ) -> Result<(), Refusal> {
+        if self.can_converse(one, other) {
             return Ok(());
         }
         let reason = text!(

@@ -40,13 +40,18 @@ impl Rooms {
         }
     }
 
-    /// A room's founder: the appointed one, or their heir if that account was deleted.
+    /// A room's founder: the appointed one, or their heir if that account was deleted or is an app.
     pub fn founder(&self, room: RoomId) -> Option<AccountId> {
         let founder = self.appointed_founder(room)?;
-        if self.is_account_deleted(founder) {
+        if self.is_account_deleted(founder) || self.is_ineligible_app(founder) {
             return self.heirs.get(&room).map(|heir| heir.account);
         }
         Some(founder)
+    }
+
+    /// An app can create a room, and 0.4.0 let it inherit one.
+    pub(super) fn is_ineligible_app(&self, founder: AccountId) -> bool {
+        founder.is_app() && !self.can_hold_role(founder)
     }
 
     /// Whether a user founded a room without ever joining it, as by sending to a new name.
@@ -60,15 +65,16 @@ impl Rooms {
     /// equals the one who joined first.
     pub(crate) fn next_founder(&self, room: RoomId) -> Option<AccountId> {
         let founder = self.founder(room)?;
-        self.members(room).filter(|member| *member != founder).min_by_key(|member| {
-            (
-                self.is_external(*member),
-                members::is_quiet(self, room, *member),
-                self.rank(room, *member) < Rank::Op,
-                self.is_visitor(*member),
-                self.membership(room, *member).map(|(joined, _)| joined),
-            )
-        })
+        self.members(room)
+            .filter(|member| *member != founder && self.can_hold_role(*member))
+            .min_by_key(|member| {
+                (
+                    members::is_quiet(self, room, *member),
+                    self.rank(room, *member) < Rank::Op,
+                    self.is_visitor(*member),
+                    self.membership(room, *member).map(|(joined, _)| joined),
+                )
+            })
     }
 
     /// A room's first creator, or the user to whom it was last transferred.

@@ -13,6 +13,7 @@
 //! - `visitors.rs`: the names and rooms of visitors, which are the exception: they are not stored
 //! - `simulation_accessors.rs`: accessors for simulations only
 
+pub(crate) mod account_kinds;
 mod administrators;
 mod apps;
 pub(crate) mod authors;
@@ -57,6 +58,7 @@ use crate::store::register::{Membership, Register, RegisterKey, write_of};
 use crate::store::{LoadedState, RoomChecksum};
 use crate::types::event::{Event, Merge, Rank, Retention};
 use crate::types::id::{AccountId, Log, RoomId};
+use crate::types::strings::name::fold;
 use crate::types::time::Key;
 use crate::types::translatable::Text;
 use crate::types::vector::Vector;
@@ -214,8 +216,19 @@ impl Rooms {
             (RegisterKey::Feature(ROOM_MASKS, room, subkey), Register::Feature { value, .. }) => {
                 self.masks.update(room, subkey, value);
             }
+            (RegisterKey::Feature(registers::USER_GROUP, ..), _) => {
+                let groups = self.user_group_names().into_iter().flatten().map(fold).collect();
+                applied.renamed = self.names.on_groups_change(groups);
+            }
+            (RegisterKey::Feature(registers::EXTERNAL, _, account), _) => {
+                applied.renamed_rooms = self.memberships(AccountId::new(account)).collect();
+                applied.renamed_rooms.retain(|room| self.choose_heir(*room));
+            }
             (RegisterKey::Feature(OWNER, ..), _) => self.owner = ownership::granted_to(self),
             (RegisterKey::Room(room), _) if room.is_conversation() => {
+                if let Some(Register::Room { name, .. }) = before {
+                    self.room_names.forget(room, name);
+                }
                 self.conversations += usize::from(before.is_none());
                 applied.renamed_rooms = self.reindex_names(room);
             }
@@ -320,7 +333,7 @@ impl Rooms {
 
     /// An account's rank in a room. A founder who transferred the room remains a moderator.
     pub fn rank(&self, room: RoomId, account: AccountId) -> Rank {
-        if self.founder(room) == Some(account) && !self.is_external(account) {
+        if self.founder(room) == Some(account) && self.can_hold_role(account) {
             return Rank::Founder;
         }
         match self.role(room, account) {

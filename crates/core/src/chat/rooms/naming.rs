@@ -51,6 +51,11 @@ pub(super) struct RoomNames {
 }
 
 impl RoomNames {
+    /// Forgets the name that a group conversation had before an earlier creation arrived.
+    pub(super) fn forget(&mut self, room: RoomId, name: &str) {
+        self.by_name.remove(&(fold(name), room));
+    }
+
     /// The current name of a room originally named `founded`, or `None` if it is deleted.
     pub(super) fn name<'a>(&'a self, room: RoomId, founded: &'a str) -> Option<&'a str> {
         self.changed.get(&room).map_or(Some(founded), Option::as_deref)

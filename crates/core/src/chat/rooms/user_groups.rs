@@ -10,9 +10,9 @@ impl Rooms {
         self.get(registers::user_group(name))?
     }
 
-    /// The group that a name after `@` means. A user who got the name during a partition keeps it.
+    /// The group that a name after `@` means.
     pub(crate) fn mentioned_group(&self, name: &str) -> Option<&str> {
-        self.user_group(name).filter(|_| self.account(name).is_none()).map(|(name, _)| name)
+        self.user_group(name).map(|(name, _)| name)
     }
 
     pub(crate) fn user_group_members(&self, name: &str) -> Vec<AccountId> {

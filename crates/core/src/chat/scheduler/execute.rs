@@ -4,6 +4,7 @@ use super::{LATE_MAX_MS, Pass, TURN_MS, WAIT_MAX_MS};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{Credential, Permission};
+use crate::chat::access::{Scope, check_active};
 use crate::chat::features::Refusal;
 use crate::chat::features::timeline::plans::{NotSent, PlansChanged};
 use crate::chat::features::timeline::previews;
@@ -77,12 +78,7 @@ fn handle_due(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled)
     if now_ms < turn_ms {
         return Some(turn_ms);
     }
-    let failure = match check_credential(
-        &chat.rooms,
-        now_ms,
-        message.account,
-        Credential::of_ticket(plan.login),
-    ) {
+    let failure = match check_author(chat, now_ms, plan) {
         _ if now_ms > message.mid.unix_ms() + LATE_MAX_MS => NotSent::Late,
         Err((Why::NotReady, _)) => return Some(now_ms + TURN_MS),
         Err(_) if !bug!(ScheduledUnchecked) => NotSent::LoggedOut,
@@ -101,6 +97,15 @@ fn handle_due(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled)
         &[(message, Flag::NotSent(failure))],
     );
     written.is_err().then_some(now_ms + TURN_MS)
+}
+
+/// A guest's token ends with their first password, but what they scheduled doesn't.
+fn check_author(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> Result<(), Refusal> {
+    let account = plan.message.account;
+    match plan.login {
+        None => check_active(&chat.rooms, now_ms, account, Scope::Guest),
+        login => check_credential(&chat.rooms, now_ms, account, Credential::of_ticket(login)),
+    }
 }
 
 fn can_post(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> bool {

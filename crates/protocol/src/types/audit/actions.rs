@@ -185,4 +185,6 @@ actions! {
     ServerMoved = "server-moved", Servers, "{actor} changed a server's address or site";
     ClusterRecovered = "cluster-recovered", Servers, "{actor} recovered the chat after servers were lost";
     KeysReplaced = "keys-replaced", Servers, "{actor} replaced the servers' keys";
+    PollClosed = "poll-closed", Moderation, "{actor} closed a poll by {target} in {room}";
+    ProviderRefused = "provider-refused", Accounts, "The sign-on provider ended the access of {target}";
 }

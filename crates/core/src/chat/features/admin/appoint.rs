@@ -9,6 +9,7 @@ use crate::chat::access::is_removed;
 use crate::chat::features::moderation::roles::set_rank;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::rooms::account_kinds::Ability;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
@@ -69,7 +70,7 @@ pub(super) fn require_can_administer(
     context: &RequestContext<'_>,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    context.require_eligible(account)?;
+    context.require_able(account, Ability::HoldRole)?;
     if !context.rooms().lacks_required_login(account) {
         return Ok(());
     }

@@ -79,6 +79,15 @@ impl FeatureHandler for Suspend {
         if context.rooms().nick(self.account).is_none() && !self.account.is_of_visitor() {
             return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
         }
+        let ends_ms = context.rooms().external(self.account).and_then(|external| external.ends_ms);
+        if self.term == Term::Over && ends_ms.is_some_and(|ends_ms| ends_ms <= context.clock_ms()) {
+            let reason = text!(
+                "external-extend-first",
+                "the end date of {nick} has passed; first change it under People, in the web app's administration",
+                nick = context.nick_of(self.account)
+            );
+            return Err((Why::Conflict, reason));
+        }
         let is_suspended = suspension(context.rooms(), context.clock_ms(), self.account).is_some();
         if self.term == Term::Over && !is_suspended && context.is_caught_up() {
             // A write would look like a suspension that has ended, and end the user's invitations.

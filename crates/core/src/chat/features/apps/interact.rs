@@ -45,6 +45,11 @@ enum Delivery {
     ToApp(Interaction),
     Handled(InteractionHandled),
     Reply(PrivateReply),
+    /// An interaction went to the app's URL, and the response may arrive at any server.
+    Requested {
+        user: AccountId,
+        room: RoomId,
+    },
 }
 
 fn send(context: &mut RequestContext<'_>, account: AccountId, delivery: &Delivery) {
@@ -64,7 +69,11 @@ pub(crate) fn deliver(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEph
         Ok(Delivery::ToApp(interaction))
             if node.clock.client_time_ms(now) <= interaction.deadline_ms =>
         {
+            chat.interactions.record(now.time, event.account, interaction.user, interaction.room);
             chat.send_update(node, sessions, &interaction);
+        }
+        Ok(Delivery::Requested { user, room }) => {
+            chat.interactions.record(now.time, event.account, user, room)
         }
         Ok(Delivery::Handled(handled)) => chat.send_update(node, sessions, &handled),
         Ok(Delivery::Reply(reply)) => chat.send_update(node, sessions, &reply),
@@ -100,6 +109,9 @@ fn start(
     let (rooms, now_ms) = (context.rooms(), context.clock_ms());
     let (_, setup) = require(rooms, app)?;
     check_active(rooms, now_ms, app, Scope::Bot).map_err(|_| not_connected(context, app))?;
+    if rooms.can_only_post(app) {
+        return Err(not_connected(context, app));
+    }
     if trigger.server != context.node.config.me.slot || now_ms > trigger.deadline_ms {
         let reason = text!(
             "app-interrupted",
@@ -127,6 +139,7 @@ fn start(
             interaction,
         };
         context.chat.app_requests.push(request);
+        send(context, app, &Delivery::Requested { user: context.account(), room });
     }
     context.done();
     Ok(())
@@ -242,7 +255,26 @@ impl FeatureHandler for ClickButton {
 }
 
 impl FeatureHandler for ReplyPrivately {
-    const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::BOT,
+        Needs::Rule(
+            "Can react there, or answers that user's command or click",
+            |request, context| {
+                let app = context.account();
+                let is_answer = context.chat.interactions.has(
+                    context.now.time,
+                    app,
+                    request.user,
+                    request.room,
+                );
+                if is_answer || request.room == RoomId::direct(app, request.user) {
+                    return Ok(());
+                }
+                context.authorize(request.room, Permission::React)
+            },
+        ),
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         cost::LOOKUP

@@ -5,6 +5,7 @@ use crate::chat::access::{Scope, check_active};
 use crate::chat::features::account::api_tokens;
 use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::{FeatureHandler, RequestContext, Tell as _, TextField, cost};
+use crate::chat::gate::posting_only;
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::values::StoredApiToken;
 use crate::types::audit::AuditAction;
@@ -264,5 +265,8 @@ fn details(
     (details.is_connected, details.missed) = (socket.is_open, socket.missed);
     let refusal = registers::app_refusal(app);
     details.refusal = rooms.get(refusal).map(|text| (rooms.written_ms(refusal), text.to_owned()));
+    if rooms.can_only_post(app) {
+        details.refusal = Some((context.clock_ms(), posting_only().into()));
+    }
     details
 }

@@ -10,6 +10,7 @@
 mod interact;
 mod manage;
 mod own;
+pub(crate) mod recent;
 
 pub use chatty_protocol::features::apps::*;
 pub use interact::AppRequest;

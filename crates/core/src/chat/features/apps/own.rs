@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::chat::access::Permission;
+use crate::chat::access::Scope;
 use crate::chat::features::timeline::annotations::{authorize_edit, edit};
 use crate::chat::features::timeline::replies::message_texts;
 use crate::chat::features::{FeatureHandler, RequestContext, TextField, cost};
@@ -22,8 +23,11 @@ pub(super) fn check_buttons(buttons: &[Button]) -> Result<(), Refusal> {
 }
 
 impl FeatureHandler for SendAsApp {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::BOT, Needs::PerRoom(Permission::Say), Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::BOT.and(Scope::PostingBot),
+        Needs::PerRoom(Permission::Say),
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         1
@@ -45,7 +49,7 @@ impl FeatureHandler for SendAsApp {
 
 impl FeatureHandler for EditAsApp {
     const ACCESS: Access<Self> = Access::new(
-        Scopes::BOT,
+        Scopes::BOT.and(Scope::PostingBot),
         Needs::Rule("The author, if they can post", |request, context| {
             authorize_edit(request.message, context)
         }),
@@ -88,7 +92,8 @@ impl FeatureHandler for SaveAppSocket {
 }
 
 impl FeatureHandler for NoteAppRefusal {
-    const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::BOT.and(Scope::PostingBot), Needs::Nothing, Audit::None);
 
     fn cost(&self) -> u64 {
         cost::LOOKUP

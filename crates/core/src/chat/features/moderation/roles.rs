@@ -8,6 +8,7 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::rooms::account_kinds::Ability;
 use crate::chat::rooms::modes::has_stepped_down;
 use crate::store::register::RegisterKey;
 use crate::text;
@@ -59,7 +60,7 @@ pub(crate) fn set_rank(
     role: Rank,
 ) -> Result<(), Refusal> {
     if role > Rank::Member {
-        context.require_eligible(account)?;
+        context.require_able(account, Ability::HoldRole)?;
     }
     let (nick, account_nick) = (context.nick(), context.nick_of(account));
     let body = Body::Role(event::Role { nick, account, account_nick, role });

@@ -61,6 +61,9 @@ impl FeatureHandler for OpenGroupConversation {
         if let Some(account) = missing.iter().find(|it| !is_available(**it)) {
             return Err(unavailable(context, *account));
         }
+        for one in &members {
+            members.range(one..).try_for_each(|other| rooms.check_can_converse(*one, *other))?;
+        }
         context.charge_conversation(room)?;
         // This comes first, because it keeps out the servers that would give the room a founder.
         context.change(registers::conversation_members(room), &members)?;

@@ -16,6 +16,7 @@ pub use chatty_protocol::features::room::naming::{
 
 use crate::bugs::bug;
 use crate::chat::access::Permission;
+use crate::chat::access::Scope;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
@@ -198,8 +199,11 @@ impl FeatureHandler for MakeRoom {
 }
 
 impl FeatureHandler for FindRoom {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::API, Needs::PerRoom(Permission::Find), Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API.and(Scope::PostingBot),
+        Needs::PerRoom(Permission::Find),
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         cost::LOOKUP

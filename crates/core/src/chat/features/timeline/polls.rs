@@ -4,12 +4,14 @@ pub use chatty_protocol::features::timeline::polls::*;
 
 use super::annotations::{REACTIONS_MAX, authorize_deletion, find};
 use crate::chat::access::Permission;
+use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::messages::format;
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::store::Query;
 use crate::text;
+use crate::types::audit::AuditAction;
 use crate::types::content::Content;
 use crate::types::event::Identity;
 use crate::types::id::AccountId;
@@ -126,7 +128,7 @@ impl FeatureHandler for ClosePoll {
         Needs::Rule("Whoever can delete it", |request, context| {
             authorize_deletion(request.message, context)
         }),
-        Audit::None,
+        Audit::One(&[AuditAction::PollClosed]),
     );
 
     fn cost(&self) -> u64 {
@@ -138,6 +140,13 @@ impl FeatureHandler for ClosePoll {
         if notes.is_closed {
             context.done();
             return Ok(());
+        }
+        let Identity { room, account: author, .. } = self.message;
+        if !context.rooms().is_author(context.account(), author) {
+            context.check_annotation(room)?;
+            context.audit(
+                Draft::new(AuditAction::PollClosed, context.account()).target(author).room(room),
+            );
         }
         close(context, self.message, context.mid.unwrap_or_default())?;
         context.rerun_when_settled();

@@ -3,6 +3,7 @@
 pub use chatty_protocol::features::timeline::read_messages::{ReadMessages, SELECTED_MAX};
 
 use crate::chat::access::Permission;
+use crate::chat::access::Scope;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::Why;
@@ -11,7 +12,7 @@ pub use crate::store::Selection;
 
 impl FeatureHandler for ReadMessages {
     const ACCESS: Access<Self> = Access::new(
-        Scopes::API,
+        Scopes::API.and(Scope::PostingBot),
         Needs::InConversation(Permission::Read, |request| request.room),
         Audit::None,
     );

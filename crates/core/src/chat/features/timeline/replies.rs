@@ -4,6 +4,7 @@
 pub use chatty_protocol::features::timeline::replies::SendReply;
 
 use crate::chat::access::Permission;
+use crate::chat::access::Scope;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::event::TEXT_BYTES_MAX;
@@ -11,8 +12,11 @@ use crate::types::message::Extras;
 use crate::wire::session::{Level, Request, Send, Target};
 
 impl FeatureHandler for SendReply {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::API, Needs::PerRoom(Permission::Say), Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API.and(Scope::PostingBot),
+        Needs::PerRoom(Permission::Say),
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         1

@@ -6,6 +6,7 @@ pub use chatty_protocol::features::timeline::urgent::{GetMissingSites, MissingSi
 
 use super::replies::message_texts;
 use crate::chat::access::Permission;
+use crate::chat::access::Scope;
 use crate::chat::features::timeline::files::check_attachment;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
@@ -14,8 +15,11 @@ use crate::types::message::Extras;
 use crate::wire::session::Item;
 
 impl FeatureHandler for SendMessage {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::API, Needs::PerRoom(Permission::Say), Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API.and(Scope::PostingBot),
+        Needs::PerRoom(Permission::Say),
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         if self.file.is_some() { cost::WRITE } else { 1 }

@@ -70,7 +70,10 @@ impl Rooms {
         found: RoomId,
         may_see: impl Fn(RoomId) -> bool,
     ) -> Result<(), Refusal> {
-        let Some(private) = self.confusable_with(account, name, found) else { return Ok(()) };
+        let private = self
+            .confusable_with(account, name, found)
+            .or_else(|| self.conversation_numbered(account, name).filter(|room| *room != found));
+        let Some(private) = private else { return Ok(()) };
         let mut reason = text!(
             "room-ambiguous",
             "{name} is ambiguous: a private room you have been in has or had that name",
@@ -94,6 +97,16 @@ impl Rooms {
             };
         }
         Err((Why::NameTaken, reason))
+    }
+
+    /// The user's group conversation whose name ends with the same number. The two sides of a partition may have given it
+    /// different names, of which only one is stored.
+    fn conversation_numbered(&self, account: AccountId, name: &str) -> Option<RoomId> {
+        let (_, number) = name.rsplit_once('-').filter(|(_, end)| end.parse::<u64>().is_ok())?;
+        let has_number = |room: &RoomId| {
+            self.name(*room).and_then(|name| name.rsplit('-').next()) == Some(number)
+        };
+        self.memberships(account).filter(|room| room.is_conversation()).find(has_number)
     }
 
     /// The private room that the user may mean by a name that leads to `found`.

@@ -11,6 +11,7 @@ use crate::chat::Chat;
 use crate::chat::access::{Credential, Permission};
 use crate::chat::features::account::api_tokens;
 use crate::chat::features::cost;
+use crate::chat::gate::posting_only;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
 use crate::chat::sessions::{OpenRoom, Session, Sessions};
 use crate::node::Node;
@@ -31,6 +32,13 @@ impl Session {
 }
 
 impl Sessions {
+    /// Whether a session receives messages without requesting them, or may do so once it is welcomed.
+    pub(crate) fn is_listening(&self, id: SessionId) -> bool {
+        self.all.get(&id).is_some_and(|session| {
+            session.client.direct || !session.rooms.is_empty() || !session.is_welcomed()
+        })
+    }
+
     /// Whether a session attached with an API token.
     pub(crate) fn is_api(&self, id: SessionId) -> bool {
         self.all.get(&id).is_some_and(Session::is_api)
@@ -56,6 +64,9 @@ impl Chat {
         let credential = self
             .admit_credential(node, node.clock.client_time_ms(now), account, credential)
             .map_err(refused)?;
+        if attach.direct == Direct::Take && self.rooms.can_only_post(account) {
+            return Err(refusal(SESSION, Why::Forbidden, posting_only()));
+        }
         let cost = if attach.direct == Direct::Take { 2 * cost::READ } else { cost::LOOKUP };
         self.sessions.rates.pay_as(now.time, account, node.config.limits.session_rate, cost)?;
         (attach.nick, attach.rooms) = (None, Vec::new());

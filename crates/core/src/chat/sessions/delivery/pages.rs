@@ -59,6 +59,12 @@ impl Chat {
         more: bool,
     ) {
         let mut entries = self.withheld.filter_visible(node, entries);
+        let reader = self.sessions.account(id);
+        if self.rooms.can_only_post(reader) {
+            // It needs its own messages, to update them and to post in their threads.
+            entries
+                .retain(|entry| entry.identity().is_some_and(|message| message.account == reader));
+        }
         let deleted: Vec<Line> = entries.extract_if(.., |entry| entry.event.is_update()).collect();
         if self.sessions.takes_message_updates(id) {
             deleted.iter().for_each(|update| self.answer(node, id, update_item(update)));

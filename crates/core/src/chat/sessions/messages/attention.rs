@@ -11,10 +11,12 @@ use super::send::{content_hash, manner_of};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
+use crate::chat::access::{Scope, check_active};
 use crate::chat::features::Refusal;
 use crate::chat::notifications::activity;
 use crate::chat::registers;
 use crate::chat::registers::ACTIVITY_USED;
+use crate::chat::rooms::account_kinds::Ability;
 use crate::node::Node;
 use crate::text;
 use crate::types::attention::{Attention, GroupMention, RoomMention};
@@ -49,6 +51,7 @@ impl Draft<'_> {
         let Self { room, author, body, extras } = self;
         let is_mentionable = |who: &AccountId| *who != author && chat.is_participant(room, *who);
         let (mut mentioned, mut recipients, mut room_mention) = (Vec::new(), Vec::new(), None);
+        let now_ms = node.clock.client_time_ms(now);
         let mut groups = Vec::new();
         match body {
             Body::Msg(Msg { text, .. }) => {
@@ -60,9 +63,9 @@ impl Draft<'_> {
                 let mut others = mentions(text, &chat.rooms, is_mentionable);
                 others.retain(|account| !recipients.contains(account));
                 mentioned.extend(recipients.iter().copied().chain(others).take(MENTIONS_MAX));
-                groups = self.expand_groups(chat, text, &mut mentioned, &mut recipients)?;
+                groups = self.expand_groups(chat, now_ms, text, &mut mentioned, &mut recipients)?;
                 room_mention = RoomMention::find(text, |name| chat.rooms.account(name).is_some())
-                    .filter(|_| self.can_mention_room(chat, node.clock.client_time_ms(now)));
+                    .filter(|_| self.can_mention_room(chat, now_ms));
             }
             Body::Direct(Direct { to, .. }) if extras.is_urgent && *to != author => {
                 recipients.push(*to);
@@ -83,7 +86,24 @@ impl Draft<'_> {
             )),
             Err(_) => Ok((mentioned, Attention::default())),
             Ok(()) => {
-                self.check_recipients(recipients.len())?;
+                if self.is_alert() {
+                    recipients.retain(|user| is_reachable(chat, now_ms, *user));
+                    recipients.truncate(MENTIONS_MAX);
+                    for group in &mut groups {
+                        group.any_of.retain(|user| recipients.contains(user));
+                    }
+                } else if let Some(user) =
+                    recipients.iter().find(|user| !is_reachable(chat, now_ms, **user))
+                {
+                    let reason = text!(
+                        "user-inactive",
+                        "the account of {nick} is not active",
+                        nick = chat.nick_of(*user)
+                    );
+                    return Err((Why::NoSuchPerson, reason));
+                } else {
+                    self.check_recipients(recipients.len())?;
+                }
                 let urgent_for = recipients.into_iter().map(|it| (it, chat.nick_of(it))).collect();
                 let is_thread_only = extras.is_thread_only;
                 Ok((
@@ -98,6 +118,7 @@ impl Draft<'_> {
     fn expand_groups(
         self,
         chat: &Chat,
+        now_ms: u64,
         text: &str,
         mentioned: &mut Vec<AccountId>,
         recipients: &mut Vec<AccountId>,
@@ -108,6 +129,12 @@ impl Draft<'_> {
             let mut members = chat.rooms.user_group_members(name);
             members
                 .retain(|member| *member != self.author && chat.is_participant(self.room, *member));
+            if self.extras.is_urgent {
+                members.retain(|member| {
+                    chat.rooms.account_kind(*member).can(Ability::BePaged)
+                        && is_reachable(chat, now_ms, *member)
+                });
+            }
             for member in &members {
                 mentioned.extend(Some(member).filter(|it| !mentioned.contains(it)));
                 recipients.extend(
@@ -116,10 +143,10 @@ impl Draft<'_> {
             }
             if !self.extras.is_urgent {
                 members.clear();
-            } else if members.is_empty() {
+            } else if members.is_empty() && !self.is_alert() {
                 let reason = text!(
                     "urgent-empty-group",
-                    "nobody else in @{name} is in this room; add them, or mention someone else",
+                    "nobody else in @{name} is in this room with an active account; add them, or mention someone else",
                     name
                 );
                 return Err((Why::NoSuchPerson, reason));
@@ -128,7 +155,9 @@ impl Draft<'_> {
             groups.extend(also_named.map(|member| GroupMention::new(String::new(), vec![*member])));
             groups.push(GroupMention::new(name.to_owned(), members));
         }
-        if mentioned.len() > limit {
+        if self.is_alert() {
+            mentioned.truncate(limit);
+        } else if mentioned.len() > limit {
             let reason = text!(
                 "limit-group-mentions",
                 "the groups in one message can have at most {max} people; send several",
@@ -168,6 +197,11 @@ impl Draft<'_> {
             .mids
             .record(Identity { room, account, mid }, key, || content_hash(body));
         Ok(key)
+    }
+
+    /// A bot's message is never refused for its recipients, because nobody would read the error in time.
+    fn is_alert(self) -> bool {
+        self.author.is_bot() && !bug!(AlertRefused)
     }
 
     fn can_mention_room(self, chat: &Chat, now_ms: u64) -> bool {
@@ -223,6 +257,11 @@ impl Draft<'_> {
             details.mentioned = MentionedUsers::UNRECORDED;
             bytes = details.encode_after(self.body, besides);
         }
+        if self.is_alert() && bytes.len() > BODY_BYTES_MAX {
+            details.attention.urgent_for.clear();
+            details.attention.groups.clear();
+            bytes = details.encode_after(self.body, besides);
+        }
         if details.attention.is_urgent() && bytes.len() > BODY_BYTES_MAX {
             let reason = text!(
                 "urgent-too-long",
@@ -239,4 +278,8 @@ impl Draft<'_> {
         }
         Ok(bytes)
     }
+}
+
+fn is_reachable(chat: &Chat, now_ms: u64, user: AccountId) -> bool {
+    check_active(&chat.rooms, now_ms, user, Scope::Login).is_ok() || bug!(InactiveUserPaged)
 }

@@ -279,7 +279,8 @@ impl RequestContext<'_> {
 
     /// Responds with one room, giving only its name if the requester cannot read it.
     pub(crate) fn answer_with_room(&mut self, room: RoomId) {
-        let may_read = self.authorize(room, Permission::Read).is_ok();
+        let may_read = self.authorize(room, Permission::Read).is_ok()
+            && !self.rooms().can_only_post(self.account());
         let seen = if may_read { DirectoryVisibility::All } else { DirectoryVisibility::Name };
         let info = self.room_info(room, seen, 0);
         let (request, rooms) = (self.request, info.into_iter().collect());

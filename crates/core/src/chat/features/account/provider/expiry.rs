@@ -11,6 +11,7 @@ use serde::Serialize;
 use super::accounts::Resolution;
 use super::{ProviderIdentity, hash};
 use crate::chat::features::CommitContext;
+use crate::chat::features::admin::audit::Draft;
 use crate::chat::registers::{PROVIDER_LINK, TypedKey};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::logins::Lapse;
@@ -18,7 +19,9 @@ use crate::chat::sessions::request::write::Author;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::node::setting_table::{SSO_CLIENT_ID, SSO_CLIENT_SECRET, SSO_DAYS, SSO_ISSUER};
+use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
+use crate::types::id::RequestId;
 use crate::types::time::Now;
 use crate::wire::session::ServerState;
 
@@ -111,6 +114,18 @@ pub(crate) fn on_denied(chat: &mut Chat, node: &mut Node, now: Now, identity: &P
     let account = Resolution::of(&chat.rooms, identity.subject).account;
     if chat.rooms.link(account).is_some() && !chat.rooms.is_refused_by_provider(account) {
         let confirmed_by_ms = chat.rooms.confirmation(account).at_ms;
+        // The owner, and an account with a password, keep their access.
+        if chat.rooms.is_provider_managed(account)
+            && Chat::check_writable(node, RequestId(0)).is_ok()
+        {
+            Draft::new(AuditAction::ProviderRefused, account).target(account).write(
+                &chat.rooms,
+                node,
+                now,
+                None,
+                Default::default(),
+            );
+        }
         write(
             chat,
             node,

@@ -17,6 +17,7 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::{ROOM_MASKS, ROOM_MODES, Trailing};
+use crate::chat::rooms::account_kinds::Ability;
 use crate::chat::rooms::masks::StoredMask;
 use crate::chat::rooms::modes::Posting;
 use crate::chat::rooms::{masks, modes};
@@ -248,7 +249,7 @@ fn set_voice(
     on: bool,
 ) -> Result<(), Refusal> {
     if on {
-        context.require_eligible(account)?;
+        context.require_able(account, Ability::HaveVoice)?;
     } else {
         context.require_authority_over(account, Some(room))?;
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::cluster::{Cluster, User};
+use crate::chat::features::Nick;
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use crate::chat::features::admin::census::{CensusPage, GetCensus};
@@ -13,7 +14,7 @@ use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::naming::RenameRoom;
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::sessions::tests::world::room;
+use crate::chat::sessions::tests::world::{account, room};
 use crate::types::id::RoomId;
 
 fn references(users: &[&User]) -> Vec<UserRef> {
@@ -110,4 +111,42 @@ fn cluster_with_an_older_server_makes_a_room() {
     cluster.submit(&owner, &OpenGroupConversation::new(references(&[&bob, &cid])));
     let rooms = cluster.converged();
     assert!(rooms.rooms().any(|(id, name)| name.contains("bob") && !id.is_conversation()));
+}
+
+#[test]
+fn name_that_lost_after_a_partition_creates_no_public_room() {
+    let (mut cluster, _, [ann, bob, cid]) = with_three();
+    cluster.isolate_third();
+    let name = cluster.converse(&[&ann, &bob, &cid]);
+    cluster.request(&cid, |request, _| Nick { request, nick: "dee".into() }.into());
+    cluster.pass(3000);
+    let lost = cluster.converse(&[&cid, &bob, &ann]);
+    cluster.heal();
+    let response = cluster.send(&cid, &room(&lost), "private");
+    assert!(response.contains(&format!("use {name} for that room")), "{response}");
+    assert_eq!(cluster.converged().find(&lost), None);
+}
+
+#[test]
+fn external_members_converse_only_while_they_share_a_room() {
+    let (mut cluster, owner, [ann, bob, _]) = with_three();
+    for (user, name) in
+        [(&owner, "port"), (&owner, "starboard"), (&ann, "port"), (&bob, "starboard")]
+    {
+        cluster.join_room(user, name);
+    }
+    for user in [&ann, &bob] {
+        cluster.make_external(&owner, user, None);
+    }
+    let open = OpenGroupConversation::new(references(&[&ann, &bob]));
+    assert!(cluster.submit(&owner, &open).contains("people in their rooms"));
+    cluster
+        .succeeds(&owner, &AddMember::new(RoomId::public("port"), UserRef::Account(bob.account)));
+    let name = cluster.converse(&[&owner, &ann, &bob]);
+    cluster.send(&bob, &room(&name), "while shared");
+    cluster.succeeds(&bob, &LeaveRoom { room: "port".into(), reason: String::new() });
+    for to in [room(&name), account(ann.account)] {
+        cluster.send(&bob, &to, "afterwards");
+    }
+    assert!(cluster.is_stored("while shared") && !cluster.is_stored("afterwards"));
 }

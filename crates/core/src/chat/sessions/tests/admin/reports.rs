@@ -45,7 +45,7 @@ fn report(message: Identity, recipients: Recipients, reason: &str) -> ReportMess
 }
 
 impl Cluster {
-    fn post_to_report(&mut self, user: &User, to: &Target, text: &str) -> Identity {
+    pub(super) fn post_to_report(&mut self, user: &User, to: &Target, text: &str) -> Identity {
         self.send(user, to, text);
         let messages = self.servers.disks[user.server].keys.keys();
         let own =

@@ -156,8 +156,8 @@ fn its_urgent_messages_become_ordinary_ones_beyond_the_limit() {
         let answer = once(&mut world, sender, 0, &PostUrgentWebhook::new(post));
         (answer, world.written.last().unwrap().details().attention)
     };
-    assert!(post("down").0.ends_with("as in @name"));
-    for n in 0..=URGENT_BURST {
+    assert_eq!(post("down").0, POSTED, "an alert without a recipient is posted");
+    for n in 1..=URGENT_BURST {
         let (answer, attention) = post("@ann @here down");
         assert_eq!((answer.as_str(), attention.room_mention), (POSTED, Some(RoomMention::Here)));
         assert_eq!(attention.is_urgent_for(ann_account), n < URGENT_BURST);

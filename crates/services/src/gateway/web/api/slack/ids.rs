@@ -108,17 +108,18 @@ pub(super) async fn find_channel(
         return Ok(direct(call, AccountId::new(user)));
     }
     let (account, room) = (call.account(), decode('C', channel).map(RoomId::new));
+    let unknown = || SlackError::new("channel_not_found", "there is no such room");
     let name = match room {
         Some(room) => {
-            inspect(&call.gateway, move |replica| replica.conversation_name(account, room)).await?
+            inspect(&call.gateway, move |replica| replica.visible_room_name(account, room))
+                .await?
+                .ok_or_else(unknown)?
         }
         None => channel.trim_start_matches('#').to_owned(),
     };
     let found = call.find_conversation(&name).await?;
     let is_same = room.is_none_or(|room| room == found.id);
-    is_same
-        .then_some(found)
-        .ok_or_else(|| SlackError::new("channel_not_found", "there is no such room"))
+    is_same.then_some(found).ok_or_else(unknown)
 }
 
 #[cfg(test)]

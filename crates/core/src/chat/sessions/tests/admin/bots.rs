@@ -1,0 +1,151 @@
+//! What an app can be, and what follows from the person behind it.
+
+use super::administrators::team;
+use super::cluster::{Cluster, User};
+use crate::chat::features::account::delete::DeleteAccount;
+use crate::chat::features::account::settings::Switch;
+use crate::chat::features::apps::{AppCredentials, AppSetup, CreateApp, ReplyPrivately};
+use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::moderation::quiet::SetReadOnly;
+use crate::chat::features::moderation::reports::{ListReports, Recipients, ReportMessage, Reports};
+use crate::chat::features::room::add::AddMember;
+use crate::chat::features::room::leave::LeaveRoom;
+use crate::chat::features::room::modes::{RoomMode, SetRoomMode};
+use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::registers;
+use crate::chat::sessions::tests::world::{guest, room};
+use crate::io::Input;
+use crate::kit;
+use crate::store::register::Register;
+use crate::types::event::{Merge, Rank};
+use crate::types::id::{Mid, RoomId};
+use crate::types::time::Key;
+use crate::types::to_bytes;
+use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Request};
+
+fn den() -> RoomId {
+    RoomId::public("den")
+}
+
+fn attach(cluster: &mut Cluster, app: &User, direct: Direct) -> String {
+    let attach =
+        Attach { minor: CLIENT_MINOR, token: app.token.clone(), nick: None, direct, ..guest("") };
+    cluster.request(app, |_, _| Request::Attach(attach.clone()))
+}
+
+/// The [`team`], and ada's app, which is the second member of bob's private room.
+fn with_app() -> (Cluster, [User; 4]) {
+    let (mut cluster, [olga, ada, bob]) = team();
+    cluster.servers.input(
+        ada.server,
+        Input::WebAddresses(vec![(kit::slot(1), Some("https://chat.example".into()))]),
+    );
+    cluster.succeeds(&ada, &CreateApp::new("deploy".into(), AppSetup::default()));
+    let AppCredentials { app, bot_token, .. } = cluster.update();
+    let app = User { account: app, token: bot_token.reveal().into(), ..cluster.connect(0) };
+    assert_eq!(attach(&mut cluster, &app, Direct::Ignore), "welcome deploy");
+    add(&mut cluster, &bob, &app);
+    (cluster, [olga, ada, bob, app])
+}
+
+fn add(cluster: &mut Cluster, by: &User, user: &User) {
+    cluster.succeeds(by, &AddMember::new(den(), UserRef::Account(user.account)));
+}
+
+#[test]
+fn app_of_a_deleted_user_posts_but_reads_only_its_own_messages() {
+    let (mut cluster, [olga, ada, bob, app]) = with_app();
+    cluster.submit(&olga, &DeleteAccount::new(ada.account, false));
+    cluster.send(&bob, &room("den"), "secret");
+    cluster.send(&app, &room("den"), "alert");
+    assert!(cluster.history(&app, &room("den")).contains("can only post"));
+    let page = cluster
+        .submit(&app, &ReadMessages::new(den(), Selection::After { key: Key::MIN, limit: 20 }));
+    assert!(page.contains("alert") && !page.contains("secret"), "{page}");
+    let stream = User { session: cluster.connect(0).session, ..app };
+    assert!(attach(&mut cluster, &stream, Direct::Take).contains("can only post"));
+}
+
+#[test]
+fn app_is_silent_where_its_user_is_read_only() {
+    let (mut cluster, [_, ada, bob, app]) = with_app();
+    add(&mut cluster, &bob, &ada);
+    for (to, text) in [(Switch::On, "refused"), (Switch::Off, "posted")] {
+        cluster
+            .succeeds(&bob, &SetReadOnly { room: den(), whom: UserRef::Account(ada.account), to });
+        cluster.send(&app, &room("den"), text);
+        assert_eq!(cluster.is_stored(text), to == Switch::Off);
+    }
+}
+
+#[test]
+fn person_inherits_a_room_before_an_app() {
+    for is_deleted in [false, true] {
+        let (mut cluster, [olga, ada, bob, _]) = with_app();
+        add(&mut cluster, &bob, &ada);
+        if is_deleted {
+            cluster.submit(&olga, &DeleteAccount::new(bob.account, false));
+        } else {
+            cluster.succeeds(&bob, &LeaveRoom { room: "den".into(), reason: String::new() });
+        }
+        assert_eq!(cluster.converged().founder(den()), Some(ada.account));
+    }
+}
+
+#[test]
+fn room_that_was_given_to_an_app_passes_to_a_person() {
+    let (mut cluster, [_, ada, bob, app]) = with_app();
+    add(&mut cluster, &bob, &ada);
+    cluster.succeeds(&bob, &LeaveRoom { room: "den".into(), reason: String::new() });
+    let mut rooms = cluster.converged();
+    // 0.4.0 wrote this instead.
+    let transfer = Register::Feature {
+        key: Key::MAX,
+        merge: Merge::Last,
+        by: bob.account,
+        value: to_bytes(&app.account),
+    };
+    rooms.write_for_tests(registers::founder(den()).raw(), transfer);
+    assert_eq!(
+        [app, ada].map(|user| rooms.rank(den(), user.account)),
+        [Rank::Member, Rank::Founder]
+    );
+}
+
+#[test]
+fn app_with_a_voice_posts_in_an_announcement_room() {
+    let (mut cluster, [_, _, bob, app]) = with_app();
+    for (mode, is_posted) in
+        [(RoomMode::Moderated(true), false), (RoomMode::Voice("deploy".into(), true), true)]
+    {
+        cluster.succeeds(&bob, &SetRoomMode { room: "den".into(), mode });
+        cluster.send(&app, &room("den"), "released");
+        assert_eq!(cluster.is_stored("released"), is_posted);
+    }
+}
+
+#[test]
+fn banned_app_neither_replies_privately_nor_learns_the_name() {
+    let (mut cluster, [_, _, bob, app]) = with_app();
+    let reply = ReplyPrivately::new(bob.account, den(), Mid::new(1), "hello".into(), Vec::new());
+    cluster.succeeds(&app, &reply);
+    let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
+    cluster.succeeds(&bob, &Ban { room: den(), whom: UserRef::Account(app.account), sentence });
+    assert_ne!(cluster.submit(&app, &reply), "done");
+    assert_eq!(
+        cluster.servers.replicas[0].as_ref().unwrap().visible_room_name(app.account, den()),
+        None
+    );
+}
+
+#[test]
+fn report_of_an_app_does_not_reach_its_user() {
+    let (mut cluster, [olga, ada, bob, app]) = with_app();
+    let message = cluster.post_to_report(&app, &room("den"), "rude");
+    cluster.succeeds(&bob, &ReportMessage::new(message, Recipients::Administrators, "rude".into()));
+    for (user, count) in [(olga, 1), (ada, 0)] {
+        cluster.succeeds(&user, &ListReports::default());
+        assert_eq!(cluster.update::<Reports>().reports.len(), count);
+    }
+}
