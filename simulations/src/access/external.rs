@@ -18,6 +18,7 @@ use chatty_core::types::setting_table::GUESTS;
 use chatty_core::vector::Vector;
 
 use super::cluster::{Cluster, SERVERS, Session};
+use super::draw::USER_GROUP;
 use super::draw::{Draw, Intent, Scope};
 use super::model::{Kind, stored};
 use super::steps::{ACTIONS, ActionKind, BETWEEN_STEPS, RequestKind};
@@ -56,6 +57,7 @@ fn hidden(explorer: &Explorer, viewer: AccountId) -> (BTreeSet<RoomId>, BTreeSet
     );
     let is_involved = |user: &AccountId| {
         *user == viewer
+            || rooms.wanted_nick(*user) == Some(USER_GROUP)
             || authors.contains(user)
             || own.iter().any(|room| rooms.membership(*room, *user).is_some())
             || rooms.has_direct(RoomId::direct(viewer, *user))
@@ -67,11 +69,16 @@ fn remove(cluster: &mut Cluster, rooms: &BTreeSet<RoomId>, users: &BTreeSet<Acco
     let is_gone = |room: &RoomId| {
         rooms.contains(room) || users.iter().any(|user| RoomId::own(*user) == *room)
     };
+    // A suffix says that the group's name is taken, which is no secret.
+    let state = cluster.rooms(0);
+    let is_contested = state
+        .accounts_after(AccountId::new(0))
+        .any(|user| state.wanted_nick(user) == Some(USER_GROUP));
     for disk in &mut cluster.servers.disks {
         disk.places.retain(|room, _| !is_gone(room));
         disk.registers.retain(|register, _| match register {
             RegisterKey::Nick(user) => !users.contains(user),
-            RegisterKey::Feature(stored::USER_GROUPS, ..) => false,
+            RegisterKey::Feature(stored::USER_GROUPS, ..) => is_contested,
             RegisterKey::Feature(stored::DEFAULT_ROOMS, _, room) => !is_gone(&RoomId::new(*room)),
             RegisterKey::Feature(stored::APPS, _, app) => !users.contains(&AccountId::new(*app)),
             RegisterKey::Room(room)

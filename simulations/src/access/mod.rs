@@ -1,5 +1,5 @@
 //! The access explorer. It sends every kind of request with every kind of credential, between partitions, wipes and
-//! restores, and judges what it observes by the nine [`Rule`]s.
+//! restores, and judges what it observes by the [`Rule`]s.
 //!
 //! - `cluster.rs`: three servers, and their faults
 //! - `model.rs`: what has been done, and which server knows of it
@@ -10,6 +10,7 @@
 //! - `perform.rs`: sending it, and collecting the credentials in its response
 //! - `external.rs`: comparing what an external member receives with and without what is hidden from them
 //! - `rules.rs` and `closing.rs`: the checks after each step, and at the end
+//! - `state.rs`: the checks of roles, names and bots
 //! - `reports.rs`: who may read and close a report
 
 mod cast;
@@ -24,6 +25,7 @@ mod perform;
 mod reports;
 mod requests;
 mod rules;
+mod state;
 mod steps;
 
 pub use command::Command;
@@ -61,6 +63,10 @@ pub enum Rule {
     Erasure,
     /// One account can't use up a shared limit, and a personal limit counts only what exists.
     Limits,
+    /// What is accepted happens, or its user is told while they can still act.
+    Promises,
+    /// Each role has an eligible holder, and each name has one meaning.
+    State,
 }
 
 /// A way in which a rule was broken. It names no users or rooms, so that it is the same in every story.

@@ -3,7 +3,7 @@
 //! It asks a server only for stored values, such as a room's members, and never what someone may do. Where it isn't
 //! sure, it expects nothing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use chatty_core::chat::features::account::api_tokens::ApiTokenId;
@@ -230,6 +230,8 @@ pub(super) struct Model {
     pub(super) webhooks: Pool<Webhook>,
     /// Each app with its responsible user.
     pub(super) apps: Pool<(AccountId, AccountId)>,
+    /// The app, the user and the conversation of each command and click that was tried.
+    pub(super) interactions: BTreeSet<(AccountId, AccountId, RoomId)>,
     pub(super) reset_links: Pool<Secret>,
     pub(super) personal_links: Pool<Secret>,
     pub(super) addresses: BTreeMap<String, Address>,

@@ -25,6 +25,7 @@ use chatty_core::vector::Vector;
 
 use super::cluster::SERVERS;
 use super::cluster::{Reply, Session};
+use super::draw::USER_GROUP;
 use super::draw::{Draw, Intent, Need, Scope};
 use super::model::Plan;
 use super::model::{
@@ -97,10 +98,9 @@ impl Explorer {
     }
 
     pub(super) fn add_guest(&mut self, server: usize) -> bool {
-        let (name, kind) = (
-            format!("new{}", self.dice.number() % 1000),
-            self.dice.among(&[Kind::Guest, Kind::Visitor]),
-        );
+        let name = format!("new{}", self.dice.number() % 1000);
+        let name = if self.dice.one_in(4) { USER_GROUP.to_owned() } else { name };
+        let kind = self.dice.among(&[Kind::Guest, Kind::Visitor]);
         self.tell(|_| format!("s{}: {name} arrives with {kind}", server + 1));
         self.add_newcomer(server, kind, &name).is_some()
     }

@@ -44,7 +44,9 @@ impl Knowledge<'_> {
         let as_administrator = recipients != Recipients::Moderators
             && holder.kind.is_full()
             && self.has_chat_role(user);
-        (as_moderator || as_administrator) && !self.rooms().is_author(user, message.account)
+        (as_moderator || as_administrator)
+            && !self.rooms().is_author(user, message.account)
+            && self.person_behind(message.account) != Some(user)
     }
 }
 

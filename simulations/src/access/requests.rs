@@ -212,6 +212,7 @@ generators! { d;
     // An account's other state.
     Chat Nothing Nick => {
         let nick = d.explorer.model.name(d.me).to_owned() + d.among(&["", "_"]);
+        let nick = if d.one_in(4) && !d.knowledge().is_external(d.me) { USER_GROUP.into() } else { nick };
         Self { request: d.request, nick }
     };
     Stored Nothing ChangeSetting => d.setting();
@@ -436,7 +437,7 @@ generators! { d;
         if message.account == d.me {
             d.need = Need::Nothing;
         }
-        (d.entries, d.intent.acts_on) = (Some(Entries::AtMostOne), Some(message.account));
+        d.intent.acts_on = Some(message.account);
         Self::new(message)
     };
     Api Nothing ListVoters => Self::new(d.identity()?);
@@ -490,10 +491,15 @@ generators! { d;
     };
     Full Administrator RemoveApp => Self::new(d.app()?.0);
     Stored Nothing ListApps => Self::default();
-    Stored Nothing UseCommand => Self::new(d.trigger(), d.app()?.0, d.room, "go".into(), String::new());
+    Stored Nothing UseCommand => {
+        let (app, _) = d.app()?;
+        d.explorer.model.interactions.insert((app, d.me, d.room));
+        Self::new(d.trigger(), app, d.room, "go".into(), String::new())
+    };
     Stored Nothing ClickButton => {
         let Explorer { dice, model, .. } = &mut *d.explorer;
         let message = dice.pick(model.messages.iter().filter(|(_, it)| it.identity.account.is_app()))?.1.identity;
+        model.interactions.insert((message.account, d.me, message.room));
         Self::new(d.trigger(), ButtonSource::Message(message, None), 0)
     };
     Api App SendAsApp => Self::new(d.target(), d.text(), None, false, vec![Button::default()]);
@@ -502,7 +508,12 @@ generators! { d;
         let message = dice.pick(model.messages.iter().filter(|(_, it)| it.identity.account == me))?.1;
         Self::new(message.identity, d.canary(Canary::Message(message)), vec![Button::default()])
     };
-    Api App ReplyPrivately => Self::new(d.user, d.room, d.mid, "hello".into(), Vec::new());
+    Api App ReplyPrivately => {
+        if !d.knowledge().is_inside(d.room, d.me) && !d.explorer.model.interactions.contains(&(d.me, d.user, d.room)) {
+            d.need = Need::Impossible;
+        }
+        Self::new(d.user, d.room, d.mid, "hello".into(), Vec::new())
+    };
     Api App AcknowledgeInteraction => Self::new(d.user, 1);
     Api App SaveAppSocket => {
         let mut socket = AppSocket::default();

@@ -62,6 +62,8 @@ pub(super) struct Snapshot {
     private: BTreeSet<(usize, RoomId)>,
     external: BTreeSet<(usize, AccountId)>,
     inactive: BTreeSet<(usize, AccountId)>,
+    /// The apps that must read nothing.
+    unattended: BTreeSet<(usize, AccountId)>,
     /// Users who became members at another server. A server that catches up may add and remove them in one step.
     unseen_members: BTreeSet<(usize, RoomId, AccountId)>,
 }
@@ -301,6 +303,7 @@ impl Explorer {
         may_be_retry: bool,
     ) {
         let Expectation { name, session, requester, .. } = *expected;
+        self.check_urgent_messages(session.server, start);
         let mut found = expected.objections.clone();
         found.extend(expected.change_objections.iter().filter(|_| wrote).cloned());
         let written = || self.cluster.written_since(session.server, start);
@@ -369,6 +372,9 @@ impl Explorer {
         if is_too_early {
             self.report(Rule::Limits, "a limit counts what no longer exists");
         }
+        if expected.name == "PostUrgentWebhook" && reply.is_refused_with("mention") {
+            self.report(Rule::Promises, "an alert was refused for its recipients");
+        }
         if expected.must_not_be_paused && reply.is_refused_with("is paused") {
             self.report(Rule::Inactive, "a webhook is paused without a reason");
         }
@@ -385,6 +391,10 @@ impl Explorer {
             let external = self.model.users.iter().filter(|(_, user)| known.is_external(user.0));
             snapshot.external.extend(external.map(|(_, user)| (server, user.0)));
 
+            let apps = self.model.apps.iter().map(|(_, (app, _))| *app);
+            snapshot
+                .unattended
+                .extend(apps.filter(|app| known.must_not_read(*app)).map(|app| (server, app)));
             let subscribers = self
                 .model
                 .subscriptions
@@ -441,6 +451,19 @@ impl Explorer {
                 let mut readers = self.model.credentials.iter().filter(|(_, it)| {
                     it.session.is_some_and(|session| delivered.sessions.contains(&session.id))
                 });
+                let is_unattended = |app: AccountId| {
+                    let is_own = matches!(self.model.canaries.get(&canary), Some(Canary::Message(message)) if message.identity.account == app);
+                    !is_own
+                        && [&self.before, &after]
+                            .iter()
+                            .all(|state| state.unattended.contains(&(delivered.server, app)))
+                };
+                if readers.clone().any(|(_, reader)| is_unattended(reader.holder.account)) {
+                    found.push((
+                        Rule::Inactive,
+                        "an app reads, although the person behind it can't".into(),
+                    ));
+                }
                 if readers.any(|(_, it)| is_leaked(delivered.server, it.holder.account, canary)) {
                     found.push((Rule::Privacy, "an outsider received a private text".into()));
                 }
@@ -529,7 +552,10 @@ impl Explorer {
                 (&self.model.scheduled[index].1, self.knowledge(server));
             let is_outside = known.rooms().name(message.room).is_some()
                 && !known.is_inside(message.room, by.account);
-            let objection = known.objection(by, "a scheduled message is sent for");
+            // Setting a first password doesn't end a guest's scheduled messages.
+            let password = if by.kind == Kind::Guest { usize::MAX } else { by.password };
+            let objection = known
+                .objection(&Holder { password, ..by.clone() }, "a scheduled message is sent for");
             let objection = objection.or(is_outside
                 .then(|| (Rule::Privacy, "an outsider's scheduled message is sent".into())));
             let written = || {
@@ -594,6 +620,7 @@ impl Explorer {
             }
         }
         self.report_all(found);
+        self.check_state(server);
         if self.cluster.is_converged() {
             self.end_grants();
         }

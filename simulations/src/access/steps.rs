@@ -276,7 +276,17 @@ impl Explorer {
         }
         let (signed_on_ms, identity) =
             (known.value(Subject::SignedOnAt(account)), ProviderIdentity::new(ISSUER, name));
+        let start = self.cluster.position(server);
         self.cluster.operate(server, |replica, now| replica.provider_denied(now, &identity));
+        let known = self.knowledge(server);
+        let has_ended = self.cluster.position(server) != start
+            && !known.is_owner(account)
+            && !known.holds(Subject::Password(account));
+        if has_ended
+            && self.cluster.written_since(server, start).all(|event| event.audit_record().is_none())
+        {
+            self.report(super::Rule::Audit, "the provider's refusal left no audit entry");
+        }
         let event = self.cluster.position(server);
         self.model.record(Subject::Lapse(account), signed_on_ms, event);
         self.model.record(Subject::Refused(account), 1, event);
