@@ -122,6 +122,11 @@ export function hash_file(piece_hashes: Uint8Array | number[]): string;
 export function hash_piece(file_size: number, index: number, piece: Uint8Array | number[]): Uint8Array;
 
 /**
+ * Sets the function that returns the emoji with a name.
+ */
+export function setShortcodes(lookup: (name: string) => string | undefined): void;
+
+/**
  * Sets the function that formats the Fluent message with an ID, given its arguments as JSON. If it returns nothing,
  * the terminal's English is shown.
  */
@@ -152,6 +157,7 @@ export interface InitOutput {
     readonly machine_timeout: (a: number, b: number) => void;
     readonly machine_unkept: (a: number, b: number, c: number, d: number) => void;
     readonly machine_woke: (a: number, b: number) => void;
+    readonly setShortcodes: (a: any) => void;
     readonly setTranslator: (a: any) => void;
     readonly __wbindgen_malloc: (a: number, b: number) => number;
     readonly __wbindgen_realloc: (a: number, b: number, c: number, d: number) => number;

@@ -307,6 +307,14 @@ export function hash_piece(file_size, index, piece) {
 }
 
 /**
+ * Sets the function that returns the emoji with a name.
+ * @param {(name: string) => string | undefined} lookup
+ */
+export function setShortcodes(lookup) {
+    wasm.setShortcodes(lookup);
+}
+
+/**
  * Sets the function that formats the Fluent message with an ID, given its arguments as JSON. If it returns nothing,
  * the terminal's English is shown.
  * @param {(id: string, args: string) => string | undefined} translator
@@ -332,6 +340,10 @@ function __wbg_get_imports() {
         __wbg___wbindgen_throw_4c88d8bf264fd984: function(arg0, arg1) {
             throw new Error(getStringFromWasm0(arg0, arg1));
         },
+        __wbg_call_a410eb4b59ed5965: function() { return handleError(function (arg0, arg1, arg2) {
+            const ret = arg0.call(arg1, arg2);
+            return ret;
+        }, arguments); },
         __wbg_call_fc92fee6137d452d: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             const ret = arg0.call(arg1, arg2, arg3);
             return ret;
