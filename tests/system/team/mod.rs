@@ -98,6 +98,7 @@ fn normalize(text: &str) -> String {
         ("9999-99-99", ""),
         ("99:99:99", ""),
         ("99:99", ""),
+        ("9:99", ""),
     ];
     let mut text = patterns
         .iter()
