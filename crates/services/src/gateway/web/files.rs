@@ -9,7 +9,7 @@
 
 mod download;
 mod headers;
-mod image;
+pub(super) mod image;
 mod limit;
 
 use std::io;
@@ -34,6 +34,7 @@ use tokio::time::timeout;
 
 use super::assets::{HttpResponse, add_security_headers, empty, json, set_header};
 use super::deadline::Deadline;
+use super::route_table::{Admitted, Blocked};
 use super::{Caller, WebGateway, origin};
 use download::{Content, Download};
 
@@ -50,11 +51,6 @@ const DISCARD_LIMIT: Duration = Duration::from_secs(5);
 
 /// A response whose body may be streamed.
 pub(super) type StreamedResponse = Response<UnsyncBoxBody<Bytes, io::Error>>;
-
-/// Whether a path belongs to these routes.
-pub(super) fn has_route(path: &str) -> bool {
-    path.starts_with(PREFIX) || path.starts_with(image::PREFIX)
-}
 
 /// Converts a response that is in memory.
 pub(super) fn streamed(response: HttpResponse) -> StreamedResponse {
@@ -107,20 +103,18 @@ fn invalid(reason: impl Into<String>) -> TransferRefusal {
 }
 
 impl WebGateway {
-    /// Responds to a request for a path that [`has_route`].
+    /// Responds to a request for a file or an image.
     pub(super) async fn respond_with_file(
         &self,
         request: Request<Incoming>,
         caller: Caller,
+        admission: Result<Admitted, Blocked>,
         deadline: Deadline,
     ) -> StreamedResponse {
         let (request, mut body) = request.into_parts();
-        let allowed = &self.site().allowed;
-        let host = allowed.host(&request.headers, caller.local);
-        let origin = host.and_then(|host| allowed.origin(&request.headers, host));
-        let routed = match &origin {
+        let routed = match &admission {
             Ok(_) => self.route_file(&request, &mut body, caller, deadline).await,
-            Err(error) => Err(TransferRefusal::new(RefusalCode::Forbidden, error)),
+            Err(error) => Err(TransferRefusal::new(RefusalCode::Forbidden, error.to_string())),
         };
         let mut response = match routed {
             Ok(response) => response,
@@ -130,7 +124,7 @@ impl WebGateway {
                 streamed(refusal_response(&refusal))
             }
         };
-        if let Some(origin) = origin.ok().flatten().and_then(|it| HeaderValue::from_str(it).ok()) {
+        if let Some(origin) = admission.ok().and_then(|admitted| admitted.origin) {
             response.headers_mut().insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin);
             let exposed = "accept-ranges, content-disposition, content-range, etag";
             set_header(&mut response, ACCESS_CONTROL_EXPOSE_HEADERS, exposed);

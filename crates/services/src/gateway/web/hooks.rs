@@ -26,7 +26,8 @@ use tokio::time::timeout;
 
 use super::assets::{HttpResponse, plain_text, response, set_header};
 use super::idempotency::IdempotencyKey;
-use super::{Caller, Exposure, WebGateway, origin};
+use super::route_table::{Admitted, Blocked};
+use super::{Caller, WebGateway, origin};
 use payload::Message;
 
 pub(super) const PREFIX: &str = PATH_PREFIX;
@@ -105,9 +106,11 @@ impl WebGateway {
         &self,
         request: Request<Incoming>,
         caller: Caller,
+        admission: Result<Admitted, Blocked>,
     ) -> HttpResponse {
         let (request, mut body) = request.into_parts();
-        let posted = timeout(REQUEST_LIMIT, self.post_webhook(&request, &mut body, caller)).await;
+        let posted =
+            timeout(REQUEST_LIMIT, self.post_webhook(&request, &mut body, caller, admission)).await;
         let Err(error) = posted.unwrap_or_else(|_| Err(not_responding().into())) else {
             // Senders compare the body exactly, and some versions of Grafana the type too.
             return response(StatusCode::OK, "text/html", "ok");
@@ -129,8 +132,9 @@ impl WebGateway {
         request: &Parts,
         body: &mut Incoming,
         caller: Caller,
+        admission: Result<Admitted, Blocked>,
     ) -> Result<(), HookError> {
-        if caller.exposure == Exposure::Plaintext {
+        if admission.is_err() {
             // A redirect would work, and so hide that every request exposes the secret.
             let reason = "this URL was sent unencrypted; replace the webhook, and use https://";
             return Err(HookError::new(StatusCode::FORBIDDEN, "https_required", reason));

@@ -3,6 +3,7 @@
 //! unencrypted connections from this machine.
 
 mod routes;
+mod route_table;
 mod api;
 mod client_certificate;
 mod deadline;

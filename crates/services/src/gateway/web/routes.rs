@@ -1,4 +1,4 @@
-//! The HTTP routes and their access rules.
+//! Serves HTTP connections, and passes each request to its handler.
 
 use std::convert::Infallible;
 use std::net::IpAddr;
@@ -22,12 +22,12 @@ use super::assets::{HttpResponse, add_security_headers, empty, json, plain_text,
 use super::deadline::Deadline;
 use super::files::{self, StreamedResponse};
 use super::monitoring::{self, Audience};
+use super::route_table::{Admitted, Blocked, Route};
 use super::{
-    Caller, Exposure, HELLO_LIMIT, HTTP_CONNECTIONS_MAX, WebGateway, api, email, hooks, invitation,
-    listen, origin, root_page, sso, upgrade,
+    Caller, HELLO_LIMIT, HTTP_CONNECTIONS_MAX, WebGateway, api, invitation, listen, origin,
+    root_page, sso, upgrade,
 };
 use crate::config::{GuestPolicy, Web};
-use crate::sso::CALLBACK_PATH;
 
 /// The largest head of a request, in bytes.
 pub(super) const HEAD_BYTES_MAX: usize = 16 << 10;
@@ -156,16 +156,26 @@ impl WebGateway {
         caller: Caller,
         deadline: Deadline,
     ) -> StreamedResponse {
-        if request.uri().path().starts_with(api::PREFIX) {
-            return api::respond(self, request, caller, deadline).await;
-        }
-        if files::has_route(request.uri().path()) && caller.exposure != Exposure::Plaintext {
-            return self.respond_with_file(request, caller, deadline).await;
-        }
-        let mut answer = if request.uri().path().starts_with(hooks::PREFIX) {
-            self.respond_to_webhook(request, caller).await
-        } else {
-            self.route(&mut request, caller).await.unwrap_or_else(|refused| refused)
+        let (route, admission) = self.find_route(request.uri().path(), request.headers(), caller);
+        // Programs expect a refusal in the format of their route.
+        let mut answer = match (route, admission) {
+            (Route::Api, admission) => {
+                return api::respond(self, request, caller, admission, deadline).await;
+            }
+            (Route::Webhook, admission) => {
+                self.respond_to_webhook(request, caller, admission).await
+            }
+            (_, Err(Blocked::Plaintext)) => self
+                .refuse_proxy(request.headers(), caller.from)
+                .unwrap_or_else(|| redirect_to_https(self.site().origin.as_deref(), request.uri())),
+            (Route::File, admission) => {
+                return self.respond_with_file(request, caller, admission, deadline).await;
+            }
+            (_, Err(Blocked::Foreign(reason))) => plain_text(StatusCode::FORBIDDEN, reason),
+            (_, Ok(admitted)) => self
+                .route(route, &mut request, caller, admitted)
+                .await
+                .unwrap_or_else(|refused| refused),
         };
         add_security_headers(&mut answer, self.site().policy.clone());
         files::streamed(answer)
@@ -174,79 +184,48 @@ impl WebGateway {
     /// Returns the response, or an error response.
     async fn route(
         &self,
+        route: Route,
         request: &mut Request<Incoming>,
         caller: Caller,
+        admitted: Admitted,
     ) -> Result<HttpResponse, HttpResponse> {
         let site = self.site();
-        if matches!(*request.method(), Method::GET | Method::HEAD)
-            && let (Some(root), Some(origin)) = (self.0.certificates.private_root(), &site.origin)
-            && let Some(answer) = root_page::serve(request.uri().path(), &root, origin)
-        {
-            return Ok(answer);
-        }
-        if caller.exposure == Exposure::Plaintext {
-            let refusal = self.refuse_proxy(request.headers(), caller.from);
-            return Err(
-                refusal.unwrap_or_else(|| redirect_to_https(site.origin.as_deref(), request.uri()))
-            );
-        }
-        let forbidden = |reason: String| plain_text(StatusCode::FORBIDDEN, reason);
-        let (origins, headers) = (&site.allowed, request.headers());
-        let host = origins.host(headers, caller.local).map_err(forbidden)?;
+        let host = admitted.host.as_str();
+        let uri = request.uri();
+        let headers = request.headers();
         let from = origin::client_address(caller.from, headers, &self.0.web.trusted_proxies);
-        if request.uri().path().starts_with(email::PREFIX) {
-            let page = origins.origin(headers, host).map_err(forbidden)?;
-            let page = page.and_then(|page| HeaderValue::from_str(page).ok());
-            return Ok(allow_origin(self.respond_to_email(request, from).await?, page));
-        }
-        if request.uri().path().starts_with(sso::PREFIX) {
-            // A provider's login form may leave its own origin on the redirect.
-            let is_callback = request.uri().path() == CALLBACK_PATH;
-            let page = if is_callback {
-                None
-            } else {
-                origins.origin(headers, host).map_err(forbidden)?
-            };
-            let page = page.and_then(|page| HeaderValue::from_str(page).ok());
-            let host = host.to_owned();
-            return Ok(allow_origin(
-                sso::respond(&self.0.sso, request, origins, &host, from).await?,
-                page,
-            ));
-        }
-        if !matches!(*request.method(), Method::GET | Method::HEAD) {
-            return Err(empty(StatusCode::METHOD_NOT_ALLOWED));
-        }
-        let (uri, path) = (request.uri(), request.uri().path());
-        let audience = self.audience(headers, host, caller);
-        match path {
-            "/health" => return Ok(monitoring::health(&self.0.monitor, audience).await),
-            "/metrics" => return Ok(monitoring::metrics(&self.0.monitor, audience).await),
-            _ => {}
-        }
-        if let Some(irc) = &self.0.irc
-            && (path == "/irc" || upgrade::irc_subprotocol(headers).is_some())
-        {
-            origins.origin(headers, host).map_err(forbidden)?;
-            return upgrade::upgrade_to_irc(self, irc.clone(), request, caller);
-        }
-        if !matches!(path, "/ws" | "/ready" | "/cluster.json" | "/invitation.json" | "/live.json") {
-            let found = self.0.assets.file(path, headers);
-            return found.ok_or_else(|| plain_text(StatusCode::NOT_FOUND, "not found"));
-        }
-        // These routes are open to the cluster's own origins, but not to other sites.
-        let page = origins.origin(headers, host).map_err(forbidden)?;
-        let page = page.and_then(|page| HeaderValue::from_str(page).ok());
-        let answer = match path {
-            "/ws" => {
+        let not_found = || plain_text(StatusCode::NOT_FOUND, "not found");
+        let answer = match route {
+            Route::Email => self.respond_to_email(request, from).await?,
+            Route::SignOn => sso::respond(&self.0.sso, request, &site.allowed, host, from).await?,
+            _ if !matches!(*request.method(), Method::GET | Method::HEAD) => {
+                return Err(empty(StatusCode::METHOD_NOT_ALLOWED));
+            }
+            Route::RootCertificate => {
+                let root = self.0.certificates.private_root().zip(site.origin.as_ref());
+                root.and_then(|(root, origin)| root_page::serve(uri.path(), &root, origin))
+                    .ok_or_else(not_found)?
+            }
+            Route::Health => {
+                monitoring::health(&self.0.monitor, self.audience(headers, host, caller)).await
+            }
+            Route::Metrics => {
+                monitoring::metrics(&self.0.monitor, self.audience(headers, host, caller)).await
+            }
+            Route::Asset => self.0.assets.file(uri.path(), headers).ok_or_else(not_found)?,
+            Route::Irc => {
+                let irc = self.0.irc.clone().ok_or_else(not_found)?;
+                return upgrade::upgrade_to_irc(self, irc, request, caller);
+            }
+            Route::WebSocket => {
                 // The previous request may have reached another server behind the same name.
                 if site.shares_name {
                     self.ready().await?;
                 }
                 return upgrade::upgrade(self, request, caller);
             }
-            "/ready" => self.ready().await.unwrap_or_else(|refused| refused),
-            "/cluster.json" => {
+            Route::Ready => self.ready().await.unwrap_or_else(|refused| refused),
+            Route::Cluster => {
                 let cluster = Cluster::of(
                     self.0.name.as_str(),
                     &site.pages,
@@ -261,14 +240,15 @@ impl WebGateway {
                 let cluster = Cluster { chat, email, direct: &site.direct_pages, ..cluster };
                 json(serde_json::to_vec(&cluster).unwrap_or_default())
             }
-            "/invitation.json" => {
+            Route::Invitation => {
                 // A server that is catching up may not know of a revocation yet.
                 self.ready().await?;
                 invitation::preview(&self.0.inbox, headers).await
             }
-            _ => self.live(uri, headers, host, caller).await?,
+            Route::Dashboard => self.live(uri, headers, host, caller).await?,
+            Route::Api | Route::File | Route::Webhook => return Err(not_found()),
         };
-        Ok(allow_origin(answer, page))
+        Ok(allow_origin(answer, admitted.origin))
     }
 
     /// A proxy can make any request look local, so none counts as local where there may be one.

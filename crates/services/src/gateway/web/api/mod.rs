@@ -40,7 +40,8 @@ use hyper::{Method, Request, StatusCode};
 use super::assets::{add_security_headers, json};
 use super::deadline::Deadline;
 use super::files::{POLICY, StreamedResponse, streamed};
-use super::{Caller, Exposure, WebGateway, origin};
+use super::route_table::{Admitted, Blocked};
+use super::{Caller, WebGateway, origin};
 use call::Call;
 use error::ApiError;
 use input::RequestBody;
@@ -58,10 +59,21 @@ pub(super) async fn respond(
     gateway: &WebGateway,
     request: Request<Incoming>,
     caller: Caller,
+    admission: Result<Admitted, Blocked>,
     deadline: Deadline,
 ) -> StreamedResponse {
     let (head, body) = request.into_parts();
-    let response = dispatch(gateway, head, RequestBody::new(body), caller, deadline).await;
+    let response = match admission {
+        Ok(_) => dispatch(gateway, head, RequestBody::new(body), caller, deadline).await,
+        Err(Blocked::Plaintext) => {
+            let reason =
+                "the API is only served over TLS; use https://, and revoke any token that you sent";
+            Err(ApiError::new(StatusCode::FORBIDDEN, "tls-required", reason))
+        }
+        Err(Blocked::Foreign(reason)) => {
+            Err(ApiError::new(StatusCode::FORBIDDEN, "forbidden", reason))
+        }
+    };
     let mut response = response.unwrap_or_else(ApiError::into_response);
     add_security_headers(&mut response, HeaderValue::from_static(POLICY));
     response
@@ -74,13 +86,6 @@ async fn dispatch(
     caller: Caller,
     deadline: Deadline,
 ) -> Result<StreamedResponse, ApiError> {
-    if caller.exposure == Exposure::Plaintext {
-        let reason =
-            "the API is only served over TLS; use https://, and revoke any token that you sent";
-        return Err(ApiError::new(StatusCode::FORBIDDEN, "tls-required", reason));
-    }
-    let forbidden = |reason| ApiError::new(StatusCode::FORBIDDEN, "forbidden", reason);
-    gateway.site().allowed.host(&head.headers, caller.local).map_err(forbidden)?;
     let from = origin::client_address(caller.from, &head.headers, &gateway.0.web.trusted_proxies);
     if slack::has_route(head.uri.path()) {
         return Ok(slack::respond(gateway, head, body, (from, caller.exposure), deadline).await);

@@ -12,7 +12,7 @@ use crate::gateway::web::WebGateway;
 use crate::gateway::web::assets::{empty, response, set_header};
 
 /// What the paths of images start with.
-pub(super) const PREFIX: &str = "/images/";
+pub(crate) const PREFIX: &str = "/images/";
 
 /// The ticket and the image in a path.
 pub(super) fn parse(path: &str) -> Option<(&str, ImageId)> {
