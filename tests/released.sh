@@ -9,6 +9,7 @@ check today's programs against these recordings.
 
 usage: tests/released.sh --release COMMIT /FOLDER
        tests/released.sh --format N /FOLDER
+       tests/released.sh --scenario NAME /FOLDER
 
 /FOLDER holds the programs chatty and chatty-server. They play a scenario from tests/recording on three servers,
 which produces two files:
@@ -23,6 +24,8 @@ store every kind of register. Add the release to `Release` in tests/src/released
 --format writes only the scenario `format-N`, to tests/released. For a new format, add a function
 scenario_format_N to tests/recording/scenarios.sh, and a test that opens `ReleaseFixture::unreleased("format-N")`.
 
+--scenario does the same for any other scenario.
+
 --release also updates obeys.txt and numbers.txt in tests/released: the newest released server version, its
 registers, and its requests and updates.
 Run this on the architecture that the tests run on. It takes a few minutes, in a network namespace of its own. It
@@ -34,7 +37,7 @@ if [[ ${1-} == --help ]]; then
   usage
   exit
 fi
-if [[ $# != 3 || ! $1 =~ ^--(release|format)$ || $3 != /* || ! -x $3/chatty || ! -x $3/chatty-server ]]; then
+if [[ $# != 3 || ! $1 =~ ^--(release|format|scenario)$ || $3 != /* || ! -x $3/chatty || ! -x $3/chatty-server ]]; then
   usage >&2
   exit 2
 fi
@@ -109,6 +112,10 @@ record() { # SCENARIO FOLDER
   mv "$work/queries.jsonl" "$2/$1.jsonl"
 }
 
+if [[ $1 == --scenario ]]; then
+  record "$2" "$recordings"
+  exit
+fi
 if [[ $1 == --format ]]; then
   if ! has_scenario "format-$2"; then
     echo "there is no scenario for format $2: add a function scenario_format_$2 to tests/recording/scenarios.sh" >&2

@@ -310,6 +310,31 @@ scenario_format_7() {
   stop_all
 }
 
+# What 0.4.0 allowed by mistake: an app as founder, a deleted administrator's app, and a user with a group's name.
+scenario_unsafe_access() {
+  at=(--server s1)
+  {
+    "$work/programs/chatty-server" owner --dir cluster | as ann own
+    for nick in ann bob carl dana; do on desk "$nick" register <<<'correct horse'; done
+    as ann admin add bob
+    as bob app create deploy >app.json
+    as carl join vault
+    as ann join vault
+    as ann app add deploy vault
+    as ann leave vault
+    as dana join vault
+    as carl room vault --private
+    as carl send vault 'the code is 4711'
+    as carl leave vault
+    as ann delete-account bob --yes
+    as ann user-group set on-call dana
+    as on-call accept "$(as ann invite | grep -o 'chatty://[^"]*' | sed -n 1p)"
+  } >/dev/null
+  wait_converged
+  query dana who vault >"$work/queries.jsonl"
+  stop_all
+}
+
 # A small cluster with a roster. Its users have passwords, so that their names never expire.
 scenario_roster() {
   at=(--server s1)

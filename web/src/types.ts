@@ -362,6 +362,8 @@ is_connected: boolean,
 missed: number,
 /** When it was last refused, and why. */
 refusal: [number, string] | null,
+/** Why it can only post. */
+limitation?: string | null,
 };
 
 export type AppsState = {
@@ -1216,7 +1218,8 @@ export type ReportAction = { "prepare": string }
   | { "delete": string }
   | { "kick": string }
   | { "suspend": string }
-  | { "close": string };
+  | { "close": string }
+  | { "pass_on": string };
 
 export type ReportRecipients = "moderators" | "administrators" | "both";
 
@@ -1250,6 +1253,10 @@ can_delete: boolean,
 can_kick: boolean,
 /** Whether to offer suspending its author. */
 can_suspend: boolean,
+/** Whether it is the user's own report, which nobody else receives any more. */
+is_returned: boolean,
+/** Whether to offer sending it to the administrators. */
+can_pass_on: boolean,
 /** Why the latest action on it failed. */
 failure: string | null,
 };
@@ -1375,6 +1382,8 @@ name: string,
 text: string,
 /** Why it will not be sent. */
 failure: string | null,
+/** What the user has to do for it to be sent. */
+warning?: string | null,
 };
 
 export type SearchMatch = {

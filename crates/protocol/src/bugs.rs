@@ -439,6 +439,18 @@ mod chosen {
         ArchivedWrites = "archived-writes",
         /// A user is added to a room by someone whom they have blocked.
         BlockerAdded = "blocker-added",
+        /// A report that nobody receives doesn't return to its reporter.
+        ReportStranded = "report-stranded",
+        /// A report of a bot's message reaches the person behind it.
+        BotReportedToItsPerson = "bot-reported-to-its-person",
+        /// A guest's first password ends their scheduled messages.
+        PasswordEndsSchedule = "password-ends-schedule",
+        /// A group conversation's name that lost after a partition can be taken.
+        LostNameIsFree = "lost-name-is-free",
+        /// An app can send a private reply in any room.
+        AppRepliesAnywhere = "app-replies-anywhere",
+        /// A provider's refusal leaves no audit entry.
+        RefusalUnaudited = "refusal-unaudited",
         /// An app can hold a role.
         AppHoldsRole = "app-holds-role",
         /// A newcomer takes the name of a user group.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chatty_protocol::client::Failure;
+use chatty_protocol::features::apps::posting_only;
 use chatty_protocol::features::apps::{
     APPS_SINCE, AppCredentials, AppInfo, AppList, AppSetup, ButtonSource, ChangeApp, ClickButton,
     CreateApp, INTERACTION_MS, InteractionHandled, ListApps, PrivateReply, RemoveApp,
@@ -380,7 +381,10 @@ impl Apps {
 
     pub(crate) fn render(&self, composer: &Composer, conversations: &Conversations) -> AppsState {
         let summary = |app: &AppInfo| {
-            let details = app.details.clone()?;
+            let mut details = app.details.clone()?;
+            // It arrives as a refusal, which older clients show too.
+            let limitation =
+                details.refusal.take_if(|(_, reason)| *reason == String::from(posting_only()));
             Some(AppSummary {
                 account: app.app,
                 name: app.name.clone(),
@@ -392,6 +396,7 @@ impl Apps {
                 is_paused: details.is_paused,
                 is_connected: details.is_connected,
                 missed: details.missed,
+                limitation: limitation.map(|_| translate(&posting_only())),
                 refusal: details.refusal,
             })
         };

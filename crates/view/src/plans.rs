@@ -44,6 +44,9 @@ pub(crate) struct Plans {
     pub(crate) is_wanted: bool,
     /// `None` until a server has listed them.
     scheduled: Option<Vec<Scheduled>>,
+    access_end: Option<plans::AccessEnd>,
+    /// It belongs to the list that follows it.
+    next_access_end: Option<plans::AccessEnd>,
     reminders: Vec<(Identity, ReminderItem)>,
     /// The due reminders of which the user has been told.
     notified: BTreeSet<(Identity, u64)>,
@@ -145,6 +148,8 @@ impl Plans {
             self.on_list(list, preferences, conversations, session);
         } else if let Some(cancellation) = Cancellation::read(update) {
             self.on_cancellation(cancellation.is_confirmed, session);
+        } else if let Some(end) = plans::AccessEnd::read(update) {
+            self.next_access_end = Some(end);
         } else if PlansChanged::read(update).is_some() {
             self.load(session);
         } else {
@@ -216,6 +221,7 @@ impl Plans {
             });
         }
         self.scheduled = Some(list.scheduled);
+        self.access_end = self.next_access_end.take();
         self.check_at = Some(session.now());
         self.handle_timeout(preferences, session);
     }
@@ -349,6 +355,10 @@ impl Plans {
             name: it.name.clone(),
             text: it.content.text.clone(),
             failure: it.failure.map(|reason| translate(&reason.text())),
+            warning: self
+                .access_end
+                .and_then(|end| end.warning(it.message.mid.unix_ms()))
+                .map(|warning| translate(&warning)),
         });
         let drafts = conversations.iter().flat_map(|(conv, conversation)| {
             let threads = conversation

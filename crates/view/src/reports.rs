@@ -37,6 +37,9 @@ pub(crate) struct Reports {
     pub(crate) is_wanted: bool,
     /// `None` until a server has listed them.
     received: Option<Vec<Report>>,
+    returned: Vec<reports::ReportReturned>,
+    /// They belong to the list that follows them.
+    next_returned: Vec<reports::ReportReturned>,
     /// The queue's messages that the user has deleted. They need not be in the room to see that.
     deleted: BTreeSet<Identity>,
     is_loading: bool,
@@ -78,6 +81,9 @@ impl Reports {
             self.deleted
                 .retain(|message| list.reports.iter().any(|report| report.message == *message));
             self.received = Some(list.reports);
+            self.returned = std::mem::take(&mut self.next_returned);
+        } else if let Some(returned) = reports::ReportReturned::read(update) {
+            self.next_returned.push(returned);
         } else if let Some(found) = reports::ReportRecipients::read(update) {
             if self.prepared == Some(found.message) {
                 let known = |choice| {
@@ -148,6 +154,15 @@ impl Reports {
                     NO_CONVERSATION,
                     RequestPurpose::Report(ReportRequest::Handle(message)),
                     &suspend,
+                );
+            }
+            ReportAction::PassOn(link) => {
+                let Some(Report { message, .. }) = self.start_handling(&link) else { return };
+                let purpose = RequestPurpose::Report(ReportRequest::Handle(message));
+                session.request_feature(
+                    NO_CONVERSATION,
+                    purpose,
+                    &reports::PassOnReport::new(message),
                 );
             }
             ReportAction::Close(link) => {
@@ -225,6 +240,7 @@ impl Reports {
                 continue;
             }
             let is_deleted = deleted.contains(message) || messages.deleted().contains(message);
+            let returned = self.returned.iter().find(|returned| returned.message == *message);
             queue.push(ReportedMessage {
                 link,
                 author: user(author),
@@ -235,6 +251,8 @@ impl Reports {
                 can_delete: context.can_delete && !is_deleted,
                 can_kick: context.can_kick,
                 can_suspend: context.can_suspend,
+                is_returned: returned.is_some(),
+                can_pass_on: returned.is_some_and(|returned| returned.can_pass_on),
                 failure: failure
                     .clone()
                     .filter(|(about, _)| about == message)

@@ -117,6 +117,7 @@ impl Explorer {
         self.script(ada, RequestKind::numbered::<SetUserGroup>(), deck, mia)?;
         self.script(pat, RequestKind::numbered::<SendMessage>(), vault, max)?;
         self.each::<ScheduleMessage>(vault, &[max])?;
+        self.each::<ScheduleMessage>(deck, &[gus])?;
         self.each::<SetReminder>(vault, &[max])?;
         self.each::<ReportMessage>(vault, &[max])?;
         self.each::<SendFile>(vault, &[max])?;

@@ -53,6 +53,10 @@ impl Explorer {
         self.story = story;
         self.check_step();
         working.iter().for_each(|(session, holder)| self.check_listed(*session, holder, &working));
+        for (session, holder) in working.iter().filter(|(_, holder)| holder.kind.is_full()) {
+            self.check_returned(*session, holder);
+            self.check_unsent(*session, holder);
+        }
         let is_owner = |it: &&(Session, Holder)| {
             it.1.kind.is_full() && self.knowledge(0).is_owner(it.1.account)
         };
@@ -66,6 +70,9 @@ impl Explorer {
 
         self.purge();
         self.check_erasure(true);
+        if self.dice.one_in(8) {
+            self.check_conversation_names();
+        }
     }
 
     fn wait(&mut self, seconds: u64) {

@@ -222,6 +222,15 @@ impl Draw<'_> {
         nick
     }
 
+    /// A name for something new. It is often one that a user, a group or a room has, so that they collide.
+    pub(super) fn new_name(&mut self, prefix: &str) -> String {
+        if self.one_in(4) {
+            self.among(&[USER_GROUP, "gus", "vault"]).into()
+        } else {
+            format!("{prefix}{}", self.number() % 1000)
+        }
+    }
+
     pub(super) fn whom(&mut self) -> UserRef {
         if self.flip() { UserRef::Account(self.user) } else { UserRef::Nick(self.nick()) }
     }

@@ -171,6 +171,8 @@ pub(super) struct Plan {
     pub(super) by: Holder,
     /// For each server, whether the last check found a reason for it not to send the message.
     pub(super) is_barred: [bool; SERVERS],
+    /// Whether any check found one.
+    pub(super) was_ever_barred: bool,
 }
 
 /// Who may read a text.

@@ -413,9 +413,15 @@ impl Explorer {
                 Place::Room(message.room)
             };
             self.model.canaries.insert(canary, Canary::Scheduled(message, place));
-            self.model
-                .scheduled
-                .push((id, Plan { message, by: by.clone(), is_barred: [false; SERVERS] }));
+            self.model.scheduled.push((
+                id,
+                Plan {
+                    message,
+                    by: by.clone(),
+                    is_barred: [false; SERVERS],
+                    was_ever_barred: false,
+                },
+            ));
         }
         let key = &self.cluster.servers.configs[0].token_key;
         let files = reply.updates::<FileTickets>().flat_map(|it| it.files);

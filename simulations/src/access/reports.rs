@@ -2,8 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use chatty_core::chat::features::moderation::reports::{ListReports, Recipients, Reports};
+use chatty_core::chat::features::moderation::reports::{
+    ListReports, Recipients, ReportReturned, Reports,
+};
 use chatty_core::event::Identity;
+use chatty_core::id::AccountId;
 use chatty_core::id::RoomId;
 
 use super::cluster::{Reply, Session};
@@ -25,6 +28,12 @@ impl Knowledge<'_> {
         let users = self.model.users.iter().map(|(_, (user, _))| RoomId::own(*user));
         let registers = users.flat_map(|own| self.rooms().features(stored::REPORTS, own));
         registers.flat_map(|(_, value, _)| canaries_in(value)).collect()
+    }
+
+    fn reports_by(self, reporter: AccountId) -> Vec<(usize, Identity, Recipients)> {
+        let registers = self.rooms().features(stored::REPORTS, RoomId::own(reporter));
+        let own = BTreeSet::from_iter(registers.flat_map(|(_, value, _)| canaries_in(value)));
+        self.open_reports().filter(|(number, ..)| own.contains(number)).collect()
     }
 
     /// The open reports, with their messages and recipients.
@@ -51,6 +60,21 @@ impl Knowledge<'_> {
 }
 
 impl Draw<'_> {
+    /// A message that the requester has reported. They agree that the administrators see it.
+    pub(super) fn report_to_pass_on(&mut self) -> Option<Identity> {
+        let own = self.knowledge().reports_by(self.me);
+        let Some(&(_, message, _)) = own.first() else { return self.identity() };
+        for (number, _, recipients) in own.into_iter().filter(|(_, about, _)| *about == message) {
+            if recipients == Recipients::Moderators {
+                self.explorer
+                    .model
+                    .canaries
+                    .insert(number, Canary::Report(message, Recipients::Both));
+            }
+        }
+        Some(message)
+    }
+
     /// A message whose reports the request closes: usually one that has some.
     pub(super) fn reported_message(&mut self) -> Option<Identity> {
         let open = Vec::from_iter(self.knowledge().open_reports());
@@ -65,7 +89,9 @@ impl Draw<'_> {
         };
         let spared =
             open.into_iter().filter(|(_, about, recipients)| !may_close(*about, *recipients));
-        let spared = spared.map(|(number, ..)| number).collect();
+        let own = self.knowledge().reports_by(self.me);
+        let spared =
+            spared.filter(|report| !own.contains(report)).map(|(number, ..)| number).collect();
         self.intent.closure = Some(Closure { message, spared });
         Some(message)
     }
@@ -85,7 +111,7 @@ impl Explorer {
                 .find_map(|number| self.model.canaries.get(&number));
             let is_allowed = matches!(reason, Some(Canary::Report(message, recipients))
                 if *message == report.message && self.knowledge(server).may_receive(reader, *message, *recipients));
-            if !is_allowed {
+            if !is_allowed && report.reporter.0 != reader.account {
                 self.report(
                     Rule::Privacy,
                     "a report reached the reported user, or someone without the role",
@@ -93,6 +119,29 @@ impl Explorer {
             }
         }
         reports.into_iter().map(|report| report.message).collect()
+    }
+
+    /// A user's open report must be with someone else who can read it, or back with them.
+    pub(super) fn check_returned(&mut self, session: Session, reporter: &Holder) {
+        let reply = self.ask(session, &ListReports::default());
+        self.check_queue(session.server, reporter, &reply);
+        let known = self.knowledge(session.server);
+        let is_lost = |(_, message, recipients): (usize, Identity, Recipients)| {
+            let mut others = self
+                .model
+                .users
+                .iter()
+                .map(|(_, (user, _))| *user)
+                .filter(|user| *user != reporter.account);
+            let has_reader = others.any(|account| {
+                known.may_receive(&Holder { account, ..reporter.clone() }, message, recipients)
+            });
+            !has_reader
+                && !reply.updates::<ReportReturned>().any(|returned| returned.message == message)
+        };
+        if known.reports_by(reporter.account).into_iter().any(is_lost) {
+            self.report(Rule::State, "nobody has an open report");
+        }
     }
 
     pub(super) fn check_closure(&mut self, session: Session, by: &Holder, closure: &Closure) {

@@ -167,7 +167,7 @@ generators! { d;
         d.is_audited();
         Self::new(d.intent.approval.insert(waiting).code())
     };
-    Full Nothing CreateAppPassword => { d.is_audited(); Self::new(format!("app{}", d.number() % 100)) };
+    Full Nothing CreateAppPassword => { d.is_audited(); Self::new(d.new_name("app")) };
     Stored Nothing AddCertificate => {
         let fingerprint = Fingerprint(seed_bytes(d.number()));
         d.is_audited();
@@ -336,7 +336,7 @@ generators! { d;
     Chat Moderator SetRoomMode => Self { room: d.name(), mode: d.mode() };
     Chat Moderator SetRoomMentions => Self::new(RoomMentionRule::new(d.room, d.flip()));
     Chat Moderator SetArchived => Self::new(d.room, d.one_in(3));
-    Chat Moderator RenameRoom => Self { room: d.room, name: format!("name{}", d.number() % 1000) };
+    Chat Moderator RenameRoom => Self { room: d.room, name: d.new_name("name") };
     Chat RoomRole Keep => {
         let keep = Retention { age_ms: d.among(&[0, 24 * HOUR_MS]), messages: 0 };
         Self { request: d.request, room: d.name(), keep }
@@ -416,7 +416,7 @@ generators! { d;
 
     // Scheduled messages, reminders and polls.
     Lasting Nothing ScheduleMessage => {
-        let at_ms = d.now_ms() + d.among(&[HOUR_MS, 1000, 4000]);
+        let at_ms = d.now_ms() + d.among(&[HOUR_MS / 12, HOUR_MS, 1000, 4000]);
         Self::new(d.target(), d.text(), at_ms, None, false)
     };
     Lasting Nothing CancelScheduled => {
@@ -458,6 +458,10 @@ generators! { d;
         Self::new(message, recipients, d.canary(Canary::Report(message, recipients)))
     };
     Stored Nothing ListReports => Self::default();
+    Stored Nothing PassOnReport => {
+        d.entries = Some(Entries::None);
+        Self::new(d.report_to_pass_on()?)
+    };
     Stored Nothing CloseReports => {
         d.entries = Some(Entries::None);
         Self::new(d.reported_message()?)

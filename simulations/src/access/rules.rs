@@ -548,7 +548,7 @@ impl Explorer {
         for (index, server) in
             (0..self.model.scheduled.len()).flat_map(|it| (0..SERVERS).map(move |n| (it, n)))
         {
-            let (Plan { message, by, is_barred }, known) =
+            let (Plan { message, by, is_barred, .. }, known) =
                 (&self.model.scheduled[index].1, self.knowledge(server));
             let is_outside = known.rooms().name(message.room).is_some()
                 && !known.is_inside(message.room, by.account);
@@ -565,6 +565,7 @@ impl Explorer {
             let is_sent = objection.is_some() && written().any(|event| event.mid == message.mid);
             let (was_barred, is_barred) = (is_barred[server], objection.is_some() && !is_sent);
             self.model.scheduled[index].1.is_barred[server] = is_barred;
+            self.model.scheduled[index].1.was_ever_barred |= objection.is_some();
             self.report_all(objection.filter(|_| was_barred && is_sent));
         }
     }

@@ -1,9 +1,20 @@
 //! Checks the state that requests leave, and what bots do for the people behind them.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use chatty_core::chat::features::Nick;
+use chatty_core::chat::features::room::conversation::OpenGroupConversation;
+use chatty_core::chat::features::room::entry::JoinRoom;
+use chatty_core::chat::features::timeline::plans::{ListPlans, NotSent, Plans};
+use chatty_core::chat::features::user_ref::UserRef;
 use chatty_core::event::Rank;
+use chatty_core::id::RoomId;
 use chatty_core::id::{AccountId, EventId};
 
+use super::cluster::Session;
 use super::draw::USER_GROUP;
+use super::model::{Holder, Kind};
 use super::model::{Inactivity, Knowledge};
 use super::{Explorer, Rule};
 
@@ -40,6 +51,61 @@ impl Explorer {
         if is_ambiguous {
             self.report(Rule::State, "a name means both a user and a group");
         }
+    }
+
+    /// A guest's scheduled message must not fail for their login while they were active.
+    pub(super) fn check_unsent(&mut self, session: Session, author: &Holder) {
+        let plans = self.model.scheduled.iter().map(|(_, plan)| plan);
+        let promised = plans.filter(|plan| {
+            plan.by.account == author.account
+                && plan.by.kind == Kind::Guest
+                && !plan.was_ever_barred
+        });
+        let promised = Vec::from_iter(promised.map(|plan| plan.message));
+        if promised.is_empty() {
+            return;
+        }
+        let reply = self.ask(session, &ListPlans::default());
+        let mut listed = reply.updates::<Plans>().flat_map(|plans| plans.scheduled);
+        if listed.any(|plan| {
+            plan.failure == Some(NotSent::LoggedOut) && promised.contains(&plan.message)
+        }) {
+            self.report(Rule::Promises, "an active user's scheduled message failed");
+        }
+    }
+
+    /// Opens a group conversation under two names during a partition. Neither may lead to another room afterwards.
+    pub(super) fn check_conversation_names(&mut self) -> Option<()> {
+        let mut sessions = BTreeMap::new();
+        for index in 0..self.model.credentials.len() {
+            let Holder { account, kind, .. } = self.credential(index).holder;
+            if kind.is_full()
+                && sessions.len() < 3
+                && !sessions.contains_key(&account)
+                && let Some(session) = self.attach_as(index, sessions.len(), None)
+            {
+                sessions.insert(account, session);
+            }
+        }
+        let room = RoomId::conversation(&sessions.keys().copied().collect());
+        let open =
+            OpenGroupConversation::new(sessions.keys().copied().map(UserRef::Account).collect());
+        let first = *sessions.values().next()?;
+        let last = *sessions.values().nth(2)?;
+        self.cluster.partition(Some(last.server));
+        self.ask(first, &open);
+        let request = self.cluster.request_id();
+        self.cluster.exchange(last, request, &Nick { request, nick: "renamed".into() }.into());
+        self.cluster.advance(Duration::from_secs(3));
+        self.ask(last, &open);
+        let name = self.cluster.rooms(last.server).name(room)?.to_owned();
+        self.cluster.partition(None);
+        self.cluster.advance(Duration::from_secs(3));
+        self.ask(last, &JoinRoom { room: name.clone(), key: String::new(), last: 0 });
+        if self.cluster.rooms(last.server).find(&name).is_some_and(|found| found != room) {
+            self.report(Rule::State, "a private conversation's name leads to a public room");
+        }
+        Some(())
     }
 
     /// Judges the messages that a server has accepted since an event.

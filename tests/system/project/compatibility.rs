@@ -126,6 +126,31 @@ fn format_7_data_opens_complete() {
     assert_every_disk_and_the_backup_open(ReleaseFixture::unreleased("format-7"));
 }
 
+/// Version 0.4.0 recorded this sample.
+#[test]
+fn access_that_a_release_allowed_by_mistake_has_ended() {
+    let cluster = TestCluster::from_fixture(ReleaseFixture::unreleased("unsafe-access"));
+    let _servers = start_a_minute_after_the_recording(&cluster);
+    let dana = cluster.user("dana");
+    let members = dana.ok(&["who", "vault"]);
+    let founders = members.iter().filter(|member| member["rank"] == "founder");
+    assert_eq!(Vec::from_iter(founders.map(|member| &member["nick"])), ["dana"]);
+
+    let app = std::fs::read_to_string(cluster.folder().join("app.json")).unwrap();
+    let token = app.split('"').find(|text| text.starts_with("xoxb-")).unwrap();
+    let header = format!("Authorization: Bearer {token}");
+    let url = format!("{}/api/v1/rooms/vault/messages", cluster.web_address("s1"));
+    let history = http_request("GET", &url, &[&header], b"").text();
+    assert!(history.contains("can only post"), "{history}");
+
+    let people = cluster.user("ann").ok(&["people"]);
+    assert!(
+        people.iter().any(|user| user["nick"].as_str().unwrap().starts_with("on-call")),
+        "{people:?}"
+    );
+    assert!(people.iter().all(|user| user["nick"] != "on-call"), "{people:?}");
+}
+
 fn assert_format_6_opens(sample: ReleaseFixture) {
     let cluster = TestCluster::from_fixture(sample);
     let _servers = start_a_minute_after_the_recording(&cluster);

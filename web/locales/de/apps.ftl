@@ -23,3 +23,4 @@ apps-replace = Token ersetzen
 apps-replace-effect = Die App funktioniert erst wieder, wenn du ihr die neuen Token gibst.
 apps-remove = App entfernen
 apps-remove-effect = Ihre Token werden ungültig und sie verlässt alle Räume. Ihre Nachrichten bleiben.
+apps-only-posts = kann nur schreiben

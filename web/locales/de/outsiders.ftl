@@ -66,3 +66,4 @@ email-unsubscribe-title = Keine E-Mails zu verpassten Nachrichten mehr
 email-unsubscribe = Abbestellen
 email-unsubscribe-done = Du erhältst diese E-Mails nicht mehr. Unter „Mein Konto“ kannst du sie wieder einschalten.
 email-open-chat = Chat öffnen
+external-use-add-people = Für bestehende externe Mitglieder gibt es „Personen hinzufügen“. Auf einem neuen Gerät würde dieser Link sie zu Vollmitgliedern machen.

@@ -21,3 +21,6 @@ report-kick-effect = Die Person kann wieder beitreten, außer der Raum ist priva
 report-close = Meldung schließen
 report-close-question = Diese Meldung schließen?
 report-close-effect = Die Meldung und ihre Kopie der Nachricht werden für alle gelöscht, die sie erhalten haben.
+report-pass-on-hint = Sie kann stattdessen an die Administratoren gehen.
+report-pass-on = An die Administratoren senden
+report-returned = Niemand erhält deine Meldung mehr.

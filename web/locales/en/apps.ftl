@@ -23,3 +23,4 @@ apps-replace = Replace tokens
 apps-replace-effect = The app stops working until you give it the new tokens.
 apps-remove = Remove app
 apps-remove-effect = Its tokens end and it leaves all rooms. Its messages stay.
+apps-only-posts = can only post

@@ -66,3 +66,4 @@ email-unsubscribe-title = Stop emails about missed messages
 email-unsubscribe = Unsubscribe
 email-unsubscribe-done = You won't get these emails any more. You can turn them on again in My account.
 email-open-chat = Open the chat
+external-use-add-people = For someone who is already an external member, use “Add people” instead. On a new device, this link would make them a full member.

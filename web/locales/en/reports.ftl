@@ -21,3 +21,6 @@ report-kick-effect = They can join again, unless the room is private.
 report-close = Close report
 report-close-question = Close this report?
 report-close-effect = The report and its copy of the message are erased for everyone who received it.
+report-pass-on-hint = You can send it to the administrators instead.
+report-pass-on = Send to the administrators
+report-returned = Nobody receives your report any more.

@@ -23,3 +23,4 @@ apps-replace = Reemplazar tokens
 apps-replace-effect = La app dejará de funcionar hasta que le pases los nuevos tokens.
 apps-remove = Eliminar app
 apps-remove-effect = Sus tokens caducan y sale de todas las salas. Sus mensajes se conservan.
+apps-only-posts = solo puede publicar

@@ -66,3 +66,4 @@ email-unsubscribe-title = Dejar de recibir correos sobre mensajes sin leer
 email-unsubscribe = Darme de baja
 email-unsubscribe-done = Ya no recibirás estos correos. Puedes volver a activarlos en Mi cuenta.
 email-open-chat = Abrir el chat
+external-use-add-people = Para quien ya es miembro externo, usa «Añadir personas». En un dispositivo nuevo, este enlace lo convertiría en miembro pleno.

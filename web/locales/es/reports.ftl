@@ -21,3 +21,6 @@ report-kick-effect = Podrá volver a unirse, salvo que la sala sea privada.
 report-close = Cerrar denuncia
 report-close-question = ¿Cerrar esta denuncia?
 report-close-effect = La denuncia y su copia del mensaje se borrarán para todos los que la recibieron.
+report-pass-on-hint = Puedes enviarla a los administradores.
+report-pass-on = Enviar a los administradores
+report-returned = Ya nadie recibe tu denuncia.

@@ -23,3 +23,4 @@ apps-replace = Remplacer les jetons
 apps-replace-effect = L’application cesse de fonctionner jusqu’à ce qu’elle ait les nouveaux jetons.
 apps-remove = Supprimer l’application
 apps-remove-effect = Ses jetons expirent et elle quitte tous les salons. Ses messages restent.
+apps-only-posts = peut seulement publier

@@ -66,3 +66,4 @@ email-unsubscribe-title = Ne plus recevoir d’e-mails sur les messages manqués
 email-unsubscribe = Se désabonner
 email-unsubscribe-done = Vous ne recevrez plus ces e-mails. Vous pouvez les réactiver dans Mon compte.
 email-open-chat = Ouvrir le chat
+external-use-add-people = Pour un membre externe existant, utilisez « Ajouter des personnes ». Sur un nouvel appareil, ce lien en ferait un membre à part entière.

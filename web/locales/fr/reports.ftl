@@ -21,3 +21,6 @@ report-kick-effect = Cette personne pourra revenir, sauf si le salon est privé.
 report-close = Clore le signalement
 report-close-question = Clore ce signalement ?
 report-close-effect = Le signalement et sa copie du message seront effacés pour tous ses destinataires.
+report-pass-on-hint = Vous pouvez l’envoyer aux administrateurs.
+report-pass-on = Envoyer aux administrateurs
+report-returned = Plus personne ne reçoit votre signalement.

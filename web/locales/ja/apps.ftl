@@ -23,3 +23,4 @@ apps-replace = トークンを再発行
 apps-replace-effect = 新しいトークンを設定するまで、アプリは動作しません。
 apps-remove = アプリを削除
 apps-remove-effect = トークンは無効になり、すべてのルームから退出します。メッセージは残ります。
+apps-only-posts = 投稿のみ可能

@@ -54,3 +54,4 @@ email-unsubscribe-title = 未読メッセージのメールを停止
 email-unsubscribe = 配信を停止
 email-unsubscribe-done = このメールは今後届きません。マイアカウントで再びオンにできます。
 email-open-chat = チャットを開く
+external-use-add-people = 既存の外部メンバーには「ユーザーを追加」を使ってください。新しいデバイスでこのリンクを開くと、通常のメンバーになります。

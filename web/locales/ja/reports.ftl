@@ -21,3 +21,6 @@ report-kick-effect = 非公開ルームでなければ、再び参加できま�
 report-close = 報告を終了
 report-close-question = この報告を終了しますか？
 report-close-effect = 報告とメッセージのコピーは、受け取った全員から消去されます。
+report-pass-on-hint = 代わりに管理者に送信できます。
+report-pass-on = 管理者に送信
+report-returned = この報告を受け取る人がいなくなりました。

@@ -5,8 +5,8 @@ use std::time::Duration;
 use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::plans::{
-    CONFIRMATION_PAUSES_MS, CancelScheduled, Cancellation, ListPlans, MessageScheduled, Plans,
-    ScheduleMessage, Scheduled,
+    AccessEnd, CONFIRMATION_PAUSES_MS, CancelScheduled, Cancellation, ListPlans, MessageScheduled,
+    Plans, ScheduleMessage, Scheduled,
 };
 use chatty_protocol::session::Code;
 use chatty_protocol::session::Target;
@@ -44,6 +44,15 @@ impl Chat {
         };
         let answer = answer?.pop();
         Ok(answer.ok_or_else(unexpected_answer)?.message)
+    }
+
+    /// What the user has to do for a message to be sent at this time, if their access ends before it.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn schedule_warning(&self, at_ms: u64) -> Result<Option<String>, Failure> {
+        let end: Option<AccessEnd> = self.query_updates(ListPlans::default()).await?.pop();
+        Ok(end.and_then(|end| end.warning(at_ms)).map(String::from))
     }
 
     /// The user's messages that wait or have failed, earliest first.

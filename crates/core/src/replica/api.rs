@@ -27,7 +27,7 @@ impl Replica {
         let rooms = &self.chat.rooms;
         match rooms.direct_with(room, account) {
             Some(other) => format!("@{}", rooms.display_name(other)),
-            None => rooms.name(room).map_or_else(|| room.to_string(), str::to_owned),
+            None => self.visible_room_name(account, room).unwrap_or_else(|| room.to_string()),
         }
     }
 

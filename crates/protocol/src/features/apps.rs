@@ -3,11 +3,13 @@
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
+use crate::text;
 use crate::types::button::Button;
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid, RoomId, Slot};
 use crate::types::message::{MessageRef, Reply};
 use crate::types::secret::Secret;
+use crate::types::translatable::Text;
 use crate::wire::session::Target;
 
 /// The first version of the client protocol with apps.
@@ -400,4 +402,12 @@ impl AppCredentials {
             self.api_url
         )
     }
+}
+
+/// Why an app can't read.
+pub fn posting_only() -> Text {
+    text!(
+        "app-can-only-post",
+        "this app can only post, because its responsible user was deleted or has to log in again; an administrator can remove it and create it again"
+    )
 }

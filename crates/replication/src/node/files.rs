@@ -89,6 +89,15 @@ pub struct FileTotals {
     pub elsewhere: usize,
 }
 
+/// The number and the declared size of some files.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
+#[non_exhaustive]
+pub struct Usage {
+    pub files: usize,
+    pub bytes: u64,
+}
+
 /// The files of the cluster, as far as this server knows.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct FileLedger {
@@ -98,8 +107,8 @@ pub struct FileLedger {
     by_room: BTreeSet<(RoomId, MessageRef)>,
     /// The live files that are not whole here.
     missing: BTreeSet<FileKey>,
-    /// The number and the bytes of each account's live files, and the bytes of all.
-    usage: BTreeMap<AccountId, (usize, u64)>,
+    /// Each account's live files in each conversation.
+    usage: BTreeMap<(AccountId, RoomId), Usage>,
     total_bytes: u64,
     /// The files in this server's log that are not on disk yet, by sequence number.
     reserved: BTreeMap<u64, (AccountId, u64)>,
@@ -158,14 +167,15 @@ impl FileLedger {
                 self.live.remove(&key)
             }
         };
-        let (count, bytes) = self.usage.entry(message.account).or_default();
+        let Usage { files: count, bytes } =
+            self.usage.entry((message.account, message.room)).or_default();
         *count = *count + usize::from(row.is_some()) - usize::from(old.is_some());
         let (old, new) = (old.map_or(0, |(_, row)| row.bytes), row.map_or(0, |row| row.bytes));
         for sum in [bytes, &mut self.total_bytes] {
             *sum = sum.saturating_add(new).saturating_sub(old);
         }
         if *count == 0 {
-            self.usage.remove(&message.account);
+            self.usage.remove(&(message.account, message.room));
         }
         self.changed(key);
     }
@@ -194,9 +204,8 @@ impl FileLedger {
     /// The declared bytes of an account's files, or of all files.
     #[doc(hidden)]
     pub fn used_bytes(&self, account: Option<AccountId>) -> u64 {
-        let stored = account.map_or(self.total_bytes, |account| {
-            self.usage.get(&account).map_or(0, |(_, bytes)| *bytes)
-        });
+        let stored =
+            account.map_or(self.total_bytes, |account| self.usage_in(account, |_| true).bytes);
         let reserved = self.reserved.values().filter(|(of, _)| account.is_none_or(|it| it == *of));
         reserved.map(|(_, bytes)| *bytes).fold(stored, u64::saturating_add)
     }
@@ -205,7 +214,19 @@ impl FileLedger {
     #[doc(hidden)]
     pub fn count_of(&self, account: AccountId) -> usize {
         let reserved = self.reserved.values().filter(|(of, _)| *of == account).count();
-        self.usage.get(&account).map_or(0, |(count, _)| *count) + reserved
+        self.usage_in(account, |_| true).files + reserved
+    }
+
+    /// An account's stored files in some conversations.
+    #[doc(hidden)]
+    pub fn usage_in(&self, account: AccountId, is_counted: impl Fn(RoomId) -> bool) -> Usage {
+        let mut total = Usage::default();
+        let own = self.usage.range((account, RoomId::new(0))..=(account, RoomId::new(u128::MAX)));
+        for (_, usage) in own.filter(|((_, room), _)| is_counted(*room)) {
+            total.files += usage.files;
+            total.bytes = total.bytes.saturating_add(usage.bytes);
+        }
+        total
     }
 
     /// The messages and events of a conversation's files, newest first.

@@ -67,7 +67,8 @@ impl Conversations {
                     (false, true) => what,
                     (false, false) => format!("{what}: {reason}"),
                 };
-                (cause, advice)
+                // A group conversation has no moderator to ask.
+                (cause, advice.filter(|_| !closed.room.is_conversation()))
             }
             ClosedWhy::Left => (
                 tr!("view-left-elsewhere", "You left on another device"),

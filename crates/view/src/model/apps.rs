@@ -84,6 +84,9 @@ pub struct AppSummary {
     pub missed: u64,
     /// When it was last refused, and why.
     pub refusal: Option<(u64, String)>,
+    /// Why it can only post.
+    #[cfg_attr(feature = "ts", ts(optional = nullable))]
+    pub limitation: Option<String>,
 }
 
 /// Something to do with an app.

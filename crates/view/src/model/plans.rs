@@ -61,6 +61,9 @@ pub struct ScheduledItem {
     pub text: String,
     /// Why it will not be sent.
     pub failure: Option<String>,
+    /// What the user has to do for it to be sent.
+    #[cfg_attr(feature = "ts", ts(optional = nullable))]
+    pub warning: Option<String>,
 }
 
 /// A draft.

@@ -54,6 +54,10 @@ pub struct ReportedMessage {
     pub can_kick: bool,
     /// Whether to offer suspending its author.
     pub can_suspend: bool,
+    /// Whether it is the user's own report, which nobody else receives any more.
+    pub is_returned: bool,
+    /// Whether to offer sending it to the administrators.
+    pub can_pass_on: bool,
     /// Why the latest action on it failed.
     pub failure: Option<String>,
 }
@@ -91,4 +95,6 @@ pub enum ReportAction {
     Suspend(String),
     /// Closes its reports.
     Close(String),
+    /// Sends a returned report to the administrators.
+    PassOn(String),
 }

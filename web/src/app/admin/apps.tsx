@@ -98,9 +98,11 @@ function App({ app, rooms, act }: { app: AppSummary; rooms: ConversationSummary[
   const room = rooms[chosen];
   const state = app.is_paused
     ? t("apps-paused")
-    : app.is_connected
-      ? t("apps-connected")
-      : t("apps-not-connected");
+    : app.limitation
+      ? t("apps-only-posts")
+      : app.is_connected
+        ? t("apps-connected")
+        : t("apps-not-connected");
   return (
     <details>
       <summary>
@@ -110,6 +112,7 @@ function App({ app, rooms, act }: { app: AppSummary; rooms: ConversationSummary[
         <code>{app.commands}</code> <small class={app.is_connected ? undefined : "warning"}>{state}</small>
       </summary>
       <p>{t("apps-responsible", { name: app.responsible })}</p>
+      {app.limitation && <p class="warning">{app.limitation}</p>}
       {refusal && <p>{t("apps-refused", { time: formatDateTime(refusal[0]), error: refusal[1] })}</p>}
       {app.missed > 0 && <p>{t("apps-missed", { count: app.missed })}</p>}
       {room && (

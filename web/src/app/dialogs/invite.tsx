@@ -121,6 +121,11 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
               <small id="external-meaning">
                 {t("external-meaning")} {session.allowsGuests() && t("external-link-needs-closed-chat")}
               </small>
+              {!isExternal && !session.allowsGuests() && (
+                <p>
+                  <small>{t("external-use-add-people")}</small>
+                </p>
+              )}
             </div>
           )}
         </RequestForm>

@@ -171,6 +171,7 @@ export function ScheduledRow({ item, now }: { item: ScheduledItem; now: number }
           <strong>
             <bdi>{usePlace(item)}</bdi>
           </strong>{" "}
+          {failure === null && item.warning && <small class="warning">{item.warning}</small>}
           {failure !== null && (
             <small class="warning">{tx("scheduled-failed", { reason: <bdi>{failure}</bdi> })}</small>
           )}

@@ -21,6 +21,7 @@ export function ScheduledNote({ plans, conversation, now }: Props & { conversati
   const here = plans.scheduled.filter((item) => deepEqual(item.conversation, conversation));
   const failed = here.filter(({ failure }) => failure !== null).length;
   const [next] = here;
+  const warning = here.find((item) => item.failure === null && item.warning)?.warning;
   return (
     <div role="status">
       {next && (
@@ -37,6 +38,7 @@ export function ScheduledNote({ plans, conversation, now }: Props & { conversati
           </span>
         </small>
       )}
+      {warning && <small class="scheduled-note warning">{warning}</small>}
     </div>
   );
 }

@@ -43,7 +43,22 @@ function ReportRow({ item, now }: { item: ReportedMessage; now: number }): JSX.E
           </p>
         </Fragment>
       ))}
+      {item.is_returned && (
+        <p class="warning">
+          {t("report-returned")} {t(item.can_pass_on ? "report-pass-on-hint" : "report-to-nobody")}
+        </p>
+      )}
       <div class="report-actions">
+        {item.can_pass_on && (
+          <ConfirmButton
+            variant="secondary"
+            title={t("report-pass-on")}
+            action={t("report-pass-on")}
+            onConfirm={handle({ pass_on: link })}
+          >
+            {t("report-to-administrators")}
+          </ConfirmButton>
+        )}
         {item.can_open && (
           <button class="secondary" onClick={() => go({ open_message: link })}>
             {t("report-open")}

@@ -6,6 +6,7 @@ use chatty_protocol::features::room::policy::{Door, Writers};
 use super::{AccessLevel, Permission};
 use crate::chat::rooms::Refusal;
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::external::needs_shared_room;
 use crate::text;
 use crate::types::id::{RoomId, Slot};
 use crate::types::translatable::{Arg, Text, ToArg};
@@ -89,6 +90,8 @@ pub(crate) enum Denied {
     LimitedLogin,
     /// It is a group conversation, which has no moderators.
     Equals,
+    /// The user is an external member, and shares no room with someone in this group conversation.
+    CutOff,
 }
 
 /// The refusal for a room that does not exist.
@@ -238,6 +241,7 @@ impl Denied {
                 "{name} is full; try again later, or ask a moderator to add you",
                 name
             ),
+            Self::CutOff => needs_shared_room(),
             Self::Archived => archived_reason(),
             Self::LimitedLogin => limited_login(),
             Self::SteppedDown => {
@@ -262,6 +266,7 @@ impl Denied {
             Self::AddressBanned => Why::AddressBanned,
             Self::BelowLevel(_) | Self::Writers(Writers::Ops) | Self::SteppedDown => Why::OpsOnly,
             Self::Archived
+            | Self::CutOff
             | Self::Equals
             | Self::LimitedLogin
             | Self::Quiet

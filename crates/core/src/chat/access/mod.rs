@@ -211,6 +211,9 @@ pub(crate) fn check_permission(
     uncommitted: Option<Removal>,
     permission: Permission,
 ) -> Result<(), Denied> {
+    if permission != Permission::Find && rooms.is_cut_off(room, by) {
+        return Err(Denied::CutOff);
+    }
     let rules = rules_for(rooms, room, by);
     let removal = match uncommitted {
         Some(removal) if removal.ban.is_some() => Some(removal),
@@ -264,7 +267,7 @@ pub(crate) fn check_permission(
     let is_quiet = members::is_quiet(rooms, room, by) && !is_founder(rooms, room, by);
     let is_person_silenced =
         rooms.person_behind(by).is_some_and(|person| is_silenced(rooms, room, person));
-    if (is_quiet || is_person_silenced || rooms.is_cut_off(room, by)) && !bug!(QuietWrites) {
+    if (is_quiet || is_person_silenced) && !bug!(QuietWrites) {
         return Err(Denied::Quiet);
     }
     let writes = match rules.writers {
@@ -362,7 +365,11 @@ pub(crate) fn removal_of(
             now_ms,
             rooms.person_behind(account).filter(|_| account.is_app())?,
             room,
-        ),
+        )
+        .map(|removal| Removal {
+            reason: "this applies to the app's responsible user".into(),
+            ..removal
+        }),
     }
 }
 

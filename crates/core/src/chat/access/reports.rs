@@ -3,7 +3,9 @@
 use chatty_protocol::features::moderation::reports::Recipients;
 
 use super::{Permission, check_permission, is_public, is_removed};
+use crate::bugs::bug;
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::reports::OpenReport;
 use crate::chat::rooms::reports::Route;
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, RoomId};
@@ -14,7 +16,8 @@ fn is_moderator(rooms: &Rooms, now_ms: u64, user: AccountId, room: RoomId) -> bo
 }
 
 fn is_reported(rooms: &Rooms, user: AccountId, author: AccountId) -> bool {
-    rooms.is_author(user, author) || rooms.person_behind(author) == Some(user)
+    rooms.is_author(user, author)
+        || (rooms.person_behind(author) == Some(user) && !bug!(BotReportedToItsPerson))
 }
 
 /// Whether a user receives a report now. `administers` is whether they act as an administrator.
@@ -30,6 +33,17 @@ pub(crate) fn receives(
     let as_moderator =
         || recipients != Recipients::Administrators && is_moderator(rooms, now_ms, user, room);
     !is_reported(rooms, user, author) && (as_administrator || as_moderator())
+}
+
+/// Whether a report has come back to its reporter, because nobody else receives it any more.
+pub(crate) fn is_returned(rooms: &Rooms, now_ms: u64, report: &OpenReport) -> bool {
+    let mut candidates = rooms.administrators().chain(rooms.members(report.route.room));
+    let has_recipient = candidates.any(|user| {
+        user != report.reporter
+            && receives(rooms, now_ms, user, rooms.can_administer(user), report.route)
+            && !is_removed(rooms, now_ms, user)
+    });
+    !has_recipient && !bug!(ReportStranded)
 }
 
 /// Where a user can send a report, with the default first. Each choice reaches someone else.

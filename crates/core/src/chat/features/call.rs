@@ -35,7 +35,7 @@ fn check_available(context: &RequestContext<'_>) -> Result<(), Refusal> {
 
 impl FeatureHandler for WatchCalls {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::ACCOUNT, Needs::PerRoom(Permission::Watch), Audit::None);
+        Access::new(Scopes::ACCOUNT, Needs::Filtered(Permission::Watch), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::LOOKUP
@@ -113,7 +113,7 @@ impl FeatureHandler for TestCall {
 
 impl FeatureHandler for UpdateCall {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::ACCOUNT, Needs::PerRoom(Permission::Say), Audit::None);
+        Access::new(Scopes::ACCOUNT, Needs::Filtered(Permission::Say), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ

@@ -59,8 +59,10 @@ pub(crate) enum Needs<R> {
     InNamedRoom(Permission, fn(&R) -> &str),
     /// Like `InRoom`, but the two users of a direct conversation have every permission in it.
     InConversation(Permission, fn(&R) -> RoomId),
-    /// Its handler finds the rooms, and checks this in each: a room may not exist yet, or be left out of a list.
-    PerRoom(#[cfg_attr(not(test), expect(dead_code))] Permission),
+    /// Its room may not exist yet, or has to be found first. What its handler calls requires a permit.
+    Permit(#[cfg_attr(not(test), expect(dead_code))] Permission),
+    /// It names no room. It lists or subscribes to what the requester has this permission for.
+    Filtered(#[cfg_attr(not(test), expect(dead_code))] Permission),
     /// It depends on the request. The text is for the manual.
     Rule(
         #[cfg_attr(not(test), expect(dead_code))] &'static str,
@@ -99,7 +101,7 @@ impl<R: FeatureHandler> Handler for R {
 
     fn authorize(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         match R::ACCESS.needs {
-            Needs::Nothing | Needs::Secret | Needs::PerRoom(_) => Ok(()),
+            Needs::Nothing | Needs::Secret | Needs::Permit(_) | Needs::Filtered(_) => Ok(()),
             Needs::Rank(rank) => context.require_rank(rank),
             Needs::InRoom(permission, room) => context.authorize(room(self), permission),
             Needs::InNamedRoom(permission, room) => {

@@ -2,6 +2,7 @@
 //!
 //! - Every attach and file ticket passes [`check_credential`], and so does every session when its account changes.
 //! - Every request passes [`RequestContext::pass_gate`], with what its feature declares: see `declaration.rs`.
+//! - A handler that has to find its rooms first needs a permit for each: see `permit.rs`.
 //! - Pushes, webhooks and links have no session, and ask [`access::check_active`] about their account.
 //!
 //! `tables.rs` describes all of this for `docs/reference/permissions.md`.
@@ -9,11 +10,14 @@
 #![deny(clippy::wildcard_enum_match_arm)]
 
 mod declaration;
+mod permit;
 mod sessions;
 #[cfg(test)]
 mod tables;
 
+pub(crate) use chatty_protocol::features::apps::posting_only;
 pub(crate) use declaration::{Access, Audit, Handler, Needs, Scopes, scopes_of};
+pub(crate) use permit::{Joinable, Readable, Writable};
 
 use crate::bugs::bug;
 use crate::chat::Chat;
@@ -23,13 +27,13 @@ use crate::chat::features::account::reset::logout_reason;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::account_kinds::not_a_person;
 use crate::chat::rooms::account_kinds::{Ability, AccountKind};
 use crate::chat::rooms::ownership::owner;
 use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::token::DeviceScope;
-use crate::types::translatable::Text;
 use crate::wire::session::Why;
 
 /// A role in the chat as a whole. Each has the permissions of the earlier ones.
@@ -185,11 +189,12 @@ impl RequestContext<'_> {
         Err((Why::Forbidden, reason))
     }
 
-    /// Checks that an account can be given a role or a voice.
+    /// Checks that an account is active, and that its kind has an ability.
     pub(crate) fn require_able(&self, user: AccountId, ability: Ability) -> Result<(), Refusal> {
         let kind = self.rooms().account_kind(user);
         let reason = match kind {
             _ if kind.can(ability) => return self.require_present(user),
+            _ if ability == Ability::LogIn => return Err(not_a_person()),
             AccountKind::External => {
                 text!("external-has-no-role", "an external member can't have a role")
             }
@@ -201,14 +206,6 @@ impl RequestContext<'_> {
             }
         };
         Err((Why::Forbidden, reason))
-    }
-
-    /// Checks that a user is an active person.
-    pub(crate) fn require_active(&self, user: AccountId) -> Result<(), Refusal> {
-        if user.is_app() {
-            return Err((Why::Forbidden, text!("app-has-no-role", "an app can't have a role")));
-        }
-        self.require_present(user)
     }
 
     /// Checks that an account was not removed from the chat. Only administrators learn why it was.
@@ -235,11 +232,6 @@ impl RequestContext<'_> {
             || !self.rooms().account_kind(user).can(Ability::BeAddedToRoom)
             || access::is_removed(self.rooms(), self.clock_ms(), user))
     }
-}
-
-/// Why an app can't read.
-pub(crate) fn posting_only() -> Text {
-    "this app can only post, because its responsible user was deleted or has to log in again; an administrator can remove it and create it again".into()
 }
 
 /// The refusal for a credential whose scope a request does not have.

@@ -5,6 +5,7 @@ use chatty_reference::{Table, assert_current};
 use super::{Access, Audit, ChatRank, Needs};
 use crate::chat::access::{self, Inactivity, Scope};
 use crate::chat::features::*;
+use crate::chat::rooms::account_kinds::{Ability, AccountKind};
 
 const SCOPES: [(Scope, &str); 8] = [
     (Scope::Anonymous, "none"),
@@ -28,7 +29,8 @@ fn row<R>(name: &str, access: Access<R>) -> [String; 4] {
         Needs::InRoom(permission, _)
         | Needs::InNamedRoom(permission, _)
         | Needs::InConversation(permission, _)
-        | Needs::PerRoom(permission) => format!("Can {}", permission.description()),
+        | Needs::Permit(permission)
+        | Needs::Filtered(permission) => format!("Can {}", permission.description()),
         Needs::Rule(text, _) => text.into(),
     };
     let (actions, separator) = match access.audit {
@@ -91,4 +93,35 @@ fn reference_lists_what_an_inactive_account_can_do() {
 #[test]
 fn reference_lists_the_permissions_in_a_room() {
     assert_current("permissions.md", "rooms", access::tables());
+}
+
+#[test]
+fn reference_lists_what_each_kind_of_account_can_be() {
+    let mut table = Table::new(&[
+        "Account",
+        "Logs in",
+        "Is added to rooms",
+        "Has a role, or inherits a room",
+        "Has a voice",
+        "Is alerted through a user group",
+    ]);
+    let abilities = [
+        Ability::LogIn,
+        Ability::BeAddedToRoom,
+        Ability::HoldRole,
+        Ability::HaveVoice,
+        Ability::BePaged,
+    ];
+    for (name, kind) in [
+        ("Member", AccountKind::Member),
+        ("External member", AccountKind::External),
+        ("App", AccountKind::App),
+        ("Webhook", AccountKind::Webhook),
+        ("Imported author", AccountKind::Imported),
+    ] {
+        let mut row = vec![name];
+        row.extend(abilities.map(|ability| if kind.can(ability) { "yes" } else { "no" }));
+        table.row(&row);
+    }
+    assert_current("permissions.md", "kinds", table);
 }

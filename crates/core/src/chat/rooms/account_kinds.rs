@@ -1,10 +1,13 @@
 //! What each kind of account can be, and who is behind a bot.
 #![deny(clippy::wildcard_enum_match_arm)]
 
+use super::Refusal;
 use super::Rooms;
 use crate::bugs::bug;
 use crate::chat::registers;
+use crate::text;
 use crate::types::id::AccountId;
+use crate::wire::session::Why;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AccountKind {
@@ -24,14 +27,26 @@ pub(crate) enum Ability {
     BeAddedToRoom,
     /// Through a user group.
     BePaged,
+    /// This includes having a password or a reset link, and claiming an imported author.
+    LogIn,
+}
+
+pub(crate) fn not_a_person() -> Refusal {
+    (
+        Why::Forbidden,
+        text!(
+            "account-is-not-a-person",
+            "nobody logs in to that account; choose a person's account"
+        ),
+    )
 }
 
 impl AccountKind {
     pub(crate) fn can(self, ability: Ability) -> bool {
-        use Ability::{BeAddedToRoom, BePaged, HaveVoice, HoldRole};
+        use Ability::{BeAddedToRoom, BePaged, HaveVoice, HoldRole, LogIn};
         let abilities: &[Ability] = match self {
-            Self::Member => &[HoldRole, HaveVoice, BeAddedToRoom, BePaged],
-            Self::External => &[BeAddedToRoom, BePaged],
+            Self::Member => &[HoldRole, HaveVoice, BeAddedToRoom, BePaged, LogIn],
+            Self::External => &[BeAddedToRoom, BePaged, LogIn],
             Self::App if bug!(AppHoldsRole) => &[HoldRole, HaveVoice, BeAddedToRoom],
             Self::App => &[HaveVoice, BeAddedToRoom],
             Self::Webhook => &[],

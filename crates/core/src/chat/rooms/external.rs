@@ -5,6 +5,7 @@ use chatty_protocol::features::admin::external::External;
 use super::members::has_unused_admission;
 use super::{Refusal, Rooms};
 use crate::bugs::bug;
+use crate::types::translatable::Text;
 
 use crate::chat::registers::{self, EXTERNAL};
 use crate::store::register::RegisterKey;
@@ -54,6 +55,7 @@ impl Rooms {
     pub(crate) fn is_cut_off(&self, room: RoomId, account: AccountId) -> bool {
         room.is_conversation()
             && self.is_external(account)
+            && self.is_member(room, account)
             && self.members(room).any(|other| !self.can_converse(account, other))
     }
 
@@ -95,10 +97,13 @@ impl Rooms {
         if self.can_converse(one, other) {
             return Ok(());
         }
-        let reason = text!(
-            "external-needs-shared-room",
-            "external members can only exchange messages with the people in their rooms"
-        );
-        Err((Why::Forbidden, reason))
+        Err((Why::Forbidden, needs_shared_room()))
     }
+}
+
+pub(crate) fn needs_shared_room() -> Text {
+    text!(
+        "external-needs-shared-room",
+        "external members can only exchange messages with the people in their rooms"
+    )
 }

@@ -61,14 +61,19 @@ impl Rooms {
             && !self.is_external(account)
     }
 
-    /// Who takes over a room from its founder. Moderators come first, then accounts, and among
+    /// Who takes over a room from its founder. Active users come first, then moderators, then accounts, and among
     /// equals the one who joined first.
-    pub(crate) fn next_founder(&self, room: RoomId) -> Option<AccountId> {
+    pub(crate) fn next_founder(
+        &self,
+        room: RoomId,
+        is_inactive: impl Fn(AccountId) -> bool,
+    ) -> Option<AccountId> {
         let founder = self.founder(room)?;
         self.members(room)
             .filter(|member| *member != founder && self.can_hold_role(*member))
             .min_by_key(|member| {
                 (
+                    is_inactive(*member),
                     members::is_quiet(self, room, *member),
                     self.rank(room, *member) < Rank::Op,
                     self.is_visitor(*member),

@@ -20,7 +20,7 @@ pub(crate) mod authors;
 pub(crate) mod bans;
 pub(crate) mod cluster_settings;
 mod deleted_accounts;
-mod external;
+pub(crate) mod external;
 pub(crate) mod identities;
 pub(crate) mod imported;
 pub(crate) mod imported_direct;

@@ -162,7 +162,7 @@ impl Rooms {
         if !founder.is_of_visitor() || self.wanted_nick(founder).is_some() {
             return None;
         }
-        self.next_founder(room)
+        self.next_founder(room, |_| false)
     }
 
     /// The events that other servers need before they show a visitor joining a room.

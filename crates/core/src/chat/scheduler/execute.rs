@@ -3,14 +3,17 @@
 use super::{LATE_MAX_MS, Pass, TURN_MS, WAIT_MAX_MS};
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::access::{Credential, Permission};
+use crate::chat::access::Credential;
 use crate::chat::access::{Scope, check_active};
+use crate::chat::accounts::DeviceAccess;
 use crate::chat::features::Refusal;
 use crate::chat::features::timeline::plans::{NotSent, PlansChanged};
 use crate::chat::features::timeline::previews;
+use crate::chat::gate::Writable;
 use crate::chat::gate::check_credential;
 use crate::chat::notifications::Notifiers;
 use crate::chat::notifications::{activity, push};
+use crate::chat::rooms::logins::Generation;
 use crate::chat::sessions::messages::attention::Draft;
 use crate::node::Node;
 use crate::store::Committed;
@@ -82,11 +85,11 @@ fn handle_due(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled)
         _ if now_ms > message.mid.unix_ms() + LATE_MAX_MS => NotSent::Late,
         Err((Why::NotReady, _)) => return Some(now_ms + TURN_MS),
         Err(_) if !bug!(ScheduledUnchecked) => NotSent::LoggedOut,
-        _ if !can_post(chat, now_ms, plan) && !bug!(ScheduledUnchecked) => NotSent::Refused,
-        _ => match send(chat, node, now, plan) {
-            Ok(()) => return None,
-            Err((Why::Full | Why::Invalid, _)) => NotSent::TooManyMentions,
-            Err(_) => return Some(now_ms + TURN_MS),
+        _ => match permit(chat, now_ms, plan).map(|to| send(chat, node, now, to, plan)) {
+            None => NotSent::Refused,
+            Some(Ok(())) => return None,
+            Some(Err((Why::Full | Why::Invalid, _))) => NotSent::TooManyMentions,
+            Some(Err(_)) => return Some(now_ms + TURN_MS),
         },
     };
     let written = activity::write_flags(
@@ -100,25 +103,29 @@ fn handle_due(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled)
 }
 
 /// A guest's token ends with their first password, but what they scheduled doesn't.
-fn check_author(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> Result<(), Refusal> {
+pub(crate) fn check_author(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> Result<(), Refusal> {
     let account = plan.message.account;
-    match plan.login {
-        None => check_active(&chat.rooms, now_ms, account, Scope::Guest),
-        login => check_credential(&chat.rooms, now_ms, account, Credential::of_ticket(login)),
+    let credential = Credential::of_ticket(plan.login);
+    let is_guests_device = credential.api_token.is_none()
+        && credential.login.is_none_or(|login| {
+            let device = chat.rooms.device(account, login.device);
+            login.password == Generation::default().id
+                && device.is_none_or(|(_, device)| device.access != DeviceAccess::TakenBack)
+        });
+    if is_guests_device && !account.is_of_provider() && !bug!(PasswordEndsSchedule) {
+        check_active(&chat.rooms, now_ms, account, Scope::Guest)
+    } else {
+        check_credential(&chat.rooms, now_ms, account, credential)
     }
 }
 
-fn can_post(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> bool {
+fn permit(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> Option<Writable> {
     let Identity { room, account, .. } = plan.message;
-    match plan.content.to {
-        Some(to) => {
-            !chat.rooms.is_account_deleted(to) && chat.rooms.check_direct(account, to).is_ok()
-        }
-        None => {
-            chat.rooms.name(room).is_some()
-                && chat.check_access(now_ms, account, room, Permission::Say).is_ok()
-        }
-    }
+    let permit = match plan.content.to {
+        Some(to) => chat.permit_direct(account, to).ok(),
+        None => chat.rooms.name(room).and_then(|_| chat.permit_posting(now_ms, account, room).ok()),
+    };
+    permit.or_else(|| Writable::unchecked(room, plan.content.to))
 }
 
 fn body(chat: &Chat, plan: &FoundScheduled) -> Body {
@@ -129,15 +136,22 @@ fn body(chat: &Chat, plan: &FoundScheduled) -> Body {
     }
 }
 
-fn send(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled) -> Result<(), Refusal> {
-    let (Identity { room, account: author, mid }, body) = (plan.message, body(chat, plan));
+fn send(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    to: Writable,
+    plan: &FoundScheduled,
+) -> Result<(), Refusal> {
+    let Identity { account: author, mid, .. } = plan.message;
+    let body = body(chat, plan);
     let mut extras = Extras::new(plan.content.reply, None);
     extras.is_thread_only = plan.content.is_thread_only;
     extras.kind = plan.content.extensions.mark();
     if !extras.is_empty() {
         chat.begin_using_annotations(node, now, author)?;
     }
-    Draft { room, author, body: &body, extras: &extras }.append(chat, node, now, mid)?;
+    Draft { to, author, body: &body, extras: &extras }.append(chat, node, now, mid)?;
     previews::request(chat, node, plan.message, &plan.content.text, mid);
     Ok(())
 }

@@ -240,6 +240,10 @@ impl Sessions {
         self.all.get(&id).map_or(AccountId::new(0), |session| session.account)
     }
 
+    pub(crate) fn has_open(&self, id: SessionId, room: RoomId) -> bool {
+        self.all.get(&id).is_some_and(|session| session.rooms.contains_key(&room))
+    }
+
     /// Opens a room in a session or replaces its state. Returns whether it was newly opened.
     fn open(&mut self, id: SessionId, room: RoomId, view: OpenRoom) -> bool {
         let Some(session) = self.all.get_mut(&id) else { return false };

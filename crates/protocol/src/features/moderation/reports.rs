@@ -135,3 +135,25 @@ pub struct CloseReports {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ReportsChanged {}
+
+/// Precedes [`Reports`] for each of the user's own reports that nobody else receives any more. It is in their queue until they pass it on or close it.
+#[update(145)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct ReportReturned {
+    /// The message.
+    pub message: Identity,
+    /// Whether an administrator could receive it.
+    pub can_pass_on: bool,
+}
+
+/// Sends the user's open report to the administrators instead. It keeps its copy of the message.
+///
+/// - Response: `Done`.
+#[request(228, Changes)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct PassOnReport {
+    /// The message.
+    pub message: Identity,
+}

@@ -3,12 +3,14 @@
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
+use crate::text;
 use crate::types::content::Kind;
 use crate::types::event::Identity;
 use crate::types::extension::Extensions;
 use crate::types::id::Slot;
 use crate::types::message::Reply;
 pub use crate::types::plan::{NotSent, ScheduledMessage};
+use crate::types::translatable::Text;
 use crate::wire::session::{Line, Target};
 
 /// The first version of the client protocol with plans, polls, previews and user groups.
@@ -75,6 +77,36 @@ impl ScheduleMessage {
 pub struct MessageScheduled {
     /// The message that it will be. Its ID holds its time.
     pub message: Identity,
+}
+
+/// Precedes [`MessageScheduled`] and [`Plans`] if the user's access has an end. The times are in Unix milliseconds.
+#[update(146)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct AccessEnd {
+    /// When they have to log in at the sign-on provider again.
+    pub sign_on_ms: Option<u64>,
+    /// An external member's end date.
+    pub membership_ms: Option<u64>,
+}
+
+impl AccessEnd {
+    /// What the author has to do for a message to be sent at this time, if anything.
+    pub fn warning(&self, at_ms: u64) -> Option<Text> {
+        if self.membership_ms.is_some_and(|end_ms| end_ms <= at_ms) {
+            Some(text!(
+                "scheduled-after-end-date",
+                "Your access ends before this message is due. It is sent only if an administrator extends your access."
+            ))
+        } else if self.sign_on_ms.is_some_and(|end_ms| end_ms <= at_ms) {
+            Some(text!(
+                "scheduled-after-sign-on",
+                "Your sign-on expires before this message is due. It is sent only if you have renewed your sign-on by then."
+            ))
+        } else {
+            None
+        }
+    }
 }
 
 /// Cancels a scheduled message or discards one that failed, and deletes any copy that is sent meanwhile. Repeat it to

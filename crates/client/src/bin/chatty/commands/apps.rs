@@ -2,6 +2,7 @@
 
 use chatty_client::sanitize::{one_line, rfc3339};
 use chatty_client::{AppCredentials, AppInfo, AppSetup};
+use chatty_protocol::features::apps::posting_only;
 use clap::Subcommand;
 use serde_json::json;
 
@@ -141,7 +142,11 @@ fn print_app(context: &CommandContext, app: &AppInfo) -> Result<(), Trouble> {
             (details.responsible.as_str().into(), state.into(), details.missed.into());
         parts.extend([state.to_owned(), format!("created by {}", details.responsible)]);
         parts.extend((details.missed > 0).then(|| format!("missed {} events", details.missed)));
-        if let Some((ms, text)) = &details.refusal {
+        let limitation = String::from(posting_only());
+        if details.refusal.as_ref().is_some_and(|(_, text)| *text == limitation) {
+            object["can_only_post"] = true.into();
+            parts.extend((!details.is_paused).then_some(limitation));
+        } else if let Some((ms, text)) = &details.refusal {
             object["refused"] = json!({ "time": rfc3339(*ms), "error": text });
             parts.push(format!("last refused {} ({text})", format_time(*ms)));
         }

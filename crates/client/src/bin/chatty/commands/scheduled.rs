@@ -11,6 +11,7 @@ use crate::args::Answers;
 use crate::args::ExtrasArgs;
 use crate::commands::run::CommandContext;
 use crate::output::clock::format_time;
+use crate::output::printer::note;
 
 use crate::output::printer;
 
@@ -50,6 +51,9 @@ pub async fn schedule(
         When::After(ms) => chat.clock_ms().await?.saturating_add(ms),
     };
     let mid = chat.schedule(to, &text, &extras, at_ms).await?.mid.to_string();
+    if let Ok(Some(warning)) = chat.schedule_warning(at_ms).await {
+        note(&warning);
+    }
     let object = json!({ "type": "scheduled", "mid": mid, "at": rfc3339(at_ms) });
     context.out.print(&object, |_| format!("scheduled for {} as {mid}", format_time(at_ms)))
 }

@@ -8,7 +8,6 @@ pub use chatty_protocol::features::account::push::{
 };
 
 use crate::bugs::bug;
-use crate::chat::access::Permission;
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
@@ -223,9 +222,22 @@ impl FeatureHandler for TestPush {
     }
 }
 
+fn authorize_notify_all(
+    request: &SetNotifyAll,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    if request.to == Switch::On {
+        context.readable(request.room)?;
+    }
+    Ok(())
+}
+
 impl FeatureHandler for SetNotifyAll {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::ACCOUNT, Needs::PerRoom(Permission::Read), Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::Rule("Can read the room, to turn it on", authorize_notify_all),
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         cost::WRITE
@@ -233,9 +245,7 @@ impl FeatureHandler for SetNotifyAll {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let is_on = self.to == Switch::On;
-        if is_on {
-            context.authorize_conversation(self.room, Permission::Read)?;
-        }
+
         let register = registers::notify_all(context.account(), self.room);
         let was_on = notifies_all(context.rooms(), context.account(), self.room);
         if was_on != is_on || !context.is_caught_up() {

@@ -34,6 +34,7 @@ use crate::chat::registers;
 use crate::chat::registers::values::StoredLink;
 use crate::chat::registers::{RESET_CLAIM, RESET_RECORD, Trailing};
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::account_kinds::{Ability, not_a_person};
 use crate::chat::rooms::typed::Written;
 use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::io::PasswordWork;
@@ -80,6 +81,9 @@ impl StoredLink {
             ));
         };
         rooms.require_account(account)?;
+        if !rooms.account_kind(account).can(Ability::LogIn) {
+            return Err(not_a_person());
+        }
         if rooms.is_provider_managed(account) {
             let reason = text!(
                 "reset-user-linked",

@@ -3,6 +3,7 @@
 pub use chatty_protocol::features::admin::external::*;
 
 use super::audit::Draft;
+use crate::chat::rooms::account_kinds::Ability;
 
 use crate::chat::features::invite::{self, InvitationId, Invite};
 use crate::chat::features::{
@@ -142,7 +143,9 @@ impl FeatureHandler for SetExternal {
         }
         let mut draft = Draft::new(AuditAction::MadeFullMember, context.account());
         if let Some(External { ends_ms, .. }) = external {
-            if account == context.account() || account.is_app() {
+            if account == context.account()
+                || !context.rooms().account_kind(account).can(Ability::LogIn)
+            {
                 return Err((
                     Why::Forbidden,
                     text!(

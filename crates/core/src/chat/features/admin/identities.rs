@@ -18,6 +18,7 @@ use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::ASSIGNMENT;
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::account_kinds::Ability;
 use crate::chat::rooms::profiles::ProfileField;
 use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::text;
@@ -126,7 +127,7 @@ impl FeatureHandler for AssignIdentity {
             }
             rooms.require_account(account)?;
             if !is_unchanged {
-                context.require_active(account)?;
+                context.require_able(account, Ability::LogIn)?;
                 check_held_limit(rooms, account)?;
             }
         }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::own::check_buttons;
 use super::*;
+use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::account::api_tokens;
@@ -267,7 +268,10 @@ impl FeatureHandler for ReplyPrivately {
                     request.user,
                     request.room,
                 );
-                if is_answer || request.room == RoomId::direct(app, request.user) {
+                if is_answer
+                    || bug!(AppRepliesAnywhere)
+                    || request.room == RoomId::direct(app, request.user)
+                {
                     return Ok(());
                 }
                 context.authorize(request.room, Permission::React)

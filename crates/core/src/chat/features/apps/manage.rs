@@ -214,7 +214,11 @@ impl FeatureHandler for RemoveApp {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         require(context.rooms(), self.app)?;
-        context.audit(Draft::new(AuditAction::AppRemoved, context.account()).target(self.app));
+        context.audit(
+            Draft::new(AuditAction::AppRemoved, context.account())
+                .target(self.app)
+                .detail(&context.nick_of(self.app)),
+        );
         context.change(registers::account_deletion(self.app), &())?;
         context.rerun_when_settled();
         Ok(())

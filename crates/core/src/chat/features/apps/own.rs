@@ -25,7 +25,7 @@ pub(super) fn check_buttons(buttons: &[Button]) -> Result<(), Refusal> {
 impl FeatureHandler for SendAsApp {
     const ACCESS: Access<Self> = Access::new(
         Scopes::BOT.and(Scope::PostingBot),
-        Needs::PerRoom(Permission::Say),
+        Needs::Permit(Permission::Say),
         Audit::None,
     );
 

@@ -24,7 +24,7 @@ use crate::wire::session::Why;
 impl FeatureHandler for RevokeInvitations {
     const ACCESS: Access<Self> = Access::new(
         Scopes::CHAT,
-        Needs::PerRoom(Permission::LetIn),
+        Needs::Filtered(Permission::LetIn),
         Audit::One(&[AuditAction::InvitationRevoked, AuditAction::AllInvitationsRevoked]),
     );
 

@@ -97,7 +97,7 @@ pub(crate) fn find(
 
 impl FeatureHandler for FindAuthors {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Permit(Permission::Read), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ

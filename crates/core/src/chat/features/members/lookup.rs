@@ -7,6 +7,7 @@ pub use chatty_protocol::features::members::lookup::{
 use crate::chat::access::{Permission, is_public};
 use crate::chat::features::profiles::Viewer;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::gate::Readable;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::modes::privileges;
 use crate::chat::sessions::delivery::lists::ListEntry;
@@ -34,7 +35,7 @@ impl ListEntry for FoundUser {
 
 impl FeatureHandler for FindUsers {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Permit(Permission::Read), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -55,7 +56,10 @@ impl FeatureHandler for FindUsers {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let found = match self {
-            Self::InRoom(room) => in_room(context, room)?,
+            Self::InRoom(room) => {
+                let room = context.room_to_read(room)?;
+                in_room(context, room)
+            }
             Self::Named(nicks) => named(context, nicks)?,
             Self::Matching(pattern) => matching(context, pattern),
             Self::Former(nick) => {
@@ -94,13 +98,13 @@ fn with_rooms(
     FoundUser { user: user(context.chat, account), rooms: rooms.filter_map(entry).collect() }
 }
 
-fn in_room(context: &mut RequestContext<'_>, name: &str) -> Result<Found, Refusal> {
-    let room = context.room_to_read(name)?;
-    Ok(context.pay_list(context.rooms().members(room).count()).then(|| {
+fn in_room(context: &mut RequestContext<'_>, room: Readable) -> Found {
+    let room = room.room();
+    context.pay_list(context.rooms().members(room).count()).then(|| {
         let visible =
             context.rooms().members(room).filter(|member| sees_member(context, room, *member));
         visible.map(|member| with_rooms(context, member, [room].into_iter())).collect()
-    }))
+    })
 }
 
 fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Refusal> {

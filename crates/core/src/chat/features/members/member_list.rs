@@ -15,10 +15,11 @@ use crate::chat::presence::away::AwayStatuses;
 use crate::chat::rooms::Rooms;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::Why;
 
 impl FeatureHandler for WatchMembers {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Permit(Permission::Read), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -29,7 +30,10 @@ impl FeatureHandler for WatchMembers {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.watch(self.room)
+        let Some(room) = context.open_in_session(self.room) else {
+            return Err((Why::Forbidden, "open the room before watching its member list".into()));
+        };
+        context.watch(room)
     }
 }
 
@@ -106,7 +110,11 @@ pub(super) fn participants(
 ) -> BTreeSet<AccountId> {
     let is_watching =
         |user: &AccountId| !rooms.is_member(room, *user) && !rooms.is_account_deleted(*user);
-    rooms.members(room).chain(presence.in_room(room).filter(is_watching)).collect()
+    rooms
+        .members(room)
+        .filter(|member| !rooms.is_cut_off(room, *member))
+        .chain(presence.in_room(room).filter(is_watching))
+        .collect()
 }
 
 fn bounded(count: usize) -> u32 {

@@ -8,10 +8,9 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, 
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, USER_GROUP};
 use crate::chat::rooms::Rooms;
-use crate::chat::sessions::auth::nick_claims::nick_taken;
+use crate::chat::rooms::account_kinds::Ability;
 use crate::chat::sessions::request::write::Author;
 use crate::text;
-use crate::types::attention::RoomMention;
 use crate::types::id::AccountId;
 use crate::wire::session::{Item, Why, validate_nick};
 
@@ -85,9 +84,7 @@ impl FeatureHandler for SetUserGroup {
         if is_new {
             validate_nick(name).map_err(|error| (Why::Invalid, error))?;
             context.chat.require_free_nick(context.node, AccountId::new(0), name)?;
-            if RoomMention::NAMES.iter().any(|(taken, _)| taken.eq_ignore_ascii_case(name)) {
-                return Err(nick_taken(name));
-            }
+
             let full = text!(
                 "limit-user-groups",
                 "this chat has reached the limit of {max} groups; remove one",
@@ -101,6 +98,11 @@ impl FeatureHandler for SetUserGroup {
         };
         let (members, editors) =
             (list(&self.members, MEMBERS_MAX)?, list(&self.editors, EDITORS_MAX)?);
+        for editor in
+            editors.iter().flatten().filter(|editor| context.rooms().is_external(**editor))
+        {
+            context.require_able(*editor, Ability::HoldRole)?;
+        }
         if members.is_some() || editors.is_some() {
             context
                 .audit(Draft::new(AuditAction::UserGroupChanged, context.account()).detail(name));

@@ -4,15 +4,20 @@ pub use chatty_protocol::features::members::who::Who;
 
 use super::member_list::participants;
 use crate::chat::access::Permission;
+use crate::chat::access::Scope;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::Readable;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::event::Rank;
 use crate::wire::session::{Item, NICK_CHARS_MAX, Participant, Participants, id_and_name};
 
 impl FeatureHandler for Who {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::API, Needs::PerRoom(Permission::Read), Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API.and(Scope::PostingBot),
+        Needs::Permit(Permission::Read),
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -31,29 +36,34 @@ impl FeatureHandler for Who {
             return who_is(self, context, nick);
         }
         let room = context.room_to_read(&self.room)?;
-        let entries = context.presence().count_in(room) + context.rooms().members(room).count();
-        if !context.pay_list(entries) {
-            return Ok(());
-        }
-        let rooms = context.rooms();
-        let users: Vec<Participant> = participants(room, rooms, context.presence())
-            .into_iter()
-            .map(|account| Participant {
-                account,
-                nick: context.nick_of(account),
-                rank: rooms.rank(room, account),
-                member: rooms.is_member(room, account),
-                // Clients open a group conversation only to show it, as they do a direct one.
-                servers: context.servers_of(account, (!room.is_conversation()).then_some(room)),
-            })
-            .collect();
-        let name = rooms.name(room).unwrap_or(id_and_name(&self.room).1).to_string();
-        context.answer_list(users, |users, more| {
-            let (request, room) = (self.request, name.clone());
-            Item::Participants(Participants { request, room, people: users, more })
-        });
+        who_is_in(self, context, room);
         Ok(())
     }
+}
+
+fn who_is_in(who: &Who, context: &mut RequestContext<'_>, room: Readable) {
+    let room = room.room();
+    let entries = context.presence().count_in(room) + context.rooms().members(room).count();
+    if !context.pay_list(entries) {
+        return;
+    }
+    let rooms = context.rooms();
+    let users: Vec<Participant> = participants(room, rooms, context.presence())
+        .into_iter()
+        .map(|account| Participant {
+            account,
+            nick: context.nick_of(account),
+            rank: rooms.rank(room, account),
+            member: rooms.is_member(room, account),
+            // Clients open a group conversation only to show it, as they do a direct one.
+            servers: context.servers_of(account, (!room.is_conversation()).then_some(room)),
+        })
+        .collect();
+    let name = rooms.name(room).unwrap_or(id_and_name(&who.room).1).to_string();
+    context.answer_list(users, |users, more| {
+        let (request, room) = (who.request, name.clone());
+        Item::Participants(Participants { request, room, people: users, more })
+    });
 }
 
 /// Looks up a name's current holder or an account's current name, since names change hands.

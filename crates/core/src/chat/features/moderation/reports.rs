@@ -3,7 +3,7 @@
 pub use chatty_protocol::features::moderation::reports::*;
 
 use super::kick::check_kickable;
-use crate::chat::access::reports::{choices, receives};
+use crate::chat::access::reports::{choices, is_returned, receives};
 use crate::chat::access::{Permission, is_removed};
 use crate::chat::features::timeline::annotations::{authorize_deletion, find};
 use crate::chat::features::{
@@ -81,6 +81,14 @@ fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
     })
 }
 
+fn recipients_changed() -> Refusal {
+    let reason = text!(
+        "report-recipients-changed",
+        "the report can't go to those people; check who will receive it"
+    );
+    (Why::Conflict, reason)
+}
+
 impl FeatureHandler for ReportMessage {
     const ACCESS: Access<Self> = Access::new(
         Scopes::ACCOUNT,
@@ -106,11 +114,7 @@ impl FeatureHandler for ReportMessage {
         }
         let Some(choices) = find_choices(context, self.message)? else { return Ok(()) };
         if !choices.contains(&self.recipients) {
-            let reason = text!(
-                "report-recipients-changed",
-                "the report can't go to those people; check who will receive it"
-            );
-            return Err((Why::Conflict, reason));
+            return Err(recipients_changed());
         }
         let register = registers::report(context.account(), free_subkey(context)?);
         let MessageLookup::Found(event) = context.lookup.clone() else { return Ok(()) };
@@ -130,12 +134,23 @@ const fn message_of(report: &OpenReport) -> Identity {
     Identity { room: report.route.room, account: report.route.author, mid: report.message }
 }
 
+fn is_returned_to_requester(context: &RequestContext<'_>, report: &OpenReport) -> bool {
+    report.reporter == context.account() && is_returned(context.rooms(), context.clock_ms(), report)
+}
+
+fn can_pass_on(context: &RequestContext<'_>, message: Identity) -> bool {
+    choices(context.rooms(), context.clock_ms(), context.account(), message)
+        .contains(&Recipients::Administrators)
+}
+
 /// The requester's queue, oldest first.
 fn received(context: &RequestContext<'_>) -> Vec<OpenReport> {
     let (rooms, now_ms, user) = (context.rooms(), context.clock_ms(), context.account());
     let administers = context.chat_rank() >= ChatRank::Administrator;
     let mut reports = Vec::from_iter(rooms.open_reports().filter(|report| {
-        !report.is_expired(now_ms) && receives(rooms, now_ms, user, administers, report.route)
+        !report.is_expired(now_ms)
+            && (receives(rooms, now_ms, user, administers, report.route)
+                || is_returned_to_requester(context, report))
     }));
     reports.sort_by_key(|report| report.at_ms);
     reports
@@ -193,6 +208,15 @@ impl FeatureHandler for ListReports {
                 bytes <= PAGE_BYTES_MAX
             });
         let reports = Reports::new(page.collect());
+        for report in queue
+            .iter()
+            .filter(|report| is_returned_to_requester(context, report))
+            .collect::<Vec<_>>()
+        {
+            let message = message_of(report);
+            let returned = ReportReturned::new(message, can_pass_on(context, message));
+            context.answer(Item::Fact(returned.to_fact()));
+        }
         context.answer(Item::Fact(reports.to_fact()));
         context.done();
         Ok(())
@@ -225,6 +249,39 @@ impl FeatureHandler for CloseReports {
                 by,
                 registers::report(report.reporter, report.subkey),
                 &(report.route, None),
+            )?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for PassOnReport {
+    // It acts only on the requester's own reports.
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let own = Vec::from_iter(context.rooms().open_reports().filter(|report| {
+            report.reporter == context.account() && message_of(report) == self.message
+        }));
+        if own.is_empty() || !can_pass_on(context, self.message) {
+            return Err(recipients_changed());
+        }
+        for report in own {
+            let Some(Evidence { reason, text, access }) = context.rooms().evidence(&report) else {
+                continue;
+            };
+            let reason = reason.to_owned();
+            let text = text.to_owned();
+            let evidence = Evidence { reason: &reason, text: &text, access };
+            let route = Route { recipients: Recipients::Administrators, ..report.route };
+            context.change(
+                registers::report(report.reporter, report.subkey),
+                &(route, Some((report.message, evidence))),
             )?;
         }
         context.done();

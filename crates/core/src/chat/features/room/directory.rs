@@ -16,7 +16,7 @@ const MARKED_MAX: usize = 500;
 
 impl FeatureHandler for ListRooms {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::API, Needs::PerRoom(Permission::Find), Audit::None);
+        Access::new(Scopes::API, Needs::Filtered(Permission::Find), Audit::None);
 
     fn cost(&self) -> u64 {
         2 * cost::READ
@@ -37,7 +37,7 @@ impl FeatureHandler for ListRooms {
 
 impl FeatureHandler for ListAllRooms {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Find), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Filtered(Permission::Find), Audit::None);
 
     fn cost(&self) -> u64 {
         2 * cost::READ

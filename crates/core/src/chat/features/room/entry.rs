@@ -38,7 +38,7 @@ fn as_open(join: &JoinRoom, context: &RequestContext<'_>) -> Open {
 
 impl FeatureHandler for JoinRoom {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Join), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Permit(Permission::Join), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -187,7 +187,7 @@ pub(crate) fn announce(
 
 impl FeatureHandler for ListInvitedRooms {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Join), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Filtered(Permission::Join), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ

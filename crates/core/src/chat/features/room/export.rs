@@ -43,7 +43,7 @@ impl ListEntry for (AccountId, String) {
 impl FeatureHandler for NextExportStep {
     const ACCESS: Access<Self> = Access::new(
         Scopes::CHAT,
-        Needs::PerRoom(Permission::Read),
+        Needs::Filtered(Permission::Read),
         Audit::One(&[AuditAction::ExportStarted]),
     );
 

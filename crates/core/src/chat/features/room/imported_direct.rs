@@ -9,6 +9,7 @@ pub use chatty_protocol::features::room::imported_direct::{
 use crate::chat::access::Permission;
 use crate::chat::features::timeline::read_messages::check_selection;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::Readable;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::imported_direct::{earlier_rooms, is_direct, is_marked, peer};
@@ -34,7 +35,7 @@ pub(crate) fn imported_direct(
 
 impl FeatureHandler for ReadDirectHistory {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Permit(Permission::Read), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -46,18 +47,16 @@ impl FeatureHandler for ReadDirectHistory {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_selection(&self.selection)?;
-        let room = RoomId::direct(context.account(), self.peer);
-        let earlier = readable_history(context, room);
+        let room = context.direct_to_read(self.peer);
+        let earlier = readable_history(context, room.room());
         context.read_merged(room, earlier, self.selection.clone());
         Ok(())
     }
 }
 
 /// The imported rooms that belong to one of the requester's direct conversations. Any other room has none.
-pub(crate) fn readable_history(context: &RequestContext<'_>, direct: RoomId) -> Vec<RoomId> {
-    let (account, now_ms) = (context.account(), context.clock_ms());
-    let earlier = earlier_rooms(context.rooms(), account, direct);
-    earlier.filter(|room| context.chat.access().may_read(now_ms, account, *room)).collect()
+pub(crate) fn readable_history(context: &RequestContext<'_>, direct: RoomId) -> Vec<Readable> {
+    context.only_readable(earlier_rooms(context.rooms(), context.account(), direct))
 }
 
 /// Tells the members of a room that it is a direct conversation, in which every message notifies them.

@@ -27,8 +27,11 @@ pub(crate) use set::{changed, resume_moderating};
 const LISTED_USERS_MAX: usize = 500;
 
 impl FeatureHandler for GetRoomModes {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InNamedRoom(Permission::Find, |request| &request.0),
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         cost::READ

@@ -201,7 +201,7 @@ impl FeatureHandler for MakeRoom {
 impl FeatureHandler for FindRoom {
     const ACCESS: Access<Self> = Access::new(
         Scopes::API.and(Scope::PostingBot),
-        Needs::PerRoom(Permission::Find),
+        Needs::InNamedRoom(Permission::Find, |request| &request.name),
         Audit::None,
     );
 

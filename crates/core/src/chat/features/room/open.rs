@@ -36,7 +36,7 @@ pub(super) fn open_with_key(
 
 impl FeatureHandler for Open {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::API, Needs::PerRoom(Permission::Join), Audit::None);
+        Access::new(Scopes::API, Needs::Permit(Permission::Join), Audit::None);
 
     fn cost(&self) -> u64 {
         match self.mode {

@@ -6,6 +6,7 @@ use crate::chat::access::Permission;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
+use crate::chat::gate::Writable;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::store::register::RegisterKey;
 use crate::types::event;
@@ -28,18 +29,32 @@ impl FeatureHandler for TopicLine {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = context.readable(self.room)?;
         match context.rooms().winner(&RegisterKey::Topic(self.room)) {
             // It is not a message, so it is in no timeline.
-            Some(set) => context.read_event(self.room, set),
-            None => context.read_entries(self.room, Vec::new()),
+            Some(set) => context.read_event(room, set),
+            None => context.read_entries(room, Vec::new()),
         }
         Ok(())
     }
 }
 
+fn set_topic(
+    context: &mut RequestContext<'_>,
+    permit: Writable,
+    text: &str,
+) -> Result<(), Refusal> {
+    let room = permit.room();
+    if context.rooms().topic(room) == text && context.is_caught_up() {
+        return Ok(());
+    }
+    let body = Body::Topic(event::Topic { nick: context.nick(), text: text.to_owned() });
+    context.write(RegisterKey::Topic(room), room, &body)
+}
+
 impl FeatureHandler for Topic {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::SetTopic), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Permit(Permission::SetTopic), Audit::None);
 
     fn cost(&self) -> u64 {
         if self.text.is_some() { cost::WRITE } else { cost::LOOKUP }
@@ -53,11 +68,8 @@ impl FeatureHandler for Topic {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.authorize_named(&self.room, Permission::Read)?;
         if let Some(text) = &self.text {
-            context.authorize_named(&self.room, Permission::SetTopic)?;
-            if context.rooms().topic(room) != text || !context.is_caught_up() {
-                let body = Body::Topic(event::Topic { nick: context.nick(), text: text.clone() });
-                context.write(RegisterKey::Topic(room), room, &body)?;
-            }
+            let permit = context.room_to_write(&self.room, Permission::SetTopic)?;
+            set_topic(context, permit, text)?;
         }
         let now = context.rooms().topic(room);
         let topic = self.text.as_deref().unwrap_or(now).to_string();

@@ -16,7 +16,7 @@ pub use crate::store::activity::{ActivityFilter, ActivityKind};
 
 impl FeatureHandler for WatchActivity {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Filtered(Permission::Read), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -30,7 +30,7 @@ impl FeatureHandler for WatchActivity {
 
 impl FeatureHandler for ListActivity {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::API, Needs::PerRoom(Permission::Read), Audit::None);
+        Access::new(Scopes::API, Needs::Filtered(Permission::Read), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -47,8 +47,11 @@ impl FeatureHandler for ListActivity {
 }
 
 impl FeatureHandler for GetThreads {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InConversation(Permission::Read, |request| request.room),
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         cost::READ

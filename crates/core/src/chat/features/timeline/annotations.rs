@@ -155,9 +155,27 @@ impl FeatureHandler for DeleteMessage {
     }
 }
 
+fn authorize_reaction(request: &React, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    let room = request.message.room;
+    // A recipient who can read an urgent message can acknowledge it.
+    if request.add
+        && bare(&request.emoji) == ACKNOWLEDGEMENT
+        && context.authorize(room, Permission::Read).is_ok()
+    {
+        return Ok(());
+    }
+    context.authorize_conversation(room, Permission::React)
+}
+
 impl FeatureHandler for React {
-    const ACCESS: Access<Self> =
-        Access::new(Scopes::API, Needs::PerRoom(Permission::React), Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API,
+        Needs::Rule(
+            "Can react, or can read an urgent message to acknowledge it",
+            authorize_reaction,
+        ),
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -172,12 +190,7 @@ impl FeatureHandler for React {
         let (room, account) = (self.message.room, context.account());
         let is_check_mark = bare(&self.emoji) == ACKNOWLEDGEMENT;
         let permitted = context.authorize_conversation(room, Permission::React);
-        // A recipient who can read an urgent message can acknowledge it.
-        if permitted.is_err()
-            && !(is_check_mark && self.add && context.authorize(room, Permission::Read).is_ok())
-        {
-            return permitted;
-        }
+
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         if permitted.is_ok() {
             super::polls::renew_closing(context, self.message, &details)?;

@@ -13,7 +13,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 
 impl FeatureHandler for FollowAccount {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Filtered(Permission::Read), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ

@@ -7,6 +7,7 @@ use crate::chat::access::Permission;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::room::imported_direct::readable_history;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::gate::Readable;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::store::is_before_cutoff;
 use crate::wire::session::Item;
@@ -14,9 +15,17 @@ use crate::wire::session::Item;
 /// The maximum number of files examined for one response.
 const SCANNED_MAX: usize = 1000;
 
+fn authorize(request: &ListFiles, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    // With imported history, it is the requester's direct conversation, even before its first message.
+    if readable_history(context, request.room).is_empty() {
+        context.authorize_conversation(request.room, Permission::Download)?;
+    }
+    Ok(())
+}
+
 impl FeatureHandler for ListFiles {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Download), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Rule("Can download files", authorize), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -24,18 +33,17 @@ impl FeatureHandler for ListFiles {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let earlier = readable_history(context, self.room);
-        // With imported history, it is the requester's direct conversation, even before its first message.
-        if earlier.is_empty() {
-            context.authorize_conversation(self.room, Permission::Download)?;
-        }
+
         let broadcast = &context.node.broadcast;
         let shown = context.chat.withheld.shown(broadcast.durable());
         let rooms = context.rooms();
-        let mut lists = Vec::from_iter(earlier.into_iter().chain([self.room]).map(|room| {
-            let cutoff_ms = rooms.cutoff_ms(room);
-            let files = broadcast.files.newest_in(room, self.before);
-            files.take_while(move |(it, _)| !is_before_cutoff(it.mid, cutoff_ms)).peekable()
-        }));
+        let mut lists = Vec::from_iter(
+            earlier.into_iter().map(Readable::room).chain([self.room]).map(|room| {
+                let cutoff_ms = rooms.cutoff_ms(room);
+                let files = broadcast.files.newest_in(room, self.before);
+                files.take_while(move |(it, _)| !is_before_cutoff(it.mid, cutoff_ms)).peekable()
+            }),
+        );
         let mut files = std::iter::from_fn(move || {
             let heads = lists.iter_mut().filter_map(|list| Some((list.peek()?.0, list)));
             heads.max_by_key(|(message, _)| *message)?.1.next()

@@ -12,12 +12,14 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextF
 use crate::chat::gate::{Access, Audit, Needs, Scopes, check_credential};
 use crate::chat::{Chat, access};
 use crate::node::Node;
+use crate::node::files::Usage;
 use crate::text;
 use crate::types::event::Msg;
 use crate::types::file::{Attachment, FileState};
 use crate::types::file_ticket::{Bearer, FileTicket};
 use crate::types::id::AccountId;
 use crate::types::message::{Extras, MessageRef};
+use crate::types::time::Now;
 use crate::types::translatable::Arg;
 use crate::wire::session::{Item, Line, ServerState, Why};
 use crate::wire::transfer::{RefusalCode, TransferRefusal};
@@ -38,7 +40,7 @@ pub(super) fn check_attachment(file: &Attachment, text: &str) -> Result<(), Refu
 
 impl FeatureHandler for SendFile {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::API, Needs::PerRoom(Permission::Say), Audit::None);
+        Access::new(Scopes::API, Needs::Permit(Permission::Say), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::WRITE
@@ -66,7 +68,8 @@ impl FeatureHandler for CheckUpload {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let checked = check_limits(context.node, context.account(), self.size, self.size);
+        let stranded = stranded(context.chat, context.node, context.now, context.account());
+        let checked = check_limits(context.node, context.account(), stranded, self.size, self.size);
         checked.map_err(|(code, reason)| {
             // This code makes the client try the other servers.
             let may_fit_elsewhere =
@@ -78,19 +81,29 @@ impl FeatureHandler for CheckUpload {
     }
 }
 
+/// An account's files that it can't delete, because it can no longer read their rooms.
+pub(crate) fn stranded(chat: &Chat, node: &Node, now: Now, account: AccountId) -> Usage {
+    let now_ms = node.clock.client_time_ms(now);
+    node.broadcast.files.usage_in(account, |room| !chat.access().may_read(now_ms, account, room))
+}
+
 /// Checks that an account may add a file of this size, which takes `bytes` with its thumbnail.
 pub(crate) fn check_limits(
     node: &Node,
     account: AccountId,
+    stranded: Usage,
     size: u64,
     bytes: u64,
 ) -> Result<(), Refusal> {
     let (limits, ledger) = (&node.config.limits, &node.broadcast.files);
     let left = |limit: u64, of| limit.saturating_sub(ledger.used_bytes(of));
     let (own, all) = (limits.account_file_bytes, limits.cluster_file_bytes);
-    let (own_left, all_left) = (left(own, Some(account)), left(all, None));
+    // Stranded files have a quota of their own. Without one, leaving rooms would let one account fill the cluster.
+    let own_left = left(own.saturating_add(stranded.bytes.min(own)), Some(account));
+    let all_left = left(all, None);
     let files_max = node.files_limit();
     let own_files_max = files_max.div_ceil(FILE_SHARES);
+    let own_files = ledger.count_of(account).saturating_sub(stranded.files.min(own_files_max));
     let problem = if bug!(FileLimitsIgnored) {
         return Ok(());
     } else if limits.file_bytes == 0 {
@@ -104,6 +117,13 @@ pub(crate) fn check_limits(
             "the file is {size}, but the limit is {limit}; the server operator can raise the limit",
             size = Arg::Bytes(size),
             limit = Arg::Bytes(limits.file_bytes)
+        )
+    } else if (bytes > own_left && stranded.bytes > own)
+        || (own_files >= own_files_max && stranded.files > own_files_max)
+    {
+        text!(
+            "file-account-stranded",
+            "your files in rooms that you have left fill your storage; ask their moderators to delete some"
         )
     } else if bytes > own_left {
         let [size, left, limit] = [size, own_left, own].map(Arg::Bytes);
@@ -130,7 +150,7 @@ pub(crate) fn check_limits(
             size = Arg::Bytes(size),
             max = files_max
         )
-    } else if ledger.count_of(account) >= own_files_max && !account.is_imported() {
+    } else if own_files >= own_files_max && !account.is_imported() {
         text!(
             "limit-own-files",
             "your account has reached the limit of {max} files; delete some first",

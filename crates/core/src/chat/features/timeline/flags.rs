@@ -6,12 +6,17 @@ pub use chatty_protocol::features::timeline::flags::{
     CHANGES_MAX, FlagChange, MarkAllRead, MarkPosition, SetFlags,
 };
 
+use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::activity::requests;
 
 impl FeatureHandler for SetFlags {
-    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API,
+        Needs::InConversation(Permission::Read, |request| request.room),
+        Audit::None,
+    );
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -27,7 +32,8 @@ impl FeatureHandler for SetFlags {
 }
 
 impl FeatureHandler for MarkAllRead {
-    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
+    const ACCESS: Access<Self> =
+        Access::new(Scopes::API, Needs::Permit(Permission::Read), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::WRITE

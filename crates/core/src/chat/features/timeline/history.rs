@@ -5,13 +5,12 @@ pub use chatty_protocol::features::timeline::history::History;
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::types::id::RoomId;
 use crate::types::time::Key;
 use crate::wire::session::{PAGE_LINES_MAX, Target};
 
 impl FeatureHandler for History {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::API, Needs::PerRoom(Permission::Read), Audit::None);
+        Access::new(Scopes::API, Needs::Permit(Permission::Read), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -31,8 +30,8 @@ impl FeatureHandler for History {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = match &self.of {
             Target::Room(name) => context.room_to_read(name)?,
-            Target::Nick(nick) => RoomId::direct(context.account(), context.account_named(nick)?),
-            Target::Account(other) => RoomId::direct(context.account(), *other),
+            Target::Nick(nick) => context.direct_to_read(context.account_named(nick)?),
+            Target::Account(other) => context.direct_to_read(*other),
         };
         let limit = self.limit.clamp(1, PAGE_LINES_MAX) as usize;
         context.read_page(room, self.before.unwrap_or(Key::MAX), limit);

@@ -8,7 +8,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 
 impl FeatureHandler for ReadLatest {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Read), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Filtered(Permission::Read), Audit::None);
 
     fn cost(&self) -> u64 {
         // It scans as much as an attach that looks for unread direct messages.

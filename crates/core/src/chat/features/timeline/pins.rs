@@ -115,7 +115,7 @@ impl FeatureHandler for ListPins {
             return Ok(());
         }
         let messages = pinned(context.rooms(), self.room).collect();
-        context.read_entries(self.room, messages);
+        context.read_entries(context.readable(self.room)?, messages);
         Ok(())
     }
 }

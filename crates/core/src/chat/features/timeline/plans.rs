@@ -7,9 +7,11 @@ use super::replies::message_texts;
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
+use crate::chat::features::account::provider::expiry::renew_by_ms;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::activity::{self, requests::can_show};
+use crate::chat::scheduler::execute::check_author;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::store::Query;
@@ -21,7 +23,7 @@ use crate::types::extension::Extensions;
 use crate::types::flag::Flag;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::{first_sixteen, to_bytes};
-use crate::wire::session::{Item, Target, Why, validate_text};
+use crate::wire::session::{Item, Why, validate_text};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -55,6 +57,15 @@ fn check_time(context: &RequestContext<'_>, at_ms: u64) -> Result<(), Refusal> {
     }
 }
 
+/// Lets the client warn of messages that are due after their author's access has ended.
+fn announce_access_end(context: &mut RequestContext<'_>) {
+    let sign_on_ms = renew_by_ms(context.rooms(), context.account());
+    let membership_ms = context.rooms().external(context.account()).and_then(|terms| terms.ends_ms);
+    if sign_on_ms.or(membership_ms).is_some() {
+        context.answer(Item::Fact(AccessEnd::new(sign_on_ms, membership_ms).to_fact()));
+    }
+}
+
 /// Writes a flag as the request's change, and responds once the linked servers have it.
 fn write(context: &mut RequestContext<'_>, room: RoomId, change: &Change) -> Result<(), Refusal> {
     let (account, mid) = (context.account(), context.mid.unwrap_or_default());
@@ -83,28 +94,19 @@ fn resolve(
     context: &mut RequestContext<'_>,
 ) -> Result<(Identity, Option<AccountId>), Refusal> {
     let account = context.account();
-    let (room, to) = match &request.to {
-        Target::Room(room) => (context.authorize_named(room, Permission::Say)?, None),
-        Target::Nick(nick) => {
-            context.account_named(nick).map(|to| (RoomId::direct(account, to), Some(to)))?
-        }
-        Target::Account(to) if context.rooms().wanted_nick(*to).is_some() => {
-            (RoomId::direct(account, *to), Some(*to))
-        }
-        Target::Account(_) => {
-            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
-        }
-    };
-    to.map_or(Ok(()), |to| context.rooms().check_direct(account, to))?;
+    let permit = context.writable(&request.to)?;
     // Without the request's time, which an idempotency key doesn't fix.
     let random =
         first_sixteen(&blake3::hash(&to_bytes(&(context.mid.unwrap_or_default().bits() << 48))));
-    Ok((Identity { room, account, mid: Mid::scheduled(request.at_ms, random) }, to))
+    Ok((
+        Identity { room: permit.room(), account, mid: Mid::scheduled(request.at_ms, random) },
+        permit.recipient(),
+    ))
 }
 
 impl FeatureHandler for ScheduleMessage {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::LASTING, Needs::PerRoom(Permission::Say), Audit::None);
+        Access::new(Scopes::LASTING, Needs::Permit(Permission::Say), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::WRITE
@@ -159,6 +161,7 @@ impl FeatureHandler for ScheduleMessage {
                 "that ID was already used for another message or time".into(),
             ));
         }
+        announce_access_end(context);
         context.answer(Item::Fact(MessageScheduled::new(message).to_fact()));
         context.done();
         Ok(())
@@ -285,7 +288,11 @@ impl FeatureHandler for ListPlans {
                 .ok()
                 .filter(|_| context.chat.access().may_read(now_ms, account, plan.message.room));
             let name = plan.content.to.map(|to| context.nick_of(to)).or(room).unwrap_or_default();
-            plans.scheduled.push(Scheduled::new(plan.message, name, plan.content, plan.failure));
+            // Its author learns this before it is due, while they can still schedule it again.
+            let has_lost_login =
+                matches!(check_author(context.chat, now_ms, &plan), Err((Why::BadToken, _)));
+            let failure = plan.failure.or(has_lost_login.then_some(NotSent::LoggedOut));
+            plans.scheduled.push(Scheduled::new(plan.message, name, plan.content, failure));
         }
         for (position, _, message) in found.reminders {
             if !context.chat.access().may_read(now_ms, account, message.room) {
@@ -309,6 +316,7 @@ impl FeatureHandler for ListPlans {
         }
         let lines = Vec::from_iter(plans.reminders.iter().map(|reminder| reminder.line.clone()));
         context.chat.cover_with_token(context.node, context.id, &lines);
+        announce_access_end(context);
         context.answer(Item::Fact(plans.to_fact()));
         context.done();
         Ok(())

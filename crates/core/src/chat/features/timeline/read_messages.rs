@@ -27,7 +27,7 @@ impl FeatureHandler for ReadMessages {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_selection(&self.selection)?;
-        context.read_selection(self.room, self.selection.clone());
+        context.read_selection(context.readable(self.room)?, self.selection.clone());
         Ok(())
     }
 }

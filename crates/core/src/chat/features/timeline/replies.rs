@@ -14,7 +14,7 @@ use crate::wire::session::{Level, Request, Send, Target};
 impl FeatureHandler for SendReply {
     const ACCESS: Access<Self> = Access::new(
         Scopes::API.and(Scope::PostingBot),
-        Needs::PerRoom(Permission::Say),
+        Needs::Permit(Permission::Say),
         Audit::None,
     );
 

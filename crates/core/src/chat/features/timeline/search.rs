@@ -12,7 +12,7 @@ use crate::wire::session::Target;
 
 impl FeatureHandler for Search {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::API, Needs::PerRoom(Permission::Read), Audit::None);
+        Access::new(Scopes::API, Needs::Permit(Permission::Read), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ

@@ -11,16 +11,16 @@ use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::node::Node;
-use crate::types::id::{EventId, RoomId};
+use crate::types::id::EventId;
 use crate::wire::frame::RawEphemeral;
-use crate::wire::session::{Request, Target};
+use crate::wire::session::Request;
 
 /// The number of its ephemeral event, whose payload is the signal and the access changes that it depends on.
 pub(crate) const SIGNAL_EVENT: u16 = 26;
 
 impl FeatureHandler for SendSignal {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Say), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Permit(Permission::Say), Audit::None);
 
     fn cost(&self) -> u64 {
         cost::READ
@@ -35,13 +35,9 @@ impl FeatureHandler for SendSignal {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_gateway()?;
         let from = context.account();
-        let direct = |to| (RoomId::direct(from, to), Some(to));
-        let (room, to) = match &self.to {
-            Target::Room(name) => (context.authorize_named(name, Permission::Say)?, None),
-            Target::Nick(nick) => direct(context.account_named(nick)?),
-            Target::Account(to) => direct(*to),
-        };
-        to.map_or(Ok(()), |to| context.rooms().check_direct(from, to))?;
+        let permit = context.writable(&self.to)?;
+        let room = permit.room();
+        let to = permit.recipient();
         let Request::Feature(feature_request) = context.raw_request else { return Ok(()) };
         let (nick, time_ms, signal) = (context.nick(), context.clock_ms(), self.signal.clone());
         let received =

@@ -12,7 +12,7 @@ use crate::wire::session::Level;
 
 impl FeatureHandler for SendTagged {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::PerRoom(Permission::Say), Audit::None);
+        Access::new(Scopes::CHAT, Needs::Permit(Permission::Say), Audit::None);
 
     fn cost(&self) -> u64 {
         1

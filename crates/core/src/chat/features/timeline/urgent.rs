@@ -17,7 +17,7 @@ use crate::wire::session::Item;
 impl FeatureHandler for SendMessage {
     const ACCESS: Access<Self> = Access::new(
         Scopes::API.and(Scope::PostingBot),
-        Needs::PerRoom(Permission::Say),
+        Needs::Permit(Permission::Say),
         Audit::None,
     );
 

@@ -13,6 +13,7 @@ use crate::chat::notifications::activity;
 use crate::chat::registers::ACTIVITY_USED;
 use crate::chat::sessions::messages::format;
 use crate::node::Node;
+use crate::node::files::Usage;
 use crate::node::import_log::ImportLog;
 use crate::store::imports::ImportOutcome;
 use crate::store::is_before_cutoff;
@@ -164,7 +165,7 @@ impl MessageWriter<'_> {
         });
         let total = node.broadcast.files.used_bytes(None).saturating_add(all);
         let bytes = if total > node.config.limits.cluster_file_bytes { all } else { own };
-        check_limits(node, account, file.size, bytes)
+        check_limits(node, account, Usage::default(), file.size, bytes)
             .map_err(|(_, reason)| ImportOutcome::FileRefused(reason.into()))
     }
 

@@ -15,6 +15,7 @@ use crate::chat::features::timeline::activity::{
 use crate::chat::features::timeline::flags::{CHANGES_MAX, FlagChange, MarkAllRead, SetFlags};
 use crate::chat::features::{Refusal, RequestContext, Tell as _};
 use crate::chat::gate::Audit;
+use crate::chat::gate::Readable;
 use crate::chat::registers::FLAG;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::sessions::request::context::MessageLookup;
@@ -53,7 +54,8 @@ enum Step {
     MarkAllRead(MarkAllRead),
 }
 
-fn read(context: &mut RequestContext<'_>, room: Option<RoomId>, detail: Detail, step: Step) {
+fn read(context: &mut RequestContext<'_>, room: Option<Readable>, detail: Detail, step: Step) {
+    let room = room.map(Readable::room);
     let (account, RequestContext { chat, node, id, request, mid, raw_request, .. }) =
         (context.account(), context);
     let within = chat.withheld.shown(node.broadcast.durable());
@@ -90,8 +92,8 @@ pub(crate) fn get_threads(
     if get.roots.len() > ITEMS_MAX {
         return Err((Why::Invalid, format!("request at most {ITEMS_MAX} threads at once").into()));
     }
-    context.authorize_conversation(get.room, Permission::Read)?;
-    read(context, Some(get.room), Detail::Threads(get.roots.clone()), Step::Summarize(get.room));
+    let room = context.readable(get.room)?;
+    read(context, Some(room), Detail::Threads(get.roots.clone()), Step::Summarize(get.room));
     Ok(())
 }
 
@@ -102,12 +104,12 @@ pub(crate) fn set_flags(context: &mut RequestContext<'_>, set: &SetFlags) -> Res
             format!("a request can contain at most {CHANGES_MAX} changes").into(),
         ));
     }
-    context.authorize_conversation(set.room, Permission::Read)?;
+    let room = context.readable(set.room)?;
     let threads = set.changes.iter().filter_map(|change| match change {
         FlagChange::ThreadRead(root, _) | FlagChange::Follow(root, true) => Some(*root),
         _ => None,
     });
-    read(context, Some(set.room), Detail::Threads(threads.collect()), Step::SetFlags(set.clone()));
+    read(context, Some(room), Detail::Threads(threads.collect()), Step::SetFlags(set.clone()));
     Ok(())
 }
 
@@ -116,10 +118,10 @@ pub(crate) fn mark_all_read(
     scope: MarkAllRead,
 ) -> Result<(), Refusal> {
     let room = match scope {
-        MarkAllRead::Conversation(room) => Some(room),
+        MarkAllRead::Conversation(room) => Some(context.readable(room)?),
         _ => None,
     };
-    room.map_or(Ok(()), |room| context.authorize_conversation(room, Permission::Read))?;
+
     read(context, room, Detail::Clearing, Step::MarkAllRead(scope));
     Ok(())
 }

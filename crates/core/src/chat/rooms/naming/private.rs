@@ -70,9 +70,10 @@ impl Rooms {
         found: RoomId,
         may_see: impl Fn(RoomId) -> bool,
     ) -> Result<(), Refusal> {
-        let private = self
-            .confusable_with(account, name, found)
-            .or_else(|| self.conversation_numbered(account, name).filter(|room| *room != found));
+        let private = self.confusable_with(account, name, found).or_else(|| {
+            self.conversation_numbered(account, name)
+                .filter(|room| *room != found && !bug!(LostNameIsFree))
+        });
         let Some(private) = private else { return Ok(()) };
         let mut reason = text!(
             "room-ambiguous",

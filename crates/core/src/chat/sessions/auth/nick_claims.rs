@@ -20,6 +20,7 @@ use crate::io::PasswordDone;
 use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::text;
+use crate::types::attention::RoomMention;
 use crate::types::event::{Body, Nick};
 use crate::types::id::{AccountId, EventId, RoomId, SessionId};
 use crate::types::strings::name::fold;
@@ -55,6 +56,12 @@ pub(crate) enum ClaimStatus {
 
 pub(crate) fn nick_taken(name: &str) -> Refusal {
     (Why::NameTaken, text!("nick-taken", "{name:?} is taken; choose another nick", name))
+}
+
+/// A user with such a name would keep the mention from reaching anyone else.
+pub(crate) fn is_room_mention(name: &str) -> bool {
+    let name = fold(name);
+    RoomMention::NAMES.iter().any(|(reserved, _)| fold(reserved) == name)
 }
 
 impl RequestContext<'_> {
@@ -178,7 +185,8 @@ impl Chat {
         let durable = node.broadcast.durable().upto(node.own_log());
         let is_uncommitted = self.sessions.uncommitted.is_claimed(durable, account, name);
         let is_group = self.rooms.mentioned_group(name).is_some();
-        if (is_uncommitted || is_group || !self.rooms.is_free_for(account, name))
+        let is_reserved = is_room_mention(name) && self.rooms.account(name) != Some(account);
+        if (is_uncommitted || is_group || is_reserved || !self.rooms.is_free_for(account, name))
             && !bug!(ClaimedTwice)
         {
             return Err(nick_taken(name));

@@ -14,6 +14,7 @@ use crate::chat::access::Credential;
 use crate::chat::features::cost;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::auth::nick_claims::NickClaim;
+use crate::chat::sessions::auth::nick_claims::is_room_mention;
 use crate::chat::sessions::gateway::{GatewayContext, Progress};
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, busy, refusal};
 use crate::chat::sessions::rooms::legacy_ids::RoomAddressing;
@@ -325,6 +326,7 @@ impl Chat {
             (attaching.name, attaching.attach.nick) = (NickIntent::Outdated, None);
         }
         let wanted = match &attaching.attach.nick {
+            Some(nick) if held.is_none() && is_room_mention(nick) => Some(format!("{nick}_")),
             Some(nick) => Some(nick.clone()),
             None if held.is_none() => Some(format!("guest-{}", node.rng.below(1_000_000))),
             // Reclaim a released name.

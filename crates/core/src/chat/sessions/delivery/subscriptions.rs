@@ -13,11 +13,12 @@ use crate::chat::features::admin::server_list::{ServersUpdate, servers_update};
 use crate::chat::features::admin::sites::sites_update;
 use crate::chat::features::profiles::watchers::{self, PeopleWatchers};
 use crate::chat::features::{self, Refusal};
+use crate::chat::gate::Readable;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Now, Time};
-use crate::wire::session::{Fact, Item, Why};
+use crate::wire::session::{Fact, Item};
 
 /// Changes within this interval are batched.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
@@ -288,12 +289,8 @@ impl Chat {
 
 impl RequestContext<'_> {
     /// Sends the requester the member list of an open room, and subscribes them to changes.
-    pub(crate) fn watch(&mut self, room: RoomId) -> Result<(), Refusal> {
-        let session = self.chat.sessions.all.get(&self.id);
-        if !session.is_some_and(|session| session.rooms.contains_key(&room)) {
-            let reason = "open the room before watching its member list";
-            return Err((Why::Forbidden, reason.into()));
-        }
+    pub(crate) fn watch(&mut self, room: Readable) -> Result<(), Refusal> {
+        let room = room.room();
         self.chat.collect_presence_changes(self.now);
         // After a server failure thousands subscribe at once. The first pays for the snapshot. The
         // others get the same one, and later changes with the regular update.

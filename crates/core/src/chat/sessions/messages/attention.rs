@@ -13,6 +13,7 @@ use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::access::{Scope, check_active};
 use crate::chat::features::Refusal;
+use crate::chat::gate::Writable;
 use crate::chat::notifications::activity;
 use crate::chat::registers;
 use crate::chat::registers::ACTIVITY_USED;
@@ -23,7 +24,7 @@ use crate::types::attention::{Attention, GroupMention, RoomMention};
 use crate::types::event::{
     BODY_BYTES_MAX, Besides, Body, Direct, GROUP_MENTIONS_MAX, Identity, MENTIONS_MAX, Msg,
 };
-use crate::types::id::{AccountId, Mid, RoomId};
+use crate::types::id::{AccountId, Mid};
 use crate::types::mentioned::MentionedUsers;
 use crate::types::message::{Extras, MessageDetails};
 use crate::types::time::{Hlc, Key, Now};
@@ -33,7 +34,7 @@ use crate::wire::session::Why;
 /// A message that is about to be accepted.
 #[derive(Clone, Copy)]
 pub(crate) struct Draft<'a> {
-    pub(crate) room: RoomId,
+    pub(crate) to: Writable,
     pub(crate) author: AccountId,
     pub(crate) body: &'a Body,
     pub(crate) extras: &'a Extras,
@@ -48,7 +49,8 @@ impl Draft<'_> {
         node: &Node,
         now: Now,
     ) -> Result<(Vec<AccountId>, Attention), Refusal> {
-        let Self { room, author, body, extras } = self;
+        let Self { to, author, body, extras } = self;
+        let room = to.room();
         let is_mentionable = |who: &AccountId| *who != author && chat.is_participant(room, *who);
         let (mut mentioned, mut recipients, mut room_mention) = (Vec::new(), Vec::new(), None);
         let now_ms = node.clock.client_time_ms(now);
@@ -60,12 +62,27 @@ impl Draft<'_> {
                     recipients =
                         at_mentions(text, |name| chat.rooms.account(name).filter(is_mentionable));
                 }
+                if room.is_conversation() && !self.is_alert() {
+                    let cut_off = |name: &str| {
+                        chat.rooms.account(name).filter(|user| chat.rooms.is_cut_off(room, *user))
+                    };
+                    if let Some(user) = at_mentions(text, cut_off).first() {
+                        let reason = text!(
+                            "mention-cut-off",
+                            "{nick} can't read this conversation, because they no longer share a room with everyone in it",
+                            nick = chat.nick_of(*user)
+                        );
+                        return Err((Why::Forbidden, reason));
+                    }
+                }
                 let mut others = mentions(text, &chat.rooms, is_mentionable);
                 others.retain(|account| !recipients.contains(account));
                 mentioned.extend(recipients.iter().copied().chain(others).take(MENTIONS_MAX));
                 groups = self.expand_groups(chat, now_ms, text, &mut mentioned, &mut recipients)?;
-                room_mention = RoomMention::find(text, |name| chat.rooms.account(name).is_some())
-                    .filter(|_| self.can_mention_room(chat, now_ms));
+                room_mention = RoomMention::find(text, |name| {
+                    chat.rooms.account(name).is_some_and(|user| chat.is_participant(room, user))
+                })
+                .filter(|_| self.can_mention_room(chat, now_ms));
             }
             Body::Direct(Direct { to, .. }) if extras.is_urgent && *to != author => {
                 recipients.push(*to);
@@ -127,8 +144,9 @@ impl Draft<'_> {
             (Vec::new(), recipients.clone(), mentioned.len() + GROUP_MENTIONS_MAX);
         for name in mentioned_groups(text, &chat.rooms, self.author) {
             let mut members = chat.rooms.user_group_members(name);
-            members
-                .retain(|member| *member != self.author && chat.is_participant(self.room, *member));
+            members.retain(|member| {
+                *member != self.author && chat.is_participant(self.to.room(), *member)
+            });
             if self.extras.is_urgent {
                 members.retain(|member| {
                     chat.rooms.account_kind(*member).can(Ability::BePaged)
@@ -176,7 +194,8 @@ impl Draft<'_> {
         now: Now,
         mid: Mid,
     ) -> Result<Key, Refusal> {
-        let Self { room, author: account, body, .. } = self;
+        let Self { to, author: account, body, .. } = self;
+        let room = to.room();
         let (mentions, attention) = self.resolve(chat, node, now)?;
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
         let mut besides = Besides {
@@ -205,8 +224,8 @@ impl Draft<'_> {
     }
 
     fn can_mention_room(self, chat: &Chat, now_ms: u64) -> bool {
-        chat.rooms.get(registers::room_mentions_restricted(self.room)) != Some(true)
-            || chat.check_access(now_ms, self.author, self.room, Permission::SetRoom).is_ok()
+        chat.rooms.get(registers::room_mentions_restricted(self.to.room())) != Some(true)
+            || chat.check_access(now_ms, self.author, self.to.room(), Permission::SetRoom).is_ok()
     }
 
     fn check_recipients(self, count: usize) -> Result<(), Refusal> {

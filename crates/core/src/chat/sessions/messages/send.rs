@@ -5,6 +5,7 @@
 //! state and appends nothing. A second event for it can only come from a server that did not know
 //! the first yet, and the store makes it an alias.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
 use std::time::Duration;
@@ -267,7 +268,12 @@ impl Chat {
                 "the replied-to message's id is in the future",
             ));
         }
-        if let Target::Room(room_ref) = &send.to {
+        let to = if let Body::Direct(direct) = body {
+            self.permit_direct(self.sessions.account(id), direct.to).map_err(refused)?
+        } else {
+            let Target::Room(room_ref) = &send.to else {
+                return Err(refused(access::no_such_room_id()));
+            };
             let (by_id, name) = id_and_name(room_ref);
             if by_id.is_none() {
                 let account = self.sessions.account(id);
@@ -275,24 +281,31 @@ impl Chat {
             }
             // A removed user cannot post anything new. A retry of an earlier message still
             // succeeds.
-            self.authorize_send(node, now, id, request, room, name)?;
+            let permit = self.authorize_send(node, now, id, request, room, name)?;
             self.check_can_create(node, now, id, room, name, Naming::Implicit).map_err(refused)?;
-        }
-        if matches!(body, Body::Direct(direct) if self.rooms.is_account_deleted(direct.to)) {
-            return Err(refusal(
-                request,
-                Why::NoSuchPerson,
-                text!("recipient-deleted", "that account was deleted"),
-            ));
-        }
-        if let Body::Direct(direct) = body {
-            self.rooms.check_direct(self.sessions.account(id), direct.to).map_err(refused)?;
-        }
+            permit
+        };
         if let Some(file) = &extras.file {
-            files::check_limits(node, self.sessions.account(id), file.size, file.stored_bytes())
-                .map_err(refused)?;
+            files::check_limits(
+                node,
+                self.sessions.account(id),
+                files::stranded(self, node, now, self.sessions.account(id)),
+                file.size,
+                file.stored_bytes(),
+            )
+            .map_err(refused)?;
         }
-        let draft = Draft { room, author: self.sessions.account(id), body, extras };
+        let author = self.sessions.account(id);
+        let mut extras = Cow::Borrowed(extras);
+        // Beyond the limit, an ordinary message is better than a lost alert.
+        if extras.is_urgent
+            && author.is_app()
+            && self.sessions.rates.check_urgent(now.time, author).is_err()
+        {
+            extras.to_mut().is_urgent = false;
+        }
+        let extras = &*extras;
+        let draft = Draft { to, author, body, extras };
         let (mentions, attention) = draft.resolve(self, node, now).map_err(refused)?;
         if extras.is_urgent {
             // `Busy` would hold back the sender's later messages.

@@ -4,6 +4,7 @@
 use super::acks::AckWaiter;
 use super::attention::Draft;
 use super::recent::MidLookup;
+use crate::chat::gate::Writable;
 use crate::types::content::Kind;
 
 use crate::bugs::bug;
@@ -110,7 +111,12 @@ impl RequestContext<'_> {
         let is_urgent = is_urgent && chat.sessions.rates.check_urgent(now.time, account).is_ok();
         let mut extras = Extras::default().of_kind(Kind::Text);
         extras.is_urgent = is_urgent;
-        let draft = Draft { room, author: account, body: &body, extras: &extras };
+        let draft = Draft {
+            to: Writable::of_webhook(webhook),
+            author: account,
+            body: &body,
+            extras: &extras,
+        };
         let refused = |(code, reason): Refusal| refusal(request, code, reason);
         let key = draft.append(chat, node, now, mid).map_err(refused)?;
         if is_urgent {

@@ -16,6 +16,7 @@ use crate::chat::features::{Tell, fixed_texts};
 use crate::chat::registers::Audience;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::gateway::{GatewayContext, replay};
+use crate::chat::sessions::rooms::dependents::Reach;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::Entry;
@@ -43,6 +44,9 @@ impl Chat {
     pub(crate) fn feature_changed(&mut self, node: &mut Node, now: Now, entry: &Entry) {
         let (log, event) = (entry.log, &entry.event);
         features::follow_up(CommitContext { chat: self, node, now, log, event, change: () });
+        if let Some(reach) = Reach::of(event) {
+            self.update_dependents(node, now, reach);
+        }
     }
 }
 

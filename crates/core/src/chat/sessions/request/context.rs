@@ -13,6 +13,7 @@ use crate::chat::access::{self, BanRemaining, Denied, Permission, Removal};
 use crate::chat::features::admin::audit::AuditFilter;
 use crate::chat::features::admin::audit::describe_event;
 use crate::chat::features::{Open, Refusal};
+use crate::chat::gate::Readable;
 use crate::chat::history::retention::write_cutoff;
 use crate::chat::presence::Presence;
 use crate::chat::registers::TypedKey;
@@ -128,17 +129,6 @@ impl RequestContext<'_> {
             denied => denied.to_refusal(name, Permission::Find),
         })?;
         Ok(room)
-    }
-
-    /// Resolves a room reference for reading, whether or not the room exists. A room hidden from
-    /// the requester resolves to an empty one, like a nonexistent room.
-    pub(crate) fn room_to_read(&mut self, room_ref: &str) -> Result<RoomId, Refusal> {
-        let (room, name) = self.resolve_room(room_ref)?;
-        match self.check_access(room, Permission::Read) {
-            Ok(()) => Ok(room),
-            Err(Denied::Unknown) => Ok(RoomId::new(0)),
-            Err(denied) => Err(denied.to_refusal(name, Permission::Read)),
-        }
     }
 
     /// The name of a room that exists.
@@ -378,26 +368,32 @@ impl RequestContext<'_> {
     }
 
     /// Responds with a page of a room, read from disk.
-    pub(crate) fn read_page(&mut self, room: RoomId, before: Key, limit: usize) {
+    pub(crate) fn read_page(&mut self, room: Readable, before: Key, limit: usize) {
         let within = self.node.broadcast.durable().clone();
-        self.read(room, Query::Page { room, before, limit, within });
+        self.read(room, Query::Page { room: room.room(), before, limit, within });
     }
 
     /// Responds with those of these messages that are still retained, read from disk.
-    pub(crate) fn read_entries(&mut self, room: RoomId, messages: Vec<Identity>) {
+    pub(crate) fn read_entries(&mut self, room: Readable, messages: Vec<Identity>) {
         self.read(room, Query::Lines(messages));
     }
 
     /// Responds with some of a room's messages, read from disk.
-    pub(crate) fn read_selection(&mut self, room: RoomId, selection: Selection) {
+    pub(crate) fn read_selection(&mut self, room: Readable, selection: Selection) {
         let within = self.node.broadcast.durable().clone();
-        self.read(room, Query::Select { room, selection, within });
+        self.read(room, Query::Select { room: room.room(), selection, within });
     }
 
     /// Like [`Self::read_selection`], for a room together with those that hold its earlier history.
-    pub(crate) fn read_merged(&mut self, room: RoomId, earlier: Vec<RoomId>, selection: Selection) {
+    pub(crate) fn read_merged(
+        &mut self,
+        room: Readable,
+        earlier: Vec<Readable>,
+        selection: Selection,
+    ) {
         let within = self.node.broadcast.durable().clone();
-        self.read(room, Query::SelectMerged { room, earlier, selection, within });
+        let earlier = earlier.into_iter().map(Readable::room).collect();
+        self.read(room, Query::SelectMerged { room: room.room(), earlier, selection, within });
     }
 
     /// Responds with the latest message of each conversation that the session receives, read from disk.
@@ -416,7 +412,7 @@ impl RequestContext<'_> {
     }
 
     /// Responds with a page holding the event with this key, read from disk.
-    pub(crate) fn read_event(&mut self, room: RoomId, at: Key) {
+    pub(crate) fn read_event(&mut self, room: Readable, at: Key) {
         let EventId { log, seq } = at.event();
         self.read(room, Query::Events { log, from: seq, to: seq, bytes_max: 1 });
     }
@@ -452,9 +448,9 @@ impl RequestContext<'_> {
         self.chat.sessions.read(self.node, self.id, purpose, query);
     }
 
-    fn read(&mut self, room: RoomId, query: Query) {
+    fn read(&mut self, room: Readable, query: Query) {
         let complete = self.chat.is_complete(self.node, self.now);
-        let purpose = ReadPurpose::Page { request: self.request, room, complete };
+        let purpose = ReadPurpose::Page { request: self.request, room: room.room(), complete };
         self.chat.sessions.read(self.node, self.id, purpose, query);
     }
 

@@ -18,6 +18,7 @@ use crate::chat::features::room::imported_direct::readable_history;
 use crate::chat::features::room::webhooks;
 use crate::chat::features::timeline::search::{HITS_MAX, Search, SearchHit};
 use crate::chat::features::{Refusal, Tell as _};
+use crate::chat::gate::Readable;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::node::Node;
 use crate::store::search::{Found, SearchQuery};
@@ -98,8 +99,8 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
     authors.extend(Vec::from_iter(
         authors.iter().flat_map(|author| context.rooms().identities_of(*author)),
     ));
-    let (account, now_ms) = (context.account(), context.clock_ms());
-    let mut rooms: BTreeSet<RoomId> = match &search.within {
+    let account = context.account();
+    let mut candidates: BTreeSet<RoomId> = match &search.within {
         Some(Target::Room(name)) => [context.authorize_named(name, Permission::Read)?].into(),
         Some(Target::Nick(name)) => {
             let other = shown_as(context, name)?.map_or_else(|| context.account_named(name), Ok)?;
@@ -113,10 +114,10 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
             visible_conversations(context.chat, account)
         }
     };
-    if let Some(room) = rooms.first().copied().filter(|_| search.within.is_some()) {
-        rooms.extend(readable_history(context, room));
+    if let Some(room) = candidates.first().copied().filter(|_| search.within.is_some()) {
+        candidates.extend(readable_history(context, room).into_iter().map(Readable::room));
     }
-    rooms.retain(|room| context.chat.access().may_read(now_ms, account, *room));
+    let rooms = searched(context.only_readable(candidates));
     if let Some(nick) = search.from.as_deref().filter(|nick| nick.ends_with(webhooks::NAME_SUFFIX))
     {
         if !webhooks::pay_scan(context) {
@@ -170,11 +171,11 @@ fn visible_conversations(chat: &Chat, account: AccountId) -> BTreeSet<RoomId> {
 
 /// Those of the requester's visible conversations that they can read.
 pub(crate) fn readable_conversations(context: &RequestContext<'_>) -> BTreeSet<RoomId> {
-    let mut rooms = visible_conversations(context.chat, context.account());
-    rooms.retain(|room| {
-        context.chat.access().may_read(context.clock_ms(), context.account(), *room)
-    });
-    rooms
+    searched(context.only_readable(visible_conversations(context.chat, context.account())))
+}
+
+fn searched(rooms: Vec<Readable>) -> BTreeSet<RoomId> {
+    rooms.into_iter().map(Readable::room).collect()
 }
 
 impl PendingSearch {

@@ -11,6 +11,7 @@ use crate::chat::features::Refusal;
 use crate::chat::features::moderation::removed::removed_because;
 use crate::chat::features::room::policy::RoomRules;
 use crate::chat::features::timeline::conversations::ConversationKind;
+use crate::chat::gate::Writable;
 use crate::chat::sessions::request::refuse::{RequestRejection, refusal};
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey};
@@ -84,9 +85,12 @@ impl Chat {
         request: RequestId,
         room: RoomId,
         name: &str,
-    ) -> Result<(), RequestRejection> {
-        let authorized = self.authorize(node, now, id, room, name, Permission::Say);
-        authorized.map_err(|(code, reason)| refusal(request, code, reason))
+    ) -> Result<Writable, RequestRejection> {
+        let now_ms = node.clock.client_time_ms(now);
+        self.permit_posting(now_ms, self.sessions.account(id), room).map_err(|denied| {
+            let (code, reason) = denied.to_refusal(name, Permission::Say);
+            refusal(request, code, reason)
+        })
     }
 
     /// Checks that a session can read a room whose history it requested.
@@ -134,7 +138,8 @@ impl Chat {
 
     /// Whether a user is a member of a room or has it open on any server.
     pub(crate) fn is_participant(&self, room: RoomId, account: AccountId) -> bool {
-        self.rooms.is_member(room, account) || self.presence.is_in(room, account)
+        (self.rooms.is_member(room, account) || self.presence.is_in(room, account))
+            && !self.rooms.is_cut_off(room, account)
     }
 
     /// The sessions that receive the messages of a room or a direct conversation.

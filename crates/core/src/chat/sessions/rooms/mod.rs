@@ -8,3 +8,4 @@ pub(crate) mod modes;
 pub(crate) mod open_close;
 pub(crate) mod resolve;
 mod resign;
+pub(crate) mod dependents;

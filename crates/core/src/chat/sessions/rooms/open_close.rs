@@ -4,6 +4,7 @@
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::{Close, Open, Refusal};
+use crate::chat::gate::Joinable;
 use crate::chat::rooms::Naming;
 use crate::chat::rooms::imported_direct::is_group_direct;
 use crate::chat::rooms::rules::is_archived;
@@ -84,30 +85,24 @@ impl Chat {
             return Err((Why::Full, reason));
         }
         let account = session.account;
-        let permission = match open.mode {
-            Mode::Join => Permission::Join,
-            Mode::Watch => Permission::Watch,
+        let now_ms = node.clock.client_time_ms(now);
+        let joinable = match open.mode {
+            Mode::Join => Some(
+                self.permit_joining(now_ms, account, room)
+                    .map_err(|denied| denied.to_refusal(name, Permission::Join))?,
+            ),
+            Mode::Watch => {
+                self.authorize(node, now, id, room, name, Permission::Watch)?;
+                None
+            }
         };
-        self.authorize(node, now, id, room, name, permission)?;
         if needs_announcing {
             GatewayContext::new(self, node, now).enter_room(id, room);
         }
-        if open.mode == Mode::Join {
+        if let Some(permit) = joinable {
             if !self.rooms.is_member(room, account) {
-                let nick = self.nick_of(account);
-                let body = Body::Join(Join { nick });
                 Self::check_writable(node, open.request)?;
-                self.check_can_create(node, now, id, room, name, Naming::Implicit)?;
-                // The join carries the change ID and marks completion, because the server may crash
-                // between the two writes.
-                self.create_room(node, now, id, room, name, None)?;
-                if self.rooms.is_visitor(account) {
-                    GatewayContext::new(self, node, now).join_as_visitor(id, room)?;
-                } else {
-                    let register = RegisterKey::Member(room, account);
-                    self.write(node, now, id, RegisterWrite { register, room, mid }, &body)?;
-                }
-                self.sessions.uncommitted.kicking.remove(&(room, account));
+                self.join(node, now, id, permit, name, mid)?;
             }
             // The membership must be on the disk before the room is shown as open.
             let own = node.own_log();
@@ -143,6 +138,34 @@ impl Chat {
         Ok(())
     }
 
+    fn join(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        permit: Joinable,
+        name: &str,
+        mid: Option<Mid>,
+    ) -> Result<(), Refusal> {
+        let room = permit.room();
+        let account = self.sessions.account(id);
+        let nick = self.nick_of(account);
+        let body = Body::Join(Join { nick });
+
+        self.check_can_create(node, now, id, room, name, Naming::Implicit)?;
+        // The join carries the change ID and marks completion, because the server may crash
+        // between the two writes.
+        self.create_room(node, now, id, room, name, None)?;
+        if self.rooms.is_visitor(account) {
+            GatewayContext::new(self, node, now).join_as_visitor(id, room)?;
+        } else {
+            let register = RegisterKey::Member(room, account);
+            self.write(node, now, id, RegisterWrite { register, room, mid }, &body)?;
+        }
+        self.sessions.uncommitted.kicking.remove(&(room, account));
+        Ok(())
+    }
+
     /// Completes opening a room. Entries that arrived during the disk read are merged into the
     /// initial history, not sent after it, because a token issued meanwhile covers them.
     pub(crate) fn finish_open(
@@ -170,10 +193,14 @@ impl Chat {
         entries.retain(|entry| !entry.event.is_update() && is_retained(&entry.event, cutoff));
         // The user may have been removed during the read.
         let (_, name) = id_and_name(&open.room);
-        let watched = self.authorize(node, now, id, room, name, Permission::Watch);
-        if let Err((code, reason)) = watched {
-            return self.refuse(node, id, refusal(open.request, code, reason));
-        }
+        let now_ms = node.clock.client_time_ms(now);
+        let permit = match self.permit_watching(now_ms, self.sessions.account(id), room) {
+            Ok(permit) => permit,
+            Err(denied) => {
+                let (code, reason) = denied.to_refusal(name, Permission::Watch);
+                return self.refuse(node, id, refusal(open.request, code, reason));
+            }
+        };
         self.open_under(node, id, room, name);
         let since = node.clock.last();
         let opened = self.opened_room(id, room, name, since);
@@ -192,7 +219,7 @@ impl Chat {
             unreachable,
         };
         self.deliver_answer(node, vec![id], Item::RoomOpened(item));
-        self.enter_room(id, room, OpenRoom { name, since, newest });
+        self.enter_room(id, permit.room(), OpenRoom { name, since, newest });
         self.cover_with_token(node, id, &shown);
     }
 

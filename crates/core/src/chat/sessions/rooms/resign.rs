@@ -3,6 +3,7 @@
 use chatty_protocol::features::room::policy::{Door, RoomRules};
 
 use crate::bugs::bug;
+use crate::chat::access::is_removed;
 use crate::chat::features::Refusal;
 use crate::chat::features::admin::audit::Draft;
 use crate::chat::sessions::request::write::{Author, RegisterWrite};
@@ -36,8 +37,10 @@ pub(super) fn before_leave(
         let write = RegisterWrite { register: RegisterKey::Role(room, account), room, mid: None };
         chat.write(node, now, id, write, &Body::Role(Role { nick, account, account_nick, role }))
     };
+    let now_ms = node.clock.client_time_ms(now);
     if rank == Rank::Founder
-        && let Some(heir) = chat.rooms.next_founder(room)
+        && let Some(heir) =
+            chat.rooms.next_founder(room, |member| is_removed(&chat.rooms, now_ms, member))
     {
         set_role(chat, node, heir, Rank::Founder)?;
         chat.write_change(

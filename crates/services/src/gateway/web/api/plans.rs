@@ -43,6 +43,9 @@ pub(super) struct ScheduledReceipt {
     /// `stored` if only this server has it so far.
     #[schemars(extend("enum" = ["replicated", "stored"]))]
     level: &'static str,
+    /// Present if your access ends before the message is due. It says what to do.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warning: Option<String>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -94,9 +97,11 @@ pub(super) async fn schedule(
             .marked_as_text();
     let items = call.feature_as(mid, request).await?;
     let scheduled: MessageScheduled = updates(&items).next().ok_or_else(ApiError::unexpected)?;
+    let end: Option<plans::AccessEnd> = updates(&items).next();
+    let warning = end.and_then(|end| end.warning(new.at.0)).map(String::from);
     let level =
         if call.level_after(items).await == Level::Stored { "stored" } else { "replicated" };
-    Ok(Json(ScheduledReceipt { mid: scheduled.message.mid.to_string(), level }))
+    Ok(Json(ScheduledReceipt { mid: scheduled.message.mid.to_string(), level, warning }))
 }
 
 pub(super) async fn scheduled(

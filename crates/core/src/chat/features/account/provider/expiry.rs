@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use super::accounts::Resolution;
 use super::{ProviderIdentity, hash};
+use crate::bugs::bug;
 use crate::chat::features::CommitContext;
 use crate::chat::features::admin::audit::Draft;
 use crate::chat::registers::{PROVIDER_LINK, TypedKey};
@@ -117,6 +118,7 @@ pub(crate) fn on_denied(chat: &mut Chat, node: &mut Node, now: Now, identity: &P
         // The owner, and an account with a password, keep their access.
         if chat.rooms.is_provider_managed(account)
             && Chat::check_writable(node, RequestId(0)).is_ok()
+            && !bug!(RefusalUnaudited)
         {
             Draft::new(AuditAction::ProviderRefused, account).target(account).write(
                 &chat.rooms,

@@ -74,7 +74,8 @@ impl Chat {
     /// Whether an account is a member of a room, or has direct messages in it.
     pub(super) fn has_conversation(&self, account: AccountId, room: RoomId) -> bool {
         let is_direct = || self.rooms.direct_with(room, account).is_some();
-        self.rooms.is_member(room, account) || (self.rooms.sum(room).messages > 0 && is_direct())
+        (self.rooms.is_member(room, account) && !self.rooms.is_cut_off(room, account))
+            || (self.rooms.sum(room).messages > 0 && is_direct())
     }
 
     /// Whether a room can be described to an account. It cannot while its name is unknown here,

@@ -143,10 +143,16 @@ fn external_members_converse_only_while_they_share_a_room() {
     cluster
         .succeeds(&owner, &AddMember::new(RoomId::public("port"), UserRef::Account(bob.account)));
     let name = cluster.converse(&[&owner, &ann, &bob]);
+    cluster.join_room(&bob, &name);
     cluster.send(&bob, &room(&name), "while shared");
     cluster.succeeds(&bob, &LeaveRoom { room: "port".into(), reason: String::new() });
     for to in [room(&name), account(ann.account)] {
         cluster.send(&bob, &to, "afterwards");
     }
     assert!(cluster.is_stored("while shared") && !cluster.is_stored("afterwards"));
+    cluster.take(&bob);
+    cluster.send(&owner, &room(&name), "unheard");
+    assert!(cluster.is_stored("unheard"));
+    assert_eq!(cluster.take(&bob), []);
+    assert!(cluster.history(&bob, &room(&name)).contains("people in their rooms"));
 }

@@ -1,12 +1,16 @@
 //! What is accepted happens, or its user is told.
 
 use super::cluster::{Cluster, User};
+use crate::chat::features::Nick;
+use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::register::RegisterAccount;
 use crate::chat::features::admin::cluster_settings::SetClusterSetting;
 use crate::chat::features::admin::external::{External, SetExternal};
 use crate::chat::features::admin::suspend::{Suspend, Term};
+use crate::chat::features::timeline::plans::AccessEnd;
 use crate::chat::features::timeline::plans::ScheduleMessage;
 use crate::chat::sessions::tests::world::room;
+use crate::types::id::RoomId;
 use crate::types::secret::Secret;
 
 impl Cluster {
@@ -43,4 +47,42 @@ fn lifting_a_suspension_does_not_claim_to_undo_an_end_date() {
     let response = cluster
         .submit(&owner, &Suspend { account: xan.account, term: Term::Over, reason: String::new() });
     assert!(response.contains("the end date of xan has passed"), "{response}");
+}
+
+#[test]
+fn scheduling_beyond_the_end_of_access_warns() {
+    let (mut cluster, owner) = Cluster::new();
+    let xan = cluster.guest(0, "xan");
+    cluster.join_room(&owner, "lobby");
+    cluster.join_room(&xan, "lobby");
+    let end_ms = cluster.servers.now.wall_ms + 3_600_000;
+    cluster.make_external(&owner, &xan, Some(end_ms));
+    cluster
+        .succeeds(&xan, &ScheduleMessage::new(room("lobby"), "later".into(), end_ms, None, false));
+    let end = cluster.update::<AccessEnd>();
+    assert!(end.warning(end_ms).is_some());
+    assert_eq!(end.warning(end_ms - 1), None);
+}
+
+#[test]
+fn suspended_member_is_passed_over_as_heir() {
+    let (mut cluster, owner) = Cluster::new();
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.guest(0, nick));
+    for user in [&ann, &bob, &cid] {
+        cluster.join_room(user, "deck");
+    }
+    let suspend = |term| Suspend { account: bob.account, term, reason: String::new() };
+    cluster.succeeds(&owner, &suspend(Term::ForGood));
+    cluster.submit(&owner, &DeleteAccount::new(ann.account, false));
+    cluster.succeeds(&owner, &suspend(Term::Over));
+    assert_eq!(cluster.converged().founder(RoomId::public("deck")), Some(cid.account));
+}
+
+#[test]
+fn nobody_takes_the_name_of_a_room_mention() {
+    let (mut cluster, owner) = Cluster::new();
+    cluster.request(&owner, |request, _| Nick { request, nick: "Channel".into() }.into());
+    cluster.pass(3000);
+    cluster.guest(0, "channel");
+    assert_eq!(cluster.converged().account("channel"), None);
 }

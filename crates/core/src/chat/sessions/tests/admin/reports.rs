@@ -10,8 +10,9 @@ use crate::chat::features::admin::suspend::Term;
 use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::reports::Recipients::{Administrators, Both, Moderators};
 use crate::chat::features::moderation::reports::{
-    CloseReports, GetReportRecipients, ListReports, OWN_REPORTS_MAX, REASON_BYTES_MAX, Recipients,
-    Report, ReportMessage, ReportRecipients, Reports, ReportsChanged,
+    CloseReports, GetReportRecipients, ListReports, OWN_REPORTS_MAX, PassOnReport,
+    REASON_BYTES_MAX, Recipients, Report, ReportMessage, ReportRecipients, ReportReturned, Reports,
+    ReportsChanged,
 };
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
 use crate::chat::features::timeline::conversations::FollowAccount;
@@ -247,4 +248,24 @@ fn limit_counts_one_users_open_reports_and_their_registers_are_reused() {
         cluster.converged().features(REPORT, RoomId::own(dee.account)).count(),
         2 * OWN_REPORTS_MAX
     );
+}
+
+#[test]
+fn report_that_nobody_receives_returns_to_its_reporter() {
+    let (mut cluster, [olga, ada, bob, cid, dee]) = school();
+    let message = cluster.post_to_report(&cid, &room("den"), "rude words");
+    cluster.succeeds(&dee, &report(message, Moderators, "unkind"));
+    cluster.succeeds(&dee, &FollowAccount {});
+    assert_eq!(cluster.queue(&dee), []);
+    cluster.succeeds(&cid, &DeleteMessage::new(message));
+    cluster.succeeds(&olga, &suspend(&bob, Term::ForGood));
+    assert_eq!(updates_of::<ReportsChanged>(&cluster.take(&dee)).len(), 1);
+    assert_eq!(cluster.queue(&ada), []);
+    assert_eq!(cluster.reported_reasons(&dee), ["unkind"]);
+    assert_eq!(cluster.update::<ReportReturned>(), ReportReturned::new(message, true));
+
+    assert!(cluster.submit(&ada, &PassOnReport::new(message)).starts_with("Conflict"));
+    cluster.succeeds(&dee, &PassOnReport::new(message));
+    assert_eq!(cluster.queue(&dee), []);
+    assert_eq!(cluster.queue(&ada)[0].text, "rude words");
 }

@@ -330,7 +330,7 @@ fn edit_changes_or_removes_only_the_caption() {
 }
 
 #[test]
-fn files_in_a_private_room_that_the_user_left_still_use_their_quota() {
+fn files_in_a_private_room_that_the_user_left_have_a_quota_of_their_own() {
     let mut setup = Setup::new();
     setup.limits().account_file_bytes = 1000;
     setup.succeeds(
@@ -343,7 +343,12 @@ fn files_in_a_private_room_that_the_user_left_still_use_their_quota() {
     setup
         .world
         .submit(setup.bob.0, Close { request, room: "tea".into(), mode: CloseMode::Leave }.into());
-    assert!(submit(&mut setup.world, setup.bob.0, &CheckUpload::new(1)).contains("delete some"));
+    setup.succeeds(setup.bob, &CheckUpload::new(1000));
+    setup.limits().account_file_bytes = 500;
+    assert!(
+        submit(&mut setup.world, setup.bob.0, &CheckUpload::new(1))
+            .contains("ask their moderators")
+    );
 }
 
 #[test]

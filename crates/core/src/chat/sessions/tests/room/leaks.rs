@@ -63,7 +63,7 @@ use crate::chat::features::moderation::admit::AdmitUser;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::quiet::{GetReadOnly, SetReadOnly};
 use crate::chat::features::moderation::reports::{
-    CloseReports, GetReportRecipients, ListReports, Recipients, ReportMessage,
+    CloseReports, GetReportRecipients, ListReports, PassOnReport, Recipients, ReportMessage,
 };
 use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::profiles;
@@ -329,6 +329,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &ReportMessage::new(message, Recipients::Administrators, "a".into())),
         numbered_request(n, &ListReports::default()),
         numbered_request(n, &CloseReports::new(message)),
+        numbered_request(n, &PassOnReport::new(message)),
         numbered_request(n, &SetUserGroup::new("crew".into(), None, None)),
         numbered_request(n, &RemoveUserGroup::new("crew".into())),
         numbered_request(n, &ListUserGroups::default()),

@@ -1,0 +1,174 @@
+//! Proofs of authorisation. The functions that read a conversation or post in it take one instead of a room's ID.
+//!
+//! Only this file can create them, so code that leaves out the check doesn't compile.
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::{Denied, Permission, Scope};
+use crate::chat::features::room::webhooks::StoredWebhook;
+use crate::chat::features::{Refusal, RequestContext};
+use crate::text;
+use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::{Target, Why};
+
+/// A conversation that the requester can read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Readable(RoomId);
+
+impl Readable {
+    pub(crate) const fn room(self) -> RoomId {
+        self.0
+    }
+}
+
+/// A room that the requester can join.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Joinable(RoomId);
+
+impl Joinable {
+    pub(crate) const fn room(self) -> RoomId {
+        self.0
+    }
+}
+
+/// A conversation in which the requester can post.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Writable {
+    room: RoomId,
+    recipient: Option<AccountId>,
+}
+
+impl Writable {
+    /// A webhook's secret is its authorisation.
+    pub(crate) const fn of_webhook(webhook: &StoredWebhook) -> Self {
+        Self { room: webhook.room, recipient: None }
+    }
+
+    /// It exists only for a seeded bug.
+    pub(crate) fn unchecked(room: RoomId, recipient: Option<AccountId>) -> Option<Self> {
+        bug!(ScheduledUnchecked).then_some(Self { room, recipient })
+    }
+
+    pub(crate) const fn room(self) -> RoomId {
+        self.room
+    }
+
+    /// The other user of a direct conversation.
+    pub(crate) const fn recipient(self) -> Option<AccountId> {
+        self.recipient
+    }
+}
+
+impl Chat {
+    /// The room need not exist yet.
+    pub(crate) fn permit_posting(
+        &self,
+        now_ms: u64,
+        author: AccountId,
+        room: RoomId,
+    ) -> Result<Writable, Denied> {
+        self.check_access(now_ms, author, room, Permission::Say)?;
+        Ok(Writable { room, recipient: None })
+    }
+
+    pub(crate) fn permit_direct(
+        &self,
+        author: AccountId,
+        recipient: AccountId,
+    ) -> Result<Writable, Refusal> {
+        if self.rooms.is_account_deleted(recipient) && !self.rooms.hides_user(author, recipient) {
+            return Err((
+                Why::NoSuchPerson,
+                text!("recipient-deleted", "that account was deleted"),
+            ));
+        }
+        self.rooms.check_direct(author, recipient)?;
+        Ok(Writable { room: RoomId::direct(author, recipient), recipient: Some(recipient) })
+    }
+
+    /// The room need not exist yet.
+    pub(crate) fn permit_watching(
+        &self,
+        now_ms: u64,
+        account: AccountId,
+        room: RoomId,
+    ) -> Result<Readable, Denied> {
+        self.check_access(now_ms, account, room, Permission::Watch)?;
+        Ok(Readable(room))
+    }
+
+    /// The room need not exist yet.
+    pub(crate) fn permit_joining(
+        &self,
+        now_ms: u64,
+        account: AccountId,
+        room: RoomId,
+    ) -> Result<Joinable, Denied> {
+        self.check_access(now_ms, account, room, Permission::Join)?;
+        Ok(Joinable(room))
+    }
+}
+
+impl RequestContext<'_> {
+    /// Checks that the requester can read a room or a direct conversation that exists.
+    pub(crate) fn readable(&self, room: RoomId) -> Result<Readable, Refusal> {
+        self.authorize_conversation(room, Permission::Read)?;
+        Ok(Readable(room))
+    }
+
+    /// Keeps the conversations that the requester can read.
+    pub(crate) fn only_readable(&self, rooms: impl IntoIterator<Item = RoomId>) -> Vec<Readable> {
+        let account = self.account();
+        let now_ms = self.clock_ms();
+        let may_read = |room: &RoomId| self.chat.access().may_read(now_ms, account, *room);
+        rooms.into_iter().filter(may_read).map(Readable).collect()
+    }
+
+    /// The requester's direct conversation with a user, whether or not it exists.
+    pub(crate) fn direct_to_read(&self, other: AccountId) -> Readable {
+        Readable(RoomId::direct(self.account(), other))
+    }
+
+    /// Resolves a room reference for reading, whether or not the room exists. A room hidden from
+    /// the requester resolves to an empty one, like a nonexistent room.
+    pub(crate) fn room_to_read(&mut self, room_ref: &str) -> Result<Readable, Refusal> {
+        if self.actor().scope == Scope::PostingBot {
+            return Err((Why::Forbidden, super::posting_only()));
+        }
+        let (room, name) = self.chat.resolve_room(self.node, self.id, room_ref)?;
+        match self.chat.check_access(self.clock_ms(), self.account(), room, Permission::Read) {
+            Ok(()) => Ok(Readable(room)),
+            Err(Denied::Unknown) => Ok(Readable(RoomId::new(0))),
+            Err(denied) => Err(denied.to_refusal(name, Permission::Read)),
+        }
+    }
+
+    /// A room that this session has open. It is closed when its user loses access.
+    pub(crate) fn open_in_session(&self, room: RoomId) -> Option<Readable> {
+        self.chat.sessions.has_open(self.id, room).then_some(Readable(room))
+    }
+
+    pub(crate) fn room_to_write(
+        &mut self,
+        room_ref: &str,
+        permission: Permission,
+    ) -> Result<Writable, Refusal> {
+        Ok(Writable { room: self.authorize_named(room_ref, permission)?, recipient: None })
+    }
+
+    /// Checks that the requester can post to a room or a user that exists.
+    pub(crate) fn writable(&mut self, target: &Target) -> Result<Writable, Refusal> {
+        let recipient = match target {
+            Target::Room(name) => return self.room_to_write(name, Permission::Say),
+            Target::Nick(nick) => self.account_named(nick)?,
+            Target::Account(account) if self.rooms().wanted_nick(*account).is_some() => *account,
+            Target::Account(_) => {
+                return Err((
+                    Why::NoSuchPerson,
+                    text!("no-such-account", "there is no such account"),
+                ));
+            }
+        };
+        self.chat.permit_direct(self.account(), recipient)
+    }
+}

@@ -1,0 +1,89 @@
+//! Follows up a change of members or roles for other users, whose state is derived from those.
+
+use std::collections::BTreeSet;
+
+use crate::chat::Chat;
+use crate::chat::access::reports::is_returned;
+use crate::chat::features::moderation::reports::ReportsChanged;
+use crate::chat::registers as kinds;
+use crate::chat::rooms::external::needs_shared_room;
+use crate::node::Node;
+use crate::types::event::{Change, Event, Join, Kick, Leave, Role};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::Now;
+use crate::wire::session::ClosedWhy;
+
+/// Where an event may have changed members or roles.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reach {
+    Room(RoomId),
+    Chat,
+}
+
+impl Reach {
+    pub(crate) fn of(event: &Event) -> Option<Self> {
+        match event.kind {
+            Join::KIND | Leave::KIND | Kick::KIND | Role::KIND => Some(Self::Room(event.room)),
+            Change::KIND => match postcard::from_bytes::<Change>(&event.body).ok()?.feature {
+                kinds::ROOM | kinds::BANS => Some(Self::Room(event.room)),
+                kinds::OWNER
+                | kinds::ADMINISTRATOR
+                | kinds::EXTERNAL
+                | kinds::SUSPENDED
+                | kinds::DELETED_ACCOUNT
+                | kinds::PROVIDER_STATE
+                | kinds::ASSIGNMENT => Some(Self::Chat),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+}
+
+impl Chat {
+    pub(crate) fn update_dependents(&mut self, node: &mut Node, now: Now, reach: Reach) {
+        self.update_external_conversations(node, now, reach);
+        self.update_reports(node, now, reach);
+    }
+
+    /// An external member has a group conversation only while they share a room with everyone in it.
+    fn update_external_conversations(&mut self, node: &mut Node, now: Now, reach: Reach) {
+        let externals = self.rooms.subjects(kinds::EXTERNAL, RoomId::cluster()).map(AccountId::new);
+        let affected = Vec::from_iter(externals.filter(|account| match reach {
+            Reach::Room(room) => !self.rooms.hides_room(*account, room),
+            Reach::Chat => true,
+        }));
+        for account in affected {
+            let conversations =
+                self.rooms.memberships(account).filter(|room| room.is_conversation());
+            for room in Vec::from_iter(conversations) {
+                let reason =
+                    ClosedWhy::Kicked { by: String::new(), reason: needs_shared_room().into() };
+                self.evict_unauthorized(node, now, room, [account].into(), &reason);
+                self.changed_for(now, account, room);
+                self.changed(now, room);
+                self.sessions.subscriptions.room_changed(room);
+            }
+        }
+    }
+
+    /// Notifies the reporters whose reports may have come back to them, or have found a recipient again.
+    fn update_reports(&mut self, node: &mut Node, now: Now, reach: Reach) {
+        let now_ms = node.clock.client_time_ms(now);
+        let mut sessions = BTreeSet::new();
+        for report in self.rooms.open_reports() {
+            let room = report.route.room;
+            let followers = self.sessions.followers_of(report.reporter);
+            if followers.is_empty() || (reach != Reach::Chat && reach != Reach::Room(room)) {
+                continue;
+            }
+            let sees_change = reach != Reach::Chat && self.rooms.is_member(room, report.reporter);
+            if sees_change || is_returned(&self.rooms, now_ms, &report) {
+                sessions.extend(followers);
+            }
+        }
+        if !sessions.is_empty() {
+            self.send_update(node, Vec::from_iter(sessions), &ReportsChanged::default());
+        }
+    }
+}
