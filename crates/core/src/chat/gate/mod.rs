@@ -196,7 +196,7 @@ impl RequestContext<'_> {
             _ if kind.can(ability) => return self.require_present(user),
             _ if ability == Ability::LogIn => return Err(not_a_person()),
             AccountKind::External => {
-                text!("external-has-no-role", "an external member can't have a role")
+                text!("external-has-no-role", "an external member can't have a role or a voice")
             }
             AccountKind::App | AccountKind::Webhook => {
                 text!("app-has-no-role", "an app can't have a role")
@@ -223,6 +223,24 @@ impl RequestContext<'_> {
             text!("user-inactive", "the account of {nick} is not active", nick)
         };
         Err((Why::Forbidden, reason))
+    }
+
+    /// Refuses to lift a restriction of an app that stays in force through its responsible user.
+    pub(crate) fn require_person_unrestricted(
+        &self,
+        app: AccountId,
+        is_restricted: impl Fn(AccountId) -> bool,
+    ) -> Result<(), Refusal> {
+        let Some(person) = self.rooms().person_behind(app).filter(|person| is_restricted(*person))
+        else {
+            return Ok(());
+        };
+        let reason = text!(
+            "app-person-restricted",
+            "{nick} is responsible for this app, and was removed from the room or made read-only; undo that, or replace the app",
+            nick = self.nick_of(person)
+        );
+        Err((Why::Conflict, reason))
     }
 
     /// Whether the requester can add or admit a user to a room, as far as that user is concerned.

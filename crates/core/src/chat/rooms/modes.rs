@@ -9,6 +9,7 @@ use chatty_protocol::features::room::policy::Writers;
 use serde::{Deserialize, Serialize};
 
 use super::Rooms;
+use super::account_kinds::Ability;
 use crate::chat::registers;
 use crate::chat::registers::{Trailing, VOICED};
 use crate::store::register::RegisterKey;
@@ -77,6 +78,7 @@ pub(crate) fn has_stepped_down(rooms: &Rooms, room: RoomId, account: AccountId) 
 /// Whether a user can post in a moderated room while they are a member of it.
 pub(crate) fn is_voiced(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     rooms.get(registers::voiced(room, account)).unwrap_or(false)
+        && rooms.account_kind(account).can(Ability::HaveVoice)
 }
 
 /// A room's voiced members.

@@ -57,7 +57,7 @@ commands! {
     /// The conversation continues even if the user changes their name.
     row("Talk", "/msg NICK [TEXT]", "send a direct message", "/msg bob tea at five?",
         &[("m", "msg"), ("dm", "msg"), ("q", "msg"), ("query", "msg")]),
-    /// A group is a private room with these people.
+    /// It opens a group conversation with these people.
     row("Talk", "/group NICK NICK…", "write to several people", "/group bob cid", &[]),
     row("Talk", "//text", "send text starting with a slash", "//join is a command", &[]),
     /// Also switches to it.

@@ -3,6 +3,7 @@
 pub use chatty_protocol::features::admin::external::*;
 
 use super::audit::Draft;
+use crate::chat::access::is_removed;
 use crate::chat::rooms::account_kinds::Ability;
 
 use crate::chat::features::invite::{self, InvitationId, Invite};
@@ -88,6 +89,15 @@ impl FeatureHandler for InviteExternal {
     const ACCESS: Access<Self> = Access::new(
         Scopes::FULL,
         Needs::Rule("An inviter who moderates the room", |request, context| {
+            if context.chat_rank() == ChatRank::Member {
+                return Err((
+                    Why::Forbidden,
+                    text!(
+                        "external-inviters-only",
+                        "only administrators and inviters can invite external members"
+                    ),
+                ));
+            }
             context.require_rank(ChatRank::Inviter)?;
 
             invite::authorize_invitation(&as_invite(request), context)
@@ -159,10 +169,28 @@ impl FeatureHandler for SetExternal {
                 .until(ends_ms.unwrap_or(0));
         }
         context.audit(draft.target(account));
+        if external.is_some() {
+            pass_on_rooms(context, account)?;
+        }
         context.change(registers::external(account), &external)?;
         context.done();
         Ok(())
     }
+}
+
+/// An external member can't be a founder, so their rooms go to whoever would inherit them.
+fn pass_on_rooms(context: &mut RequestContext<'_>, founder: AccountId) -> Result<(), Refusal> {
+    let rooms = context.rooms();
+    let is_inactive =
+        |member| is_removed(rooms, context.clock_ms(), member) || rooms.is_visitor(member);
+    let founded = rooms.rooms().filter(|(room, _)| rooms.founder(*room) == Some(founder));
+    let transfers = Vec::from_iter(founded.filter_map(|(room, _)| {
+        Some((room, rooms.next_founder(room, is_inactive).filter(|heir| !is_inactive(*heir))?))
+    }));
+    for (room, heir) in transfers {
+        context.change_as(Author::without_session(founder), registers::founder(room), &heir)?;
+    }
+    Ok(())
 }
 
 pub(crate) fn changed(context: &mut CommitContext<'_>) {

@@ -13,6 +13,7 @@ use crate::chat::features::account::api_tokens;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::timeline::annotations;
 use crate::chat::features::{FeatureHandler, RequestContext, TextField, cost};
+use crate::chat::gate::posting_only;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::setting_table::APPS_PRIVATE_HOSTS;
@@ -111,7 +112,7 @@ fn start(
     let (_, setup) = require(rooms, app)?;
     check_active(rooms, now_ms, app, Scope::Bot).map_err(|_| not_connected(context, app))?;
     if rooms.can_only_post(app) {
-        return Err(not_connected(context, app));
+        return Err((Why::Conflict, posting_only()));
     }
     if trigger.server != context.node.config.me.slot || now_ms > trigger.deadline_ms {
         let reason = text!(

@@ -110,11 +110,7 @@ pub(super) fn participants(
 ) -> BTreeSet<AccountId> {
     let is_watching =
         |user: &AccountId| !rooms.is_member(room, *user) && !rooms.is_account_deleted(*user);
-    rooms
-        .members(room)
-        .filter(|member| !rooms.is_cut_off(room, *member))
-        .chain(presence.in_room(room).filter(is_watching))
-        .collect()
+    rooms.members(room).chain(presence.in_room(room).filter(is_watching)).collect()
 }
 
 fn bounded(count: usize) -> u32 {

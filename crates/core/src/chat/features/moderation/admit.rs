@@ -4,6 +4,7 @@
 pub use chatty_protocol::features::moderation::admit::{ADMITTED_STORED_MAX, AdmitUser};
 
 use crate::chat::access::Permission;
+use crate::chat::access::removal_of;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
@@ -49,6 +50,9 @@ pub(crate) fn check_admissible(
     account: AccountId,
 ) -> Result<(), Refusal> {
     let nick = context.nick_of(account);
+    context.require_person_unrestricted(account, |person| {
+        removal_of(context.rooms(), context.clock_ms(), person, room).is_some()
+    })?;
     if context.is_banned(room, account) {
         return Err((
             Why::Conflict,

@@ -4,6 +4,7 @@ pub use chatty_protocol::features::moderation::quiet::{
     GetReadOnly, QUIET_STORED_MAX, ReadOnlyStatus, SetReadOnly,
 };
 
+use crate::chat::access::is_silenced;
 use crate::chat::access::{Permission, is_founder};
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
@@ -68,6 +69,11 @@ impl FeatureHandler for SetReadOnly {
             ));
         }
         context.require_authority_over(account, Some(self.room))?;
+        if self.to == Switch::Off {
+            context.require_person_unrestricted(account, |person| {
+                is_silenced(context.rooms(), self.room, person)
+            })?;
+        }
         let is_so = is_quiet(context.rooms(), self.room, account) == (self.to == Switch::On);
         if !is_so || !context.is_caught_up() {
             let full = text!(

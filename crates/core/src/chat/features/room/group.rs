@@ -164,7 +164,7 @@ pub(crate) fn group_members(
         let others = rooms
             .get(registers::conversation_members(room))?
             .into_iter()
-            .filter(|member| *member != account && !rooms.is_cut_off(room, *member));
+            .filter(|member| *member != account);
         return Some(GroupMembers::new(
             room,
             others.map(|it| (it, rooms.display_name(it))).collect(),

@@ -10,6 +10,7 @@ pub use chatty_protocol::features::timeline::annotations::{
 
 use super::{pins, previews};
 use crate::chat::access::Permission;
+use crate::chat::access::Scope;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::profiles::emoji::emoji_named;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
@@ -44,7 +45,7 @@ pub(crate) fn authorize_edit(
 
 impl FeatureHandler for EditMessage {
     const ACCESS: Access<Self> = Access::new(
-        Scopes::API,
+        Scopes::API.and(Scope::PostingBot),
         Needs::Rule("The author, if they can post", |request, context| {
             authorize_edit(request.message, context)
         }),

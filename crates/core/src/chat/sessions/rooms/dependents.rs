@@ -61,8 +61,6 @@ impl Chat {
                     ClosedWhy::Kicked { by: String::new(), reason: needs_shared_room().into() };
                 self.evict_unauthorized(node, now, room, [account].into(), &reason);
                 self.changed_for(now, account, room);
-                self.changed(now, room);
-                self.sessions.subscriptions.room_changed(room);
             }
         }
     }

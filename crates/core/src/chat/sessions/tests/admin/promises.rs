@@ -86,3 +86,14 @@ fn nobody_takes_the_name_of_a_room_mention() {
     cluster.guest(0, "channel");
     assert_eq!(cluster.converged().account("channel"), None);
 }
+
+#[test]
+fn founder_who_becomes_external_passes_the_room_on() {
+    let (mut cluster, owner) = Cluster::new();
+    let [ann, bob] = ["ann", "bob"].map(|nick| cluster.guest(0, nick));
+    for user in [&ann, &bob] {
+        cluster.join_room(user, "deck");
+    }
+    cluster.make_external(&owner, &ann, None);
+    assert_eq!(cluster.converged().founder(RoomId::public("deck")), Some(bob.account));
+}
