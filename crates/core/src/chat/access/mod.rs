@@ -252,6 +252,11 @@ pub(crate) fn check_permission(
     }
     let level = || if has_stepped_down(rooms, room, by) { AccessLevel::Member } else { level() };
     modes::check(rooms, by, room, permission, level)?;
+    let is_kept_out =
+        |person| !rooms.is_member(room, person) && is_banned_by_mask(rooms, room, person);
+    if permission != Permission::Find && rooms.person_behind(by).is_some_and(is_kept_out) {
+        return Err(Denied::MaskBanned);
+    }
     let is_writing =
         permission.is_posting() || matches!(permission, Permission::Pin | Permission::AddMember);
     if is_writing && is_archived(rooms, room) && !bug!(ArchivedWrites) {

@@ -79,6 +79,8 @@ pub(crate) fn has_stepped_down(rooms: &Rooms, room: RoomId, account: AccountId) 
 pub(crate) fn is_voiced(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     rooms.get(registers::voiced(room, account)).unwrap_or(false)
         && rooms.account_kind(account).can(Ability::HaveVoice)
+        && rooms.winner(&registers::external(account).raw())
+            <= rooms.winner(&registers::voiced(room, account).raw())
 }
 
 /// A room's voiced members.

@@ -105,6 +105,17 @@ impl Draft<'_> {
             Ok(()) => {
                 if self.is_alert() {
                     recipients.retain(|user| is_reachable(chat, now_ms, *user));
+                    if recipients.len() > MENTIONS_MAX {
+                        // A large group must not leave a later one without anybody.
+                        recipients.sort_by_key(|user| {
+                            groups
+                                .iter()
+                                .filter_map(|group| {
+                                    group.any_of.iter().position(|member| member == user)
+                                })
+                                .min()
+                        });
+                    }
                     recipients.truncate(MENTIONS_MAX);
                     for group in &mut groups {
                         group.any_of.retain(|user| recipients.contains(user));
@@ -300,5 +311,7 @@ impl Draft<'_> {
 }
 
 fn is_reachable(chat: &Chat, now_ms: u64, user: AccountId) -> bool {
-    check_active(&chat.rooms, now_ms, user, Scope::Login).is_ok() || bug!(InactiveUserPaged)
+    (check_active(&chat.rooms, now_ms, user, Scope::Login).is_ok()
+        && !chat.rooms.can_only_post(user))
+        || bug!(InactiveUserPaged)
 }

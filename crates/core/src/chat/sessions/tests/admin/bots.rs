@@ -10,7 +10,7 @@ use crate::chat::features::moderation::quiet::SetReadOnly;
 use crate::chat::features::moderation::reports::{ListReports, Recipients, ReportMessage, Reports};
 use crate::chat::features::room::add::AddMember;
 use crate::chat::features::room::leave::LeaveRoom;
-use crate::chat::features::room::modes::{RoomMode, SetRoomMode};
+use crate::chat::features::room::modes::{MaskList, RoomMode, SetRoomMode};
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::registers;
@@ -148,4 +148,12 @@ fn report_of_an_app_does_not_reach_its_user() {
         cluster.succeeds(&user, &ListReports::default());
         assert_eq!(cluster.update::<Reports>().reports.len(), count);
     }
+}
+
+#[test]
+fn ban_mask_keeps_out_the_app_of_the_user_whom_it_matches() {
+    let (mut cluster, [_, _, bob, app]) = with_app();
+    let mode = RoomMode::Mask(MaskList::Bans, "ada*".into(), true);
+    cluster.succeeds(&bob, &SetRoomMode { room: "den".into(), mode });
+    assert!(cluster.history(&app, &room("den")).contains("match a ban"));
 }
