@@ -331,6 +331,7 @@ scenario_unsafe_access() {
     as on-call accept "$(as ann invite | grep -o 'chatty://[^"]*' | sed -n 1p)"
   } >/dev/null
   wait_converged
+  back_up
   query dana who vault >"$work/queries.jsonl"
   stop_all
 }
