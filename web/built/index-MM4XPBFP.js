@@ -1,1 +1,0 @@
-import"./part-chunk-ECW33FIA.js";import"./part-chunk-6OPJ333X.js";
