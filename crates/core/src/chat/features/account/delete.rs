@@ -12,10 +12,10 @@ pub use chatty_protocol::features::account::delete::{
     DELETED, DELETED_WITH_MESSAGES, DeleteAccount, is_deletion,
 };
 
-use crate::chat::access::is_removed;
 use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::admin::owner;
 use crate::chat::features::admin::owner::owner;
+use crate::chat::features::moderation::transfer::transfer_to_heirs;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
@@ -62,7 +62,8 @@ impl FeatureHandler for DeleteAccount {
             let by = Author::without_session(context.account());
             context.change_as(by, registers::account_erasure(identity), &())?;
         }
-        pass_over_inactive_heirs(context, self.account)?;
+        // Other heirs are derived. Skipping a suspended one needs a write, because a suspension ends.
+        transfer_to_heirs(context, self.account, |skips_inactive| skips_inactive)?;
         let deletion =
             if self.messages { registers::account_erasure } else { registers::account_deletion };
         context.change(deletion(self.account), &())?;
@@ -129,26 +130,4 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
         owner::changed(context);
         context.changed_for_all_devices();
     }
-}
-
-/// Transfers the rooms that would otherwise go to a suspended user. That can't be derived, because a suspension ends.
-fn pass_over_inactive_heirs(
-    context: &mut RequestContext<'_>,
-    founder: AccountId,
-) -> Result<(), Refusal> {
-    let rooms = context.rooms();
-    let is_inactive =
-        |member| is_removed(rooms, context.clock_ms(), member) || rooms.is_visitor(member);
-    let founded =
-        rooms.rooms().map(|(room, _)| room).filter(|room| rooms.founder(*room) == Some(founder));
-    let transfers = Vec::from_iter(founded.filter_map(|room| {
-        rooms
-            .next_founder(room, |member| rooms.is_visitor(member))
-            .filter(|heir| is_inactive(*heir))?;
-        Some((room, rooms.next_founder(room, is_inactive).filter(|heir| !is_inactive(*heir))?))
-    }));
-    for (room, heir) in transfers {
-        context.change_as(Author::without_session(founder), registers::founder(room), &heir)?;
-    }
-    Ok(())
 }

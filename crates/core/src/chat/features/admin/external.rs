@@ -3,7 +3,7 @@
 pub use chatty_protocol::features::admin::external::*;
 
 use super::audit::Draft;
-use crate::chat::access::is_removed;
+use crate::chat::features::moderation::transfer::transfer_to_heirs;
 use crate::chat::rooms::account_kinds::Ability;
 
 use crate::chat::features::invite::{self, InvitationId, Invite};
@@ -170,27 +170,12 @@ impl FeatureHandler for SetExternal {
         }
         context.audit(draft.target(account));
         if external.is_some() {
-            pass_on_rooms(context, account)?;
+            transfer_to_heirs(context, account, |_| true)?;
         }
         context.change(registers::external(account), &external)?;
         context.done();
         Ok(())
     }
-}
-
-/// An external member can't be a founder, so their rooms go to whoever would inherit them.
-fn pass_on_rooms(context: &mut RequestContext<'_>, founder: AccountId) -> Result<(), Refusal> {
-    let rooms = context.rooms();
-    let is_inactive =
-        |member| is_removed(rooms, context.clock_ms(), member) || rooms.is_visitor(member);
-    let founded = rooms.rooms().filter(|(room, _)| rooms.founder(*room) == Some(founder));
-    let transfers = Vec::from_iter(founded.filter_map(|(room, _)| {
-        Some((room, rooms.next_founder(room, is_inactive).filter(|heir| !is_inactive(*heir))?))
-    }));
-    for (room, heir) in transfers {
-        context.change_as(Author::without_session(founder), registers::founder(room), &heir)?;
-    }
-    Ok(())
 }
 
 pub(crate) fn changed(context: &mut CommitContext<'_>) {

@@ -61,7 +61,8 @@ fn who_is_in(who: &Who, context: &mut RequestContext<'_>, room: Readable) {
         .collect();
     let name = rooms.name(room).unwrap_or(id_and_name(&who.room).1).to_string();
     context.answer_list(users, |users, more| {
-        let (request, room) = (who.request, name.clone());
+        let request = who.request;
+        let room = name.clone();
         Item::Participants(Participants { request, room, people: users, more })
     });
 }

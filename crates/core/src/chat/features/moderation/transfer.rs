@@ -4,13 +4,16 @@ pub use chatty_protocol::features::moderation::transfer::TransferRoom;
 
 use super::roles::set_rank;
 use crate::chat::access::Permission;
+use crate::chat::access::is_removed;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
+use crate::chat::sessions::request::write::Author;
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
+use crate::types::id::AccountId;
 use crate::wire::session::Why;
 
 /// The register that holds the room's founder.
@@ -66,4 +69,25 @@ impl FeatureHandler for TransferRoom {
         }
         self.execute(context)
     }
+}
+
+/// Transfers a founder's rooms to their active heirs. `is_needed` is given whether a room's heir skips an inactive member.
+pub(crate) fn transfer_to_heirs(
+    context: &mut RequestContext<'_>,
+    founder: AccountId,
+    is_needed: impl Fn(bool) -> bool,
+) -> Result<(), Refusal> {
+    let rooms = context.rooms();
+    let is_inactive =
+        |member| is_removed(rooms, context.clock_ms(), member) || rooms.is_visitor(member);
+    let founded = rooms.rooms().filter(|(room, _)| rooms.founder(*room) == Some(founder));
+    let transfers = Vec::from_iter(founded.filter_map(|(room, _)| {
+        let first = rooms.next_founder(room, |member| rooms.is_visitor(member))?;
+        let heir = rooms.next_founder(room, is_inactive).filter(|heir| !is_inactive(*heir))?;
+        is_needed(heir != first).then_some((room, heir))
+    }));
+    for (room, heir) in transfers {
+        context.change_as(Author::without_session(founder), registers::founder(room), &heir)?;
+    }
+    Ok(())
 }

@@ -9,9 +9,10 @@ use crate::chat::features::admin::external::{External, SetExternal};
 use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::timeline::plans::AccessEnd;
 use crate::chat::features::timeline::plans::ScheduleMessage;
-use crate::chat::sessions::tests::world::room;
+use crate::chat::sessions::tests::world::{guest, room};
 use crate::types::id::RoomId;
 use crate::types::secret::Secret;
+use crate::wire::session::Request;
 
 impl Cluster {
     pub(super) fn make_external(&mut self, owner: &User, user: &User, ends_ms: Option<u64>) {
@@ -83,7 +84,9 @@ fn nobody_takes_the_name_of_a_room_mention() {
     let (mut cluster, owner) = Cluster::new();
     cluster.request(&owner, |request, _| Nick { request, nick: "Channel".into() }.into());
     cluster.pass(3000);
-    cluster.guest(0, "channel");
+    let newcomer = cluster.connect(0);
+    let attach = |_, _| Request::Attach(guest("channel"));
+    assert_eq!(cluster.request(&newcomer, attach), "welcome channel_");
     assert_eq!(cluster.converged().account("channel"), None);
 }
 

@@ -24,6 +24,7 @@ use crate::config::Limits;
 use crate::io::{Input, Peer};
 use crate::kit;
 use crate::kit::with;
+use crate::store::register::{Register, RegisterKey};
 use crate::store::{LoadedState, Query, Rows};
 use crate::types::attention::{ACKNOWLEDGEMENT, Attention, RoomMention};
 use crate::types::event::{Identity, MENTIONS_MAX, TEXT_BYTES_MAX};
@@ -170,7 +171,9 @@ fn room_mention_is_recorded_after_the_marker_unless_only_moderators_can() {
 #[test]
 fn file_names_direct_messages_and_users_names_mention_no_room() {
     let mut team = Team::new();
-    join(&mut team.world, "all");
+    // Releases up to 0.4.0 let a user take this name.
+    let name = Register::Nick { key: Key::MAX, nick: "all".into() };
+    team.world.replica.chat.rooms.write_for_tests(RegisterKey::Nick(team.cat.account), name);
     let file = Attachment::new("@channel .txt", 0, b"", &PieceHashes::of(b""));
     let upload = with!(plain(&file.text_with("")), file = Some(Box::new(file.clone())));
     let direct = with!(plain("@channel"), to = account(team.bob.account));
