@@ -127,6 +127,12 @@ impl Cluster {
         result
     }
 
+    /// Restarts the stream of random bytes that a server puts into messages.
+    pub(super) fn reset_salts(&mut self, n: usize) {
+        let replica = &mut self.servers.replicas[n];
+        *replica = replica.take().map(|replica| replica.with_salt_key([0; 32]));
+    }
+
     pub(super) fn rooms(&self, n: usize) -> &Rooms {
         self.replica(n).rooms()
     }

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use chatty_core::chat::features::Tell;
 use chatty_core::chat::features::account::gateway::StartGateway;
+use chatty_core::chat::features::account::positions::{Cursor, ReplayEnd};
 use chatty_core::chat::features::admin::external::InviteExternal;
 use chatty_core::chat::features::invite::UseInvitation;
 use chatty_core::chat::features::members::profile::Profile;
@@ -102,6 +104,11 @@ fn take(cluster: &mut Cluster, session: Session) -> Vec<Item> {
     let plain = |mut item: Item| {
         match &mut item {
             Item::Token(_) => return None,
+            Item::Fact(update)
+                if Cursor::read(update).is_some() || ReplayEnd::read(update).is_some() =>
+            {
+                return None;
+            }
             Item::Welcome(welcome) => welcome.token.clear(),
             Item::Status(status) => status.vector = Vector::new(),
             _ => {}
@@ -255,6 +262,10 @@ impl Explorer {
             };
             let Some((frame, _)) = (kind.draw)(&mut draw) else { continue };
             name = kind.name;
+            // A hidden message uses up random bytes. They are unpredictable, so later ones reveal nothing.
+            for chat in &mut chats {
+                chat.reset_salts(server);
+            }
             (0..2).for_each(|n| drop(chats[n].exchange(sessions[n], request, &frame)));
         }
         Some(Ok(()))

@@ -52,6 +52,8 @@ struct Usage {
     rooms: usize,
     own_rooms: usize,
     own_file_bytes: u64,
+    /// The part of those in rooms that the account is not in, which has a quota of its own.
+    stranded_file_bytes: u64,
 }
 
 /// What a delivery is judged by. It must be wrong both before and after a step.
@@ -131,10 +133,15 @@ impl Knowledge<'_> {
                 && matches!(register, Some(Register::Room { founder, .. }) if *founder == account)
         };
         let own_files = disk.files.iter().filter(|(message, _)| message.account == account);
+        let stranded_files = own_files.clone().filter(|(message, _)| {
+            !self.rooms().is_member(message.room, account)
+                && self.rooms().direct_with(message.room, account).is_none()
+        });
         Usage {
             rooms: self.rooms().rooms().count(),
             own_rooms: self.rooms().rooms().filter(is_own).count(),
             own_file_bytes: own_files.map(|(_, file)| file.bytes).sum(),
+            stranded_file_bytes: stranded_files.map(|(_, file)| file.bytes).sum(),
         }
     }
 
@@ -348,7 +355,8 @@ impl Explorer {
         if after.own_rooms > before.own_rooms.max(ROOMS_FOUNDED_MAX) {
             found.push((Rule::Limits, "an account has more rooms than its limit".into()));
         }
-        if after.own_file_bytes > before.own_file_bytes.max(ACCOUNT_FILE_BYTES_MAX) {
+        let quota = ACCOUNT_FILE_BYTES_MAX + before.stranded_file_bytes.min(ACCOUNT_FILE_BYTES_MAX);
+        if after.own_file_bytes > before.own_file_bytes.max(quota) {
             found.push((Rule::Limits, "an account has more files than its limit".into()));
         }
         if expected.kept_room.is_some_and(|room| !self.can_manage(session, room)) {
@@ -358,7 +366,7 @@ impl Explorer {
     }
 
     pub(super) fn judge_refusal(&mut self, expected: &Expectation, reply: &Reply) {
-        let Usage { rooms, own_rooms, own_file_bytes } = expected.usage;
+        let Usage { rooms, own_rooms, own_file_bytes, .. } = expected.usage;
         let is_about_rooms = reply.is_refused_with("can't create");
         let is_too_early = if reply.is_refused_with("you have reached the limit") {
             is_about_rooms && own_rooms < ROOMS_FOUNDED_MAX
