@@ -11,6 +11,7 @@ use crate::chat::features::moderation::reports::{ListReports, Recipients, Report
 use crate::chat::features::room::add::AddMember;
 use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::modes::{MaskList, RoomMode, SetRoomMode};
+use crate::chat::features::timeline::annotations::EditMessage;
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::registers;
@@ -156,4 +157,25 @@ fn ban_mask_keeps_out_the_app_of_the_user_whom_it_matches() {
     let mode = RoomMode::Mask(MaskList::Bans, "ada*".into(), true);
     cluster.succeeds(&bob, &SetRoomMode { room: "den".into(), mode });
     assert!(cluster.history(&app, &room("den")).contains("match a ban"));
+}
+
+#[test]
+fn app_that_can_only_post_edits_its_own_message() {
+    let (mut cluster, [olga, ada, _, app]) = with_app();
+    let alert = cluster.post_to_report(&app, &room("den"), "firing");
+    cluster.submit(&olga, &DeleteAccount::new(ada.account, false));
+    assert!(cluster.converged().can_only_post(app.account));
+    cluster.succeeds(&app, &EditMessage::new(alert, "resolved".into()));
+    assert!(cluster.is_stored("resolved"));
+}
+
+#[test]
+fn lifting_the_restriction_of_an_app_names_that_of_its_user() {
+    let (mut cluster, [_, ada, bob, app]) = with_app();
+    add(&mut cluster, &bob, &ada);
+    let read_only =
+        |user: &User, to| SetReadOnly { room: den(), whom: UserRef::Account(user.account), to };
+    cluster.succeeds(&bob, &read_only(&ada, Switch::On));
+    let response = cluster.submit(&bob, &read_only(&app, Switch::Off));
+    assert!(response.contains("ada is responsible for this app"), "{response}");
 }

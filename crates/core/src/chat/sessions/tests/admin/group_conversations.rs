@@ -155,4 +155,6 @@ fn external_members_converse_only_while_they_share_a_room() {
     assert!(cluster.is_stored("unheard"));
     assert_eq!(cluster.take(&bob), []);
     assert!(cluster.history(&bob, &room(&name)).contains("people in their rooms"));
+    let response = cluster.send(&owner, &room(&name), "@bob hello");
+    assert!(response.contains("bob can't read this conversation"), "{response}");
 }

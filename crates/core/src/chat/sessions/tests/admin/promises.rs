@@ -7,6 +7,7 @@ use crate::chat::features::account::register::RegisterAccount;
 use crate::chat::features::admin::cluster_settings::SetClusterSetting;
 use crate::chat::features::admin::external::{External, SetExternal};
 use crate::chat::features::admin::suspend::{Suspend, Term};
+use crate::chat::features::room::modes::{RoomMode, SetRoomMode};
 use crate::chat::features::timeline::plans::AccessEnd;
 use crate::chat::features::timeline::plans::ScheduleMessage;
 use crate::chat::sessions::tests::world::{guest, room};
@@ -99,4 +100,21 @@ fn founder_who_becomes_external_passes_the_room_on() {
     }
     cluster.make_external(&owner, &ann, None);
     assert_eq!(cluster.converged().founder(RoomId::public("deck")), Some(bob.account));
+}
+
+#[test]
+fn user_who_becomes_external_loses_their_voice() {
+    let (mut cluster, owner) = Cluster::new();
+    let ann = cluster.guest(0, "ann");
+    for user in [&owner, &ann] {
+        cluster.join_room(user, "deck");
+    }
+    for mode in [RoomMode::Moderated(true), RoomMode::Voice("ann".into(), true)] {
+        cluster.succeeds(&owner, &SetRoomMode { room: "deck".into(), mode });
+    }
+    cluster.send(&ann, &room("deck"), "with a voice");
+    cluster.make_external(&owner, &ann, None);
+    cluster.send(&ann, &room("deck"), "without one");
+    assert!(cluster.history(&ann, &room("deck")).contains("with a voice"));
+    assert!(!cluster.is_stored("without one"));
 }
