@@ -490,3 +490,4 @@ not-sent-logged-out = dein Passwort wurde geändert, das Gerät, auf dem sie gep
 external-has-no-role = ein externes Mitglied kann weder eine Rolle noch ein Rederecht haben
 app-person-restricted = { $nick } ist für diese App verantwortlich und wurde aus dem Raum entfernt oder darf nur lesen; hebe das auf oder ersetze die App
 external-inviters-only = nur Administratoren und Einladende können externe Mitglieder einladen
+conversation-unknown = dieser Server hat diese Gruppenunterhaltung nicht; beginne sie neu, indem du ihre Mitglieder auswählst

@@ -539,3 +539,4 @@ not-sent-logged-out = your password changed, the device that scheduled it was lo
 external-has-no-role = an external member can't have a role or a voice
 app-person-restricted = { $nick } is responsible for this app, and was removed from the room or made read-only; undo that, or replace the app
 external-inviters-only = only administrators and inviters can invite external members
+conversation-unknown = this server doesn't have that group conversation; start it again by choosing its members

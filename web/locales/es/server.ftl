@@ -514,3 +514,4 @@ not-sent-logged-out = tu contraseña cambió, se cerró la sesión en el disposi
 external-has-no-role = un miembro externo no puede tener un rol ni voz
 app-person-restricted = { $nick } es responsable de esta aplicación y se le expulsó de la sala o solo puede leer; deshazlo o sustituye la aplicación
 external-inviters-only = solo los administradores y los invitadores pueden invitar a miembros externos
+conversation-unknown = este servidor no tiene esa conversación de grupo; vuelve a iniciarla eligiendo a sus miembros

@@ -494,3 +494,4 @@ not-sent-logged-out = votre mot de passe a changé, l’appareil qui l’a progr
 external-has-no-role = un membre externe ne peut avoir ni rôle ni droit de parole
 app-person-restricted = { $nick } est responsable de cette application et n’a plus accès au salon ou est en lecture seule ; annulez cela ou remplacez l’application
 external-inviters-only = seuls les administrateurs et les personnes autorisées à inviter peuvent inviter des membres externes
+conversation-unknown = ce serveur n’a pas cette conversation de groupe ; recommencez-la en choisissant ses membres

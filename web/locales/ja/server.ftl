@@ -502,3 +502,4 @@ not-sent-logged-out = パスワードが変更されたか、予約したデバ�
 external-has-no-role = 外部メンバーには役割や発言権を付与できません
 app-person-restricted = このアプリの担当者 { $nick } はルームから削除されたか、閲覧のみに制限されています。制限を解除するか、アプリを置き換えてください
 external-inviters-only = 外部メンバーを招待できるのは管理者と招待者のみです
+conversation-unknown = このサーバーにはそのグループ会話がありません。メンバーを選んでもう一度開始してください

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 pub use chatty_protocol::features::room::group::OpenGroupConversation;
 
 use super::group::{CreateGroup, GROUP_MAX, name_of, unavailable};
+use crate::bugs::bug;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::chat::gate::ChatRank;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
@@ -15,10 +16,13 @@ use crate::chat::registers::{self, CONVERSATION};
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
+use crate::types::token::TokenKey;
 use crate::wire::session::Why;
 
 /// How much of its members' nicknames its name has, in characters.
 const NICKS_CHARS_MAX: usize = 40;
+/// The number at the end of its name starts with this many secret digits. Those of version 0.4.0 have no others.
+pub(crate) const SECRET_DIGITS: usize = 10;
 
 impl FeatureHandler for OpenGroupConversation {
     const ACCESS: Access<Self> =
@@ -87,7 +91,29 @@ fn name(context: &RequestContext<'_>, room: RoomId, members: &BTreeSet<AccountId
     let nicks = BTreeSet::from_iter(members.iter().map(|it| context.nick_of(*it)));
     let start = String::from_iter(name_of(&Vec::from_iter(nicks), 1).chars().take(NICKS_CHARS_MAX));
     let secret = context.token_key().sign("chatty 1 names of conversations", &room.to_bytes());
-    let number = secret % 10_u128.pow(10);
+    let number =
+        with_check_digits(context.token_key(), &format!("{:010}", secret % 10_000_000_000));
     let name = format!("{start}-{number}");
     if check_direction(&name).is_ok() { name } else { format!("group-{number}") }
+}
+
+fn with_check_digits(key: &TokenKey, digits: &str) -> String {
+    let check = key.sign("chatty 7 check digits of conversations", digits.as_bytes());
+    format!("{digits}{:05}", check % 100_000)
+}
+
+/// Refuses a conversation's name for a room. During a partition or after a restore, a server may not have that
+/// conversation, and a message to it would otherwise create a public room.
+pub(crate) fn check_not_of_conversation(key: &TokenKey, name: &str) -> Result<(), Refusal> {
+    let number = name.rsplit('-').next().unwrap_or_default();
+    if number.get(..SECRET_DIGITS).is_none_or(|digits| with_check_digits(key, digits) != number)
+        || bug!(LostNameIsFree)
+    {
+        return Ok(());
+    }
+    let reason = text!(
+        "conversation-unknown",
+        "this server doesn't have that group conversation; start it again by choosing its members"
+    );
+    Err((Why::NameTaken, reason))
 }

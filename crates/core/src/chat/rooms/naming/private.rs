@@ -14,6 +14,7 @@ use chatty_protocol::features::room::policy::{Door, RoomRules};
 
 use super::{Claim, ClaimState, NOW, room_suffix};
 use crate::bugs::bug;
+use crate::chat::features::room::conversation::SECRET_DIGITS;
 use crate::chat::registers;
 use crate::chat::rooms::rules::name_subkey;
 use crate::chat::rooms::{Refusal, Rooms, bans};
@@ -103,10 +104,12 @@ impl Rooms {
     /// The user's group conversation whose name ends with the same number. The two sides of a partition may have given it
     /// different names, of which only one is stored.
     fn conversation_numbered(&self, account: AccountId, name: &str) -> Option<RoomId> {
-        let (_, number) = name.rsplit_once('-').filter(|(_, end)| end.parse::<u64>().is_ok())?;
-        let has_number = |room: &RoomId| {
-            self.name(*room).and_then(|name| name.rsplit('-').next()) == Some(number)
+        let number_in = |name: &str| {
+            let (_, digits) = name.rsplit_once('-')?;
+            digits.get(..SECRET_DIGITS).unwrap_or(digits).parse::<u64>().ok()
         };
+        let number = number_in(name)?;
+        let has_number = |room: &RoomId| self.name(*room).and_then(number_in) == Some(number);
         self.memberships(account).filter(|room| room.is_conversation()).find(has_number)
     }
 

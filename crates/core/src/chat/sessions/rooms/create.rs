@@ -3,6 +3,7 @@
 use crate::bugs::bug;
 use crate::chat::features::Refusal;
 use crate::chat::features::capacity::{RECENT_MS, too_many_changes};
+use crate::chat::features::room::conversation::check_not_of_conversation;
 use crate::chat::rooms::Naming;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::rate_limit::NEW_ROOM;
@@ -45,6 +46,7 @@ impl Chat {
             return Ok(());
         }
         self.rooms.check_unreserved(self.sessions.account(id), name, naming)?;
+        check_not_of_conversation(&node.config.token_key, name)?;
         self.check_name(node, now, name)?;
         let limits = &node.config.limits;
         let existing = self.rooms.existing_count() + self.sessions.uncommitted.creating.len();

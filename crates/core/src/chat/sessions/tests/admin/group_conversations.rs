@@ -158,3 +158,15 @@ fn external_members_converse_only_while_they_share_a_room() {
     let response = cluster.send(&owner, &room(&name), "@bob hello");
     assert!(response.contains("bob can't read this conversation"), "{response}");
 }
+
+#[test]
+fn its_name_creates_no_room_on_a_server_that_lacks_it() {
+    let (mut cluster, _, [ann, bob, cid]) = with_three();
+    cluster.isolate_third();
+    let name = cluster.converse(&[&ann, &bob, &cid]);
+    let response = cluster.send(&cid, &room(&name), "private words");
+    assert!(response.contains("start it again"), "{response}");
+    assert!(!cluster.is_stored("private words"));
+    cluster.send(&cid, &room("build-202701010000000"), "public words");
+    assert!(cluster.is_stored("public words"));
+}
