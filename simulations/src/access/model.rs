@@ -221,7 +221,7 @@ pub(super) type Pool<T> = Vec<(u64, T)>;
 #[derive(Clone, Default)]
 pub(super) struct Model {
     /// Each subject's values, oldest first, with the events that servers know them by.
-    facts: BTreeMap<Subject, Vec<(u64, EventId)>>,
+    pub(super) facts: BTreeMap<Subject, Vec<(u64, EventId)>>,
     pub(super) users: Pool<(AccountId, String)>,
     pub(super) rooms: Pool<(RoomId, String)>,
     pub(super) credentials: Pool<Credential>,

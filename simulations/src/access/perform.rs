@@ -267,6 +267,14 @@ impl Explorer {
             intent,
         };
         let (frame, shown) = (kind.draw)(&mut draw)?;
+        // With the same ID on both sides of a partition, two new passwords are one change, which the model can't express.
+        let passwords = draw.explorer.model.facts.get(&Subject::Password(me)).map_or(0, Vec::len);
+        if reused.is_some()
+            && draw.intent.password.is_some()
+            && draw.knowledge().last(Subject::Password(me)).1 < passwords
+        {
+            return None;
+        }
         let expected = draw.expect(name, session);
         let Draw { holder, room, user, intent, .. } = draw;
 
