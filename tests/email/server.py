@@ -9,7 +9,8 @@ becomes `FOLDER/N.eml`, from 1, and then `FOLDER/N.json` with `to`, `headers`, `
         --user chatty --password-file FOLDER/password --ca-file FOLDER/ca.pem
 
 With `none`, it has neither TLS nor a login. It refuses recipients that start with `refused`. While `FOLDER/stall`
-exists, it stores emails but doesn't confirm them.
+exists, it stores emails but doesn't confirm them. While `FOLDER/quota` exists, it refuses all emails, and adds a line to that file.
+Each login adds a line to `FOLDER/logins`. With `tls`, its certificate is the self-signed `ca.pem` itself.
 """
 
 import asyncio
@@ -40,11 +41,18 @@ def tls_context():
     extensions = "-addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:localhost,IP:127.0.0.1"
     certificate("smtp", f"-CA ca.pem -CAkey ca.key {extensions}")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(folder / "smtp.pem", folder / "smtp.key")
+    name = "ca" if security == "tls" else "smtp"
+    context.load_cert_chain(folder / f"{name}.pem", folder / f"{name}.key")
     return context
 
 
+def count(name: str) -> None:
+    with (folder / name).open("a") as file:
+        file.write("\n")
+
+
 def authenticate(server, session, envelope, mechanism, given):
+    count("logins")
     return AuthResult(success=(given.login, given.password) == (USER, PASSWORD), handled=False)
 
 
@@ -56,6 +64,9 @@ class Handler:
         return "250 OK"
 
     async def handle_DATA(self, server, session, envelope):
+        if (folder / "quota").exists():
+            count("quota")
+            return "550 5.4.5 Daily user sending limit exceeded"
         message = email.message_from_bytes(envelope.content, policy=email.policy.default)
         decoded = {
             "to": envelope.rcpt_tos,

@@ -189,6 +189,16 @@ impl Cluster {
         found.map_or_else(|| Self::load(here), Ok)
     }
 
+    /// Like [`Self::usual`], but this machine's server comes before the cluster that was last saved.
+    #[doc(hidden)]
+    pub fn of_this_machine() -> Result<Self, ClusterError> {
+        let usual = Self::usual()?;
+        if usual.folder.is_some() {
+            return Ok(usual);
+        }
+        Ok(server_folders().find_map(|folder| Self::of_server(&folder)).unwrap_or(usual))
+    }
+
     /// The cluster of the server that `new` or `join` set up in a folder.
     fn of_server(folder: &Path) -> Option<Self> {
         let placement = read_json::<Placement>(&folder.join(PLACEMENT_FILE));

@@ -9,7 +9,7 @@ use chatty_net::{Endpoint, FrameReader, FrameWriter, Trust};
 use chatty_protocol::features::Tell as _;
 use chatty_protocol::features::account::check_name::CheckName;
 use chatty_protocol::features::admin::file_status::FileStatus;
-use chatty_protocol::features::admin::health::{GetHealth, HealthReport};
+use chatty_protocol::features::admin::health::{GetHealth, HealthReport, HealthWarnings};
 use chatty_protocol::features::admin::roster::{GetRoster, ServerRoster};
 use chatty_protocol::features::admin::sites::NetworkStatus;
 use chatty_protocol::features::cause::Cause;
@@ -103,6 +103,19 @@ pub async fn health(
     addr: &str,
     limit: Duration,
 ) -> Result<HealthReport, String> {
+    health_with_warnings(cluster, addr, limit).await.map(|(report, _)| report)
+}
+
+/// Like [`health`], and also returns the warnings.
+///
+/// # Errors
+/// As for [`health`].
+pub async fn health_with_warnings(
+    cluster: &Cluster,
+    addr: &str,
+    limit: Duration,
+) -> Result<(HealthReport, HealthWarnings), String> {
+    let mut warnings = None;
     send_request(
         cluster,
         Route::Direct(addr),
@@ -110,7 +123,8 @@ pub async fn health(
         &[GetHealth {}.before_attach(RequestId(1))],
         |item| {
             let Item::Fact(update) = item else { return None };
-            HealthReport::read(&update)
+            warnings = HealthWarnings::read(&update).or(warnings.take());
+            Some((HealthReport::read(&update)?, warnings.take().unwrap_or_default()))
         },
     )
     .await

@@ -3,6 +3,7 @@
 //! The file that `init` writes documents every key (`template`). An error is one line with the
 //! file, the line, the key and how to fix it (`reader`).
 
+mod backup;
 mod duplicate;
 mod irc;
 mod keys;
@@ -36,6 +37,7 @@ use chatty_runtime::system::files::{self, FileError};
 use serde::{Deserialize, Serialize};
 use toml::de::DeValue;
 
+pub(crate) use backup::BackupCommand;
 pub use irc::Irc;
 pub use monitoring::Monitoring;
 #[doc(hidden)]
@@ -307,6 +309,24 @@ fn parse_with(
                 what,
             });
         }
+        Ok(None)
+            if !top.has("servers")
+                && let Some(real) = key.parent().filter(|folder| {
+                    roster_file::paths(folder).iter().any(|file| file.exists())
+                }) =>
+        {
+            let what = format!(
+                "{} has no data, but {} has; correct this path",
+                data.display(),
+                real.display()
+            );
+            return Err(ConfigError::Value {
+                file: file.into(),
+                line: None,
+                key: "data".into(),
+                what,
+            });
+        }
         Ok(None) | Err(_) => servers_of(&mut top, &name)?,
     };
     let web = web::web(&mut top, listen, &listed)?;
@@ -361,6 +381,7 @@ fn parse_with(
     let retention_period = Duration::from_secs(given.number("check_seconds", 1, CHECK_SECONDS)?);
     let purge_delay = Duration::from_secs(given.number("purge_seconds", 1, PURGE_SECONDS)?);
     let log = log(&mut top)?;
+    BackupCommand::parse(&mut top)?;
     Ok(Config {
         file: file.to_owned(),
         name,

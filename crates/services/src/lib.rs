@@ -17,6 +17,8 @@ mod calls;
 pub mod check;
 pub mod data_dir;
 #[doc(hidden)]
+pub mod lineage;
+#[doc(hidden)]
 pub mod local_state;
 pub mod init;
 pub mod identity;

@@ -79,6 +79,9 @@ pub struct FormerServers {
     pub addresses: BTreeSet<String>,
     /// The servers that serve a site and have not joined since, each with its site and address.
     pub at_sites: BTreeMap<Slot, (Slot, String)>,
+    /// The servers that have not joined since the keys were replaced, with their addresses.
+    #[serde(default)]
+    pub with_old_keys: BTreeMap<Slot, String>,
     /// The disk whose backup this server was restored from.
     pub own_disk: Option<ServerId>,
     /// The site that it was at.
@@ -111,6 +114,7 @@ impl FormerServers {
     pub(crate) fn forget_members(&mut self, view: &ClusterView) {
         for member in &view.roster.members {
             self.addresses.remove(view.address(member));
+            self.with_old_keys.retain(|_, address| address != view.address(member));
             // A new server may have taken its name.
             self.at_sites.retain(|name, (site, address)| {
                 view.site_name(member.disk).as_ref() != Some(site)

@@ -154,7 +154,7 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
             running.sources.spawn(running.enrolments.clone().watch_peers(
                 peers,
                 me.server,
-                running.has_met_second_cluster.clone(),
+                running.peer_problem.clone(),
             ));
         }
         last_resources = Some(Arc::clone(&running.last_resources));
@@ -239,7 +239,7 @@ struct RunningServer {
     reloader: CertificateReloader,
     cluster: ClusterWatch,
     enrolments: Enrolments,
-    has_met_second_cluster: watch::Sender<bool>,
+    peer_problem: watch::Sender<Option<crate::monitoring::PeerProblem>>,
     _watchdog: Watchdog,
     last_resources: Arc<LastResources>,
 }
@@ -417,6 +417,7 @@ impl RunningServer {
             token_key: credentials.token_key.clone(),
             inbox: inbox_sender.clone(),
             last_failure: monitor.email_failure.clone(),
+            idle: Default::default(),
         };
         let emails = mailer.clone();
         let store = data.with_rosters(disk(store));
@@ -467,9 +468,10 @@ impl RunningServer {
             Config::clone(&reloader.config()),
             source.clone(),
             inbox_sender.clone(),
-            cluster.clone(),
-            monitor.is_backup_overdue,
+            monitor.backups.clone(),
         ));
+        sources
+            .spawn(crate::backup::offsite::run(Config::clone(&reloader.config()), monitor.backups));
         web.start_listening(sessions_max, &mut sources);
         let context = OperatorContext {
             inbox: inbox_sender.clone(),
@@ -508,7 +510,7 @@ impl RunningServer {
             reloader,
             cluster,
             enrolments,
-            has_met_second_cluster: monitor.has_met_second_cluster,
+            peer_problem: monitor.peer_problem,
             _watchdog: watchdog,
             last_resources: Arc::new(LastResources {
                 _media_thread: media_thread,

@@ -189,9 +189,28 @@ async fn user_confirms_an_address_unsubscribes_and_resets_their_password() {
 
     ann.set_email(Some("refused@example.org"), Secret::new(PASSWORD), "").await.unwrap();
     eventually("health reports it", LONG, || {
-        let (_, report) = http_get(cluster.base_port(), "/health", &[])?;
+        let (status, report) = http_get(cluster.base_port(), "/health", &[])?;
+        assert_eq!(status, 200, "{report}");
         if report.contains("email_rejected") { Ok(()) } else { Err(report) }
     });
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn used_up_quota_pauses_the_queue_and_connections_are_reused() {
+    let cluster = TestCluster::up(1);
+    let smtp = Smtp::start(&cluster, "starttls");
+    smtp.set_up_with_login(&cluster, &[]).unwrap();
+    let ann = user(&cluster, "ann").await;
+    let _bob = bob_with_address(&cluster, &smtp, "").await;
+    let count = |name| fs::read(smtp.file(name)).unwrap().len();
+    let logins = count("logins");
+    fs::write(smtp.file("quota"), "").unwrap();
+    ann.set_email(Some("ann@example.org"), Secret::new(PASSWORD), "").await.unwrap();
+    cluster.wait_for_log("s1", "the refusal", |line| line.contains("5.4.5"));
+    assert_eq!([count("logins"), count("quota")], [logins, 1]);
+    fs::remove_file(smtp.file("quota")).unwrap();
+    operate(&cluster, &["config", "set", "email.security", "STARTTLS"]).unwrap();
+    assert_eq!(smtp.wait_for(2)["to"][0], "ann@example.org");
 }
 
 mod long {

@@ -66,6 +66,20 @@ fn health_fails_with_two_servers_down_and_recovers() {
 }
 
 #[test]
+fn one_of_two_servers_goes_on_alone() {
+    let cluster = TestCluster::up(2);
+    cluster.ok(&["kill", "s2"]);
+    wait_for_problems(&cluster, cluster.base_port(), &["no_quorum s1", "server_unreachable s2"]);
+    let ann = cluster.user("ann");
+    ann.ok(&["join", "deck"]);
+    assert_eq!(ann.ok(&["send", "deck", "alone", "--level", "stored"])[0]["level"], "stored");
+    assert_eq!(cluster.user("bob").history("deck"), ["alone"]);
+    cluster.ok(&["start", "s2"]);
+    cluster.wait_converged();
+    assert_eq!(ann.on("s2").history("deck"), ["alone"]);
+}
+
+#[test]
 fn full_disk_is_reported_by_the_other_servers_until_there_is_space() {
     let cluster = TestCluster::up(2);
     cluster.ok(&["down"]);

@@ -3,6 +3,7 @@
 mod address_families;
 mod adoption;
 mod backup;
+mod backup_folder;
 mod certificates;
 mod cluster_script;
 mod configuration;

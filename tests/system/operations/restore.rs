@@ -77,7 +77,7 @@ fn scheduled_backups_keep_the_last_few_and_are_reported_when_they_stop() {
                 fs::read_dir(&folder).unwrap().map(|it| it.unwrap().path().display().to_string()),
             );
             files.sort();
-            if files.len() == count && !files.concat().contains(".part") {
+            if files.len() == count && !files.concat().contains("part") {
                 Ok(files)
             } else {
                 Err(format!("{files:?}"))

@@ -259,6 +259,23 @@ fn wrong_secret_or_list_is_named_and_admits_nobody() {
 }
 
 #[test]
+fn secret_from_before_new_keys_admits_nobody() {
+    let mut servers = Servers::new();
+    let first = servers.address(1);
+    servers.start(1, &[("CHATTY_PEERS", &first), ("CHATTY_INITIAL_SETTINGS", "calls=no")]);
+    eventually("the setting is stored", LONG, || {
+        let value = servers.run(1, &["config", "get", "calls"])?;
+        (value.trim() == "no").then_some(()).ok_or(value)
+    });
+    servers.run(1, &["recover", "--new-keys"]).unwrap();
+    servers.start(2, &[]);
+    servers.assert_waits(2, "retired CHATTY_SECRET");
+    let new_secret = SECRET.to_uppercase();
+    (1..=3).for_each(|n| servers.start(n, &[("CHATTY_SECRET", &new_secret)]));
+    servers.assert_one_cluster(&[]);
+}
+
+#[test]
 fn one_server_grows_to_three_and_shows_the_owner_link_only_until_it_is_used() {
     let mut servers = Servers::new();
     servers.start(1, &[("CHATTY_PEERS", ""), ("CHATTY_SECRET", "")]);

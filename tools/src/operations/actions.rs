@@ -1,5 +1,7 @@
 //! What the operator does, and what happens to them. An action that is refused is just left at that.
 
+use std::path::Path;
+
 use chatty_tests::programs;
 use chatty_tests::system::{copy_folder, run};
 
@@ -28,7 +30,7 @@ const HARMFUL: [(&str, Action); 10] = [
     ("lose the ship's disk, and restore it without --site", |world| world.restore_ship("")),
 ];
 
-fn is_ashore(machine: &Machine) -> bool {
+pub(super) fn is_ashore(machine: &Machine) -> bool {
     !machine.is_ship && machine.is_running()
 }
 
@@ -82,6 +84,14 @@ impl World {
                 folder.display(),
                 self.sent
             ))?;
+            if !is_ship {
+                self.backed_up_addresses = machine
+                    .view()
+                    .into_iter()
+                    .flat_map(|view| view.servers())
+                    .map(|server| server.addr)
+                    .collect();
+            }
             self.backups[usize::from(is_ship)] = Some(machine.messages.clone());
         }
         Ok(())
@@ -155,19 +165,24 @@ impl World {
     /// Restores a backup on a machine that is not in the list.
     fn restore(&mut self, mut machine: Machine, options: &str) -> Result<(), String> {
         let folder = self.folder.join(format!("backups-{}", machine.is_ship));
-        let from = match machine.is_ship && !options.contains("--site") {
-            true => (0..=self.sent)
-                .rev()
-                .map(|n| folder.join(n.to_string()))
-                .find(|it| it.exists())
-                .ok_or("no backup")?,
-            false => folder,
+        let newest = (0..=self.sent)
+            .rev()
+            .map(|n| folder.join(n.to_string()))
+            .find(|file| file.exists())
+            .ok_or("no backup")?;
+        let is_known = !machine.is_ship && self.backed_up_addresses.contains(&machine.address());
+        let address = if is_known { String::new() } else { format!(" --address {}", machine.ip) };
+        let recover = |from: &Path| {
+            machine.operate(&format!("recover --from {}{address}{options}", from.display()))
         };
-        machine.operate(&format!(
-            "recover --from {} --address {}{options}",
-            from.display(),
-            machine.ip
-        ))?;
+        match recover(if machine.is_ship && !options.contains("--site") {
+            &newest
+        } else {
+            &folder
+        }) {
+            Err(reason) if reason.contains("diverging histories") => recover(&newest),
+            done => done,
+        }?;
         machine.messages = self.backups[usize::from(machine.is_ship)].clone().unwrap_or_default();
         self.machines.push(machine);
         Ok(())

@@ -15,7 +15,8 @@ const NOTICE_LIMIT: Duration = Duration::from_secs(10);
 const RETURN_LIMIT: Duration = Duration::from_secs(60);
 const CURE_LIMIT: Duration = Duration::from_secs(180);
 /// The problems that are cured first.
-const ORDER: [&str; 4] = ["left_out", "roster_conflict", "disk_rolled_back", "no_quorum"];
+const ORDER: [&str; 5] =
+    ["old_keys", "left_out", "roster_conflict", "disk_rolled_back", "no_quorum"];
 
 impl World {
     /// Ends with one healthy cluster that has every surviving message.
@@ -113,6 +114,15 @@ impl World {
                         && !machine.view()?.addresses.values().any(|it| it.addr == "ship") =>
                     {
                         "has lost its site".into()
+                    }
+                    None if !machine.is_ship
+                        && !machine
+                            .view()?
+                            .servers()
+                            .iter()
+                            .any(|server| server.addr == machine.address()) =>
+                    {
+                        "is listed at another address".into()
                     }
                     None => return None,
                 },
@@ -216,6 +226,19 @@ impl World {
                     true => self.join(own_machine?, other_machine?, ""),
                     false => self.join(names("join").and(other_machine)?, own_machine?, ""),
                 }
+            }
+            "old_keys" => match named(server, false) {
+                Some(machine) => self.join(names("join").map(|()| machine)?, here, ""),
+                None => names(&format!("remove {server}` on {}.", here.name()))
+                    .and_then(|()| here.operate(&format!("remove {server}")).ok())
+                    .map(drop),
+            },
+            "backup_keys_withheld" => {
+                let command = "config set backup.with_keys yes";
+                names(command).and_then(|()| here.operate(command).ok()).map(drop)
+            }
+            "address_unreachable" => {
+                names("set-address").and_then(|()| self.correct_addresses(here))
             }
             "no_answer" => names("start").and_then(|()| here.operate("start").ok()).map(drop),
             "no_quorum" | "server_unreachable" => {

@@ -18,6 +18,7 @@ const ROOM: &str = "lobby";
 pub(super) struct Machine {
     pub(super) host: String,
     pub(super) ip: String,
+    pub(super) nick: String,
     pub(super) dir: PathBuf,
     pub(super) programs: PathBuf,
     pub(super) is_ship: bool,
@@ -32,6 +33,7 @@ impl Machine {
         add_host(&host, &ip)?;
         let (dir, programs) = (folder.join(&host), programs.to_owned());
         Ok(Self {
+            nick: host.clone(),
             host,
             ip,
             dir,
@@ -88,7 +90,7 @@ impl Machine {
 
     fn client(&self) -> Command {
         let mut command = self.command("chatty");
-        command.arg("--cluster").arg(&self.dir).args(["--json", "--nick", &self.host]);
+        command.arg("--cluster").arg(&self.dir).args(["--json", "--nick", &self.nick]);
         command
     }
 
@@ -151,10 +153,18 @@ impl Machine {
         Some(roster_file::read(&self.dir.join("data")).ok()??.view)
     }
 
+    pub(super) fn authority(&self) -> Option<Vec<u8>> {
+        std::fs::read(self.dir.join("data/authority.key")).ok()
+    }
+
+    pub(super) fn upload(&self) -> Result<String, String> {
+        output(self.client().args(["upload", ROOM]).arg(self.dir.join("server.toml")))
+    }
+
     /// Whether both have their rosters from the same cluster.
     pub(super) fn is_with(&self, other: &Self) -> bool {
         let era = |it: &Self| it.view().map(|it| (it.roster.id.era, it.roster.id.is_provisional()));
-        era(self) == era(other)
+        era(self) == era(other) && self.authority() == other.authority()
     }
 
     pub(super) fn cut_off(&mut self, is_cut_off: bool) -> Result<(), String> {

@@ -2,11 +2,13 @@
 //!
 //! - `machine.rs`: a host with a server's folder
 //! - `actions.rs`: what the operator does, and what happens to them
+//! - `promises.rs`: what must hold for backups, and after a theft
 //! - `cure.rs`: following `health`, and judging the result
 
 mod actions;
 mod cure;
 mod machine;
+mod promises;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -32,6 +34,8 @@ struct World {
     sent: u32,
     /// The contents of the newest backup of the main site, and of the ship.
     backups: [Option<Messages>; 2],
+    /// The servers' addresses in the main site's newest backup.
+    backed_up_addresses: Vec<String>,
 }
 
 /// Runs one sequence, and prints its steps. It must run in its own namespaces.
@@ -50,6 +54,7 @@ pub fn run(seed: u64, folder: &Path) -> Result<(), String> {
         hosts: 0,
         sent: 0,
         backups: [None, None],
+        backed_up_addresses: Vec::new(),
     };
     world.set_up()?;
     if released.is_some() {
@@ -59,7 +64,12 @@ pub fn run(seed: u64, folder: &Path) -> Result<(), String> {
     for _ in 0..3 + world.rng.below(3) {
         is_harmless &= world.act();
     }
-    world.cure(is_harmless)
+    world.cure(is_harmless)?;
+    world.check_backups()?;
+    if world.rng.one_in(2) {
+        world.check_theft()?;
+    }
+    Ok(())
 }
 
 impl World {

@@ -10,9 +10,19 @@ impl Replica {
         self.chat.emails.outbox.pop_front()
     }
 
+    /// Ends the pause after [`EmailOutcome::AccountRefused`].
+    pub fn resume_email(&mut self) {
+        self.chat.emails.resume();
+    }
+
     /// Handles the result of sending an email.
     pub fn on_email_sent(&mut self, now: Now, id: u64, outcome: EmailOutcome) {
         let now = self.node.tick(now);
+        if outcome == EmailOutcome::Rejected
+            && let Some(user) = self.chat.emails.record_refusal(id)
+        {
+            self.chat.sessions.subscriptions.account_state_changed(user);
+        }
         if let Some(effect) =
             self.chat.emails.on_sent(&self.chat.rooms, &self.node, now, id, outcome)
         {

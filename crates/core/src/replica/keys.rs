@@ -3,6 +3,7 @@
 use super::Replica;
 use crate::chat::registers;
 use crate::chat::sessions::request::write::Author;
+use crate::node::setting_table::Setting;
 use crate::types::id::AccountId;
 use crate::types::time::Now;
 
@@ -25,5 +26,13 @@ impl Replica {
             );
         }
         is_recorded
+    }
+
+    /// Whether a setting was last set before the keys were replaced.
+    #[doc(hidden)]
+    pub fn predates_keys(&self, setting: Setting) -> bool {
+        let rooms = &self.chat.rooms;
+        rooms.winner(&registers::cluster_setting(setting).raw())
+            < rooms.winner(&registers::key_replacement().raw())
     }
 }

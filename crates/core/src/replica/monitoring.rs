@@ -1,10 +1,15 @@
 //! What the driver needs for health checks and metrics.
 
+use std::collections::BTreeMap;
+
 use super::Replica;
 use crate::node::DateConfirmation;
 use crate::node::membership::Membership;
 use crate::node::observation::Observation;
+use crate::node::setting_table::{ACCOUNTS, CONVERSATIONS, ROOMS};
+
 use crate::types::id::{Log, Slot};
+use crate::types::problem::Findings;
 use crate::types::problem::Problem;
 use crate::types::time::Now;
 
@@ -38,6 +43,36 @@ impl Replica {
     /// The problems of this server and its linked peers.
     pub fn problems(&self) -> Vec<Problem> {
         self.chat.problems.all()
+    }
+
+    /// Their warnings.
+    pub fn warnings(&self) -> Vec<Problem> {
+        self.chat.problems.warnings()
+    }
+
+    #[doc(hidden)]
+    pub fn report_findings(&mut self, findings: Findings) {
+        self.chat.ephemeral_outbox.extend(self.chat.problems.set_findings(findings));
+    }
+
+    #[doc(hidden)]
+    pub const fn peer_findings(&self) -> &BTreeMap<Slot, Findings> {
+        &self.chat.problems.peer_findings
+    }
+
+    /// The settings that limit what the chat stores, each with its use and its value.
+    #[doc(hidden)]
+    pub fn limit_usage(&self) -> [(&'static str, usize, usize); 3] {
+        let rooms = &self.chat.rooms;
+        let limits = &self.node.config.limits;
+        // Counting only the rooms that were not deleted takes a scan, which matters only near the limit.
+        let existing =
+            if rooms.count() > limits.rooms / 2 { rooms.rooms().count() } else { rooms.count() };
+        [
+            (ACCOUNTS.key, rooms.accounts(), limits.accounts),
+            (ROOMS.key, existing, limits.rooms),
+            (CONVERSATIONS.key, rooms.conversations(), limits.conversations),
+        ]
     }
 
     /// The operator vouches for the host's date. That is complete once [`Self::saved_date_ms`] has

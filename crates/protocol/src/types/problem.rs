@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::id::Slot;
+
 /// The most problems in a list. More would not be read.
 pub const PROBLEMS_MAX: usize = 32;
 /// The most bytes in each text of a problem.
@@ -19,6 +21,18 @@ pub struct Problem {
     pub summary: String,
     /// What to do.
     pub action: String,
+}
+
+/// What a server shares with its peers besides its problems. Servers before 0.5.0 ignore it.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Findings {
+    pub version: String,
+    pub warnings: Vec<Problem>,
+    pub has_offsite_copy: bool,
+    /// The linked servers that don't answer at their addresses.
+    pub unanswered: Vec<Slot>,
 }
 
 impl Problem {

@@ -163,6 +163,7 @@ pub(super) fn enrol(
         let kept = old_config.filter(|old| {
             !is_changed && (old_address.as_ref() == Some(&address) || old.suits(&address))
         });
+        grant.lineage.write(&home.data())?;
         install::install(home, &grant, &key, kept.as_ref())?;
     }
     FormerServers { addresses: former.addresses, ..FormerServers::default() }

@@ -49,8 +49,16 @@ pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
     }
     let servers = Vec::from_iter(config.servers.iter().map(|it| it.name.as_str())).join(", ");
     let (address, file, url) = (config.address(), file.display(), members::url(&config)?);
+    let versions = control::links(&config).map(|links| links.versions).unwrap_or_default();
+    let versions = match versions.is_empty() {
+        true => format!("{name} runs an older version than this program"),
+        false => {
+            Vec::from_iter(versions.iter().map(|(server, version)| format!("{server} {version}")))
+                .join(", ")
+        }
+    };
     Ok(print_out(format!(
-        "{name} is running at {address}.\nConfiguration: {file}\nServers: {servers}\nURL: {url}"
+        "{name} is running at {address}.\nConfiguration: {file}\nServers: {servers}\nVersions: {versions}\nURL: {url}"
     ))?)
 }
 
@@ -68,14 +76,20 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
     let name = &config.name;
     let members = roster_file::read(&config.data)?.map(|it| Members::of(name.clone(), &it.view));
     // A site without a vote endangers no majority, and its link may be down without its knowing yet.
-    let site = members.filter(|members| members.may_be_away(name));
+    let site = members.clone().filter(|members| members.may_be_away(name));
     let links = || {
         let mut links = control::links(&config)?;
         links.missing.retain(|it| site.as_ref().is_none_or(|site| !site.is_remote(it)));
         Ok::<_, ControlError>(links)
     };
-    // A stopped server can't say, and neither can one from before 0.4.0.
-    let (missing_before, was_away) = links().map(|it| (it.missing, it.is_away)).unwrap_or_default();
+    let (missing_before, was_away) = match links() {
+        Ok(links) => (links.missing, links.is_away),
+        // A server from before 0.4.0 can't say.
+        Err(_) if site.is_none() && service::running(&home).is_some() => {
+            (silent_voters(&config, members.as_ref()), false)
+        }
+        Err(_) => (Vec::new(), false),
+    };
     if !missing_before.is_empty() && !is_forced {
         let names = list(&missing_before);
         return Err(format!("{name} has no link to {names}, so a restart is not safe; see `chatty health`, or add --force").into());
@@ -86,6 +100,7 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
         (false, true) => (limit, OnTimeout::Stop),
         (false, false) => (limit, OnTimeout::Resume),
     };
+    service::update_program(&home)?;
     drop(service::drain(&home, drain_limit, on_timeout, |line| {
         print_err(format!("{name}: {line}"))
     })?);
@@ -93,6 +108,10 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
     let began = Instant::now();
     loop {
         let mut links = links()?;
+        let own_version = env!("CARGO_PKG_VERSION");
+        if links.versions.get(name).is_none_or(|version| version != own_version) {
+            return Err(format!("{name} has restarted, but not with version {own_version}; replace the program that its service or container runs").into());
+        }
         links.missing.retain(|it| !missing_before.contains(it));
         if links.missing.is_empty()
             && links.is_ready
@@ -112,6 +131,16 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
         }
         std::thread::sleep(POLL_INTERVAL);
     }
+}
+
+fn silent_voters(config: &config::Config, members: Option<&Members>) -> Vec<Slot> {
+    let voters = config.servers.iter().filter(|server| {
+        server.name != config.name && members.is_none_or(|members| members.counts(&server.name))
+    });
+    let silent = voters.filter(|server| {
+        !server.addr.parse().is_ok_and(|address: super::Address| address.answers())
+    });
+    silent.map(|server| server.name.clone()).collect()
 }
 
 fn list(names: &[Slot]) -> String {

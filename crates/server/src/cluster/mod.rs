@@ -4,7 +4,8 @@
 //! - `members.rs`: `invite`, `remove` and `set-address`, which a running server executes
 //! - `adopt.rs`: converting a cluster with a fixed list
 //! - `recover.rs`, `refound.rs`: going on without a majority, or under new keys
-//! - `restore.rs`: starting again from a backup
+//! - `restore.rs`, `backup_choice.rs`, `drill.rs`: starting again from a backup, and practising that
+//! - `theft.rs`: what must change together with the keys
 //! - `serve`: creating, joining or resuming in the foreground
 //! - `options.rs`: the options that several of these share
 //! - `lifecycle.rs`: `status`, `start`, `restart` and `stop`
@@ -22,7 +23,9 @@ pub(crate) mod members;
 pub(crate) mod new;
 pub(crate) mod options;
 mod pause;
-mod probe;
+mod backup_choice;
+pub(crate) mod drill;
+mod theft;
 pub(crate) mod recover;
 pub(crate) mod refound;
 pub(crate) mod restore;
@@ -37,6 +40,7 @@ use chatty_core::id::Slot;
 use chatty_core::types::setting_kind::{public_name, unquote};
 use chatty_net::is_address;
 use chatty_services::system::console::print_err;
+use chatty_services::system::probe;
 
 /// The UDP port of a server, unless its address names another.
 const DEFAULT_PORT: u16 = 7400;
@@ -104,6 +108,13 @@ impl Address {
     /// Whether this can still be this machine's address. A name may lead here through a router.
     fn may_be_here(&self) -> bool {
         self.ip().is_none_or(|ip| UdpSocket::bind((ip, 0)).is_ok())
+    }
+
+    /// Whether one of this machine's interfaces has this address.
+    fn is_here(&self) -> bool {
+        self.resolve().is_ok_and(|found| {
+            found.iter().any(|address| UdpSocket::bind((address.ip(), 0)).is_ok())
+        })
     }
 
     /// Whether a server answers here.

@@ -111,6 +111,7 @@ pub(super) fn found(
     let me = Member { name: name.clone(), generation: 0, disk, stage: Stage::Full, first_address };
     let grant = Grant {
         former_addresses: Default::default(),
+        lineage: Default::default(),
         certificate: credentials.cert_pem,
         authority_certificate: authority.cert_pem().to_owned(),
         authority_key: authority.key_pem(),

@@ -29,7 +29,7 @@ pub(super) fn is_served(dir: &Path) -> bool {
 /// Marks the folder as served until this process ends, even if it executes itself again.
 pub(super) fn claim(home: &Home) -> Outcome {
     files::create_folder(&home.dir, Readable::ByOwner)?;
-    let file = as_owner_of(&home.dir, || File::create(home.dir.join(SERVE_FILE)))?;
+    let file = as_owner_of(&home.dir, || File::create(home.dir.join(SERVE_FILE))).map_err(|error| { let folder = home.dir.display(); format!("cannot write to {folder}: {error}; give it to this user with `chown -R {} {folder}`", rustix::process::geteuid().as_raw()) })?;
     if lock_within(&file, CLAIM_LIMIT) {
         fcntl_setfd(&file, FdFlags::empty())?;
         std::mem::forget(file);

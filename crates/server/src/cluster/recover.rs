@@ -2,6 +2,7 @@
 
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use chatty_core::id::{ClusterId, ServerId, Slot};
 use chatty_core::types::roster::ClusterView;
@@ -10,7 +11,9 @@ use chatty_net::Authority;
 use chatty_runtime::store::roster_file;
 use chatty_runtime::system::files::{self, Readable};
 use chatty_runtime::system::random;
-use chatty_services::backup::setup::{Setup, WEB_KEY_FILES};
+use chatty_runtime::system::wall_clock::unix_ms;
+use chatty_services::backup::Summary;
+use chatty_services::backup::setup::WEB_KEY_FILES;
 use chatty_services::config::{self, Config};
 use chatty_services::control::{self, ControlError, OnTimeout, RosterCommand};
 use chatty_services::data_dir;
@@ -18,6 +21,7 @@ use chatty_services::enrolment;
 use chatty_services::identity::credentials::token_key_text;
 use chatty_services::identity::new_keys;
 use chatty_services::init::Layout;
+use chatty_services::lineage::{Lineage, Recovery};
 use chatty_services::local_state::FormerServers;
 use chatty_services::system::console::{print_err, print_out};
 use clap::Args;
@@ -26,6 +30,7 @@ use super::home::{Home, NO_SERVER};
 use super::lifecycle::DRAIN_LIMIT;
 use super::new;
 use super::refound::{Refounding, Resumption};
+use super::theft;
 use super::{Address, Outcome, confirm, prompt, public_name, server_name, service};
 
 pub(super) const NEW_KEYS_EFFECT: &str = "\
@@ -53,6 +58,12 @@ pub(crate) struct Recover {
     /// with the cluster when they are linked.
     #[arg(long, requires = "from", conflicts_with_all = ["new_keys", "public"])]
     pub(super) site: bool,
+    /// Only prove that the backup can be restored, in a temporary folder. This changes nothing, and starts no server.
+    #[arg(long, requires = "from", conflicts_with_all = ["new_keys", "address", "public", "no_start", "options"])]
+    pub(crate) drill: bool,
+    /// Nothing was stolen, so let servers go on joining with the same CHATTY_SECRET.
+    #[arg(long, requires = "new_keys")]
+    keep_secret: bool,
     /// This server's address afterwards [default: unchanged].
     #[arg(long, value_name = "HOST[:PORT]", requires = "refounds")]
     pub(super) address: Option<Address>,
@@ -117,20 +128,29 @@ pub(crate) fn from_folder(configs: &[PathBuf], recover: &Recover) -> Outcome {
     start(&config.file, recover)
 }
 
-/// Stops the server, lets `fill` add data, and gives it the keys of `restored`, or else new ones.
+/// Stops the server, lets `fill` add data, and gives it the keys of the backup, or new ones.
 /// The cluster keeps its ID, so that
 /// its other servers can join again with their messages.
 pub(super) fn replace_keys(
     config: &Config,
     cluster: ClusterId,
     recover: &Recover,
-    restored: Option<(&Setup, ServerId)>,
+    backup: Option<&Summary>,
     fill: impl FnOnce() -> Outcome,
 ) -> Outcome {
     let address = recover.address.clone().or_else(|| config.address().parse().ok());
     let address = address.ok_or("give this machine's address with --address")?;
     if !recover.no_start {
         address.resolve()?;
+    }
+    let setup = backup.and_then(|backup| Some((backup.setup.as_ref()?, backup.source.server)));
+    let restored = setup.filter(|_| !recover.new_keys);
+    let mut lineage = match backup {
+        Some(_) => setup.map(|(setup, _)| setup.lineage.clone()).unwrap_or_default(),
+        None => Lineage::read(&config.data)?,
+    };
+    if recover.new_keys && !recover.keep_secret {
+        theft::retire_secrets(&mut lineage)?;
     }
     let roster = roster_file::read(&config.data).ok().flatten();
     let public_name = recover.public.clone().or_else(|| roster?.view.roster.public_name.clone());
@@ -173,9 +193,33 @@ pub(super) fn replace_keys(
     };
     refounding.write(&config.file, &config.data, || {
         fill()?;
-        old.map(|(view, disk)| former_servers(view, disk, proof))
-            .unwrap_or_default()
-            .write(&config.data)?;
+        if !recover.site {
+            let at_ms = unix_ms(SystemTime::now());
+            let from_ms = backup.map_or(at_ms, |backup| backup.taken_ms);
+            lineage.add(Recovery {
+                id: u32::from_be_bytes(random::bytes()?),
+                at_ms,
+                from_ms,
+                has_new_keys: recover.new_keys,
+            });
+        }
+        lineage.write(&config.data)?;
+        let mut former =
+            old.map(|(view, disk)| former_servers(view, disk, proof)).unwrap_or_default();
+        if recover.new_keys {
+            // If this repeats an interrupted command, the roster no longer has them.
+            let earlier = FormerServers::read(&config.data);
+            former.with_old_keys = earlier.with_old_keys;
+            former
+                .with_old_keys
+                .extend(earlier.at_sites.into_iter().map(|(name, (_, address))| (name, address)));
+            let servers = setup.map_or(&config.servers, |(setup, _)| &setup.servers);
+            let others = servers.iter().filter(|server| server.name != config.name);
+            former
+                .with_old_keys
+                .extend(others.map(|server| (server.name.clone(), server.addr.clone())));
+        }
+        former.write(&config.data)?;
         let Some(keys) = keys else { return Ok(new_keys::note(&config.data)?) };
         let mut web = keys.web.iter().filter(|(name, _)| WEB_KEY_FILES.contains(&name.as_str()));
         Ok(web.try_for_each(|(name, key)| {
@@ -209,6 +253,14 @@ pub(super) fn former_servers(
 
 /// Starts the server and prints its links, unless something else is in charge of running it.
 pub(super) fn start(file: &Path, recover: &Recover) -> Outcome {
+    start_server(file, recover)?;
+    if recover.new_keys {
+        theft::print_checklist(&config::load(file)?, recover.keep_secret)?;
+    }
+    Ok(())
+}
+
+fn start_server(file: &Path, recover: &Recover) -> Outcome {
     let Some(home) = Home::of(file)?.filter(|_| !recover.no_start) else {
         return Ok(print_out(format!(
             "Recovered. Start the server as usual, then run `chatty-server url` and `invite` \

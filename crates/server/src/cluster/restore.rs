@@ -1,19 +1,17 @@
 //! `chatty-server recover --from`: starts a cluster again from a backup.
 
-use std::fs::File;
-use std::io::{self, BufReader, Seek as _};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use chatty_core::id::Slot;
+use chatty_core::session::ServerAddr;
 use chatty_core::types::setting_kind::unquote;
 use chatty_core::types::strings::calendar::utc_minute;
 use chatty_net::Authority;
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, FileError, Readable};
 use chatty_runtime::system::wall_clock::unix_ms;
-use chatty_services::backup::folder::{FoundBackup, backups_in};
-use chatty_services::backup::{self, Summary};
+use chatty_services::backup::Summary;
 use chatty_services::config;
 use chatty_services::data_dir;
 use chatty_services::enrolment::settings::Settings;
@@ -21,6 +19,7 @@ use chatty_services::enrolment::{self, CallError, Request};
 use chatty_services::system::console::print_err;
 use clap::Parser;
 
+use super::backup_choice::ChosenBackup;
 use super::home::Home;
 use super::options::ClusterOptions;
 use super::recover::{self, NEW_KEYS_EFFECT, Recover};
@@ -52,11 +51,12 @@ pub(super) fn marker(home: &Home) -> PathBuf {
 pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome {
     let home = Home::choose(dir)?;
     let (data, file, marker) = (home.data(), home.config_file(), marker(&home));
-    let from = &if from.is_dir() { newest_in(from, recover.site)? } else { from.to_owned() };
-    // The data is written as the service's user, who may not be able to open this.
-    let mut opened = open(from, &home).map_err(FileError::new(from, "reading"))?;
-    let summary = backup::verify_from(from, BufReader::new(&opened))?;
-    opened.rewind()?;
+    let chosen = ChosenBackup::find(
+        from,
+        recover.site,
+        home.dir.ancestors().find(|folder| folder.exists()).unwrap_or(&home.dir),
+    )?;
+    let summary = chosen.summary.clone();
     let (cluster, backup_id) = (summary.source.cluster, summary.taken_ms.to_string());
     let has_data = data_dir::database(&data).exists();
     if has_data && !files::read(&marker).is_ok_and(|restoring| restoring == backup_id) {
@@ -74,9 +74,10 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
     let effect = if recover.new_keys {
         NEW_KEYS_EFFECT.to_owned()
     } else {
+        chosen.check_keys_are_current()?;
         check_same_keys(&summary, has_data, recover.site)?
     };
-    let new = configured.is_none().then(|| NewServer::of(&summary, recover, &home)).transpose()?;
+    let new = configured.is_none().then(|| NewServer::of(&chosen, recover, &home)).transpose()?;
     confirm(&effect)?;
     let pause = service::halt(&home)?;
     service::prepare(&home)?;
@@ -84,11 +85,10 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
     if let Some(NewServer { name, address, public_name, settings }) = new {
         new::found(&home, cluster, &name, &address, public_name, settings)?;
     }
-    let restored = summary.setup.as_ref().filter(|_| !recover.new_keys);
-    let restored = restored.map(|setup| (setup, summary.source.server));
-    recover::replace_keys(&config::load(&file)?, cluster, recover, restored, || {
+
+    recover::replace_keys(&config::load(&file)?, cluster, recover, Some(&summary), || {
         if !has_data {
-            let contents = backup::write_database(&data, from, opened, &summary)?.contents();
+            let contents = chosen.restore(&data)?.contents();
             print_err(format!("Restored {contents} from a backup of {}.", summary.source.slot));
         }
         Ok(())
@@ -101,47 +101,6 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
     drop(pause);
     recover::start(&file, recover)?;
     Ok(finish()?)
-}
-
-/// The newest intact backup in a folder: of a site, or else of the main site.
-fn newest_in(folder: &Path, is_for_site: bool) -> Outcome<PathBuf> {
-    let (mut found, name) = (backups_in(folder), folder.display());
-    if found.iter().any(|it| found.iter().any(|other| other.source.cluster != it.source.cluster)) {
-        return Err(format!("{name} has backups of several clusters; name one file").into());
-    }
-    let has_any = !found.is_empty();
-    found.retain(|it| it.site.is_some() == is_for_site);
-    if found.iter().any(|it| found.iter().any(|other| other.site != it.site)) {
-        return Err(format!("{name} has backups of several sites; name one file").into());
-    }
-    let is_intact = |it: &&FoundBackup| {
-        backup::verify(&it.file).inspect_err(|error| print_err(format!("warning: {error}"))).is_ok()
-    };
-    let Some(newest) = found.iter().find(is_intact) else {
-        let what = match (has_any && found.is_empty(), is_for_site) {
-            (true, true) => "backup of a site; leave out --site to restore the main site",
-            (true, false) => {
-                "backup of the main site; add --site to restore a site, or name a file"
-            }
-            (false, _) => "intact backup",
-        };
-        return Err(format!("{name} has no {what}").into());
-    };
-    print_err(format!("Using {}, from {}.", newest.file.display(), utc_minute(newest.taken_ms)));
-    Ok(newest.file.clone())
-}
-
-/// Opens a backup. It is read twice, so a stream is first copied to a nameless file on the server's volume.
-fn open(from: &Path, home: &Home) -> io::Result<File> {
-    let mut stream: Box<dyn io::Read> = match from == Path::new("-") {
-        true => Box::new(io::stdin()),
-        false if from.is_file() => return File::open(from),
-        false => Box::new(File::open(from)?),
-    };
-    let mut copy =
-        tempfile::tempfile_in(home.dir.ancestors().find(|it| it.exists()).unwrap_or(&home.dir))?;
-    io::copy(&mut stream, &mut copy)?;
-    copy.rewind().map(|()| copy)
 }
 
 /// Checks that the cluster can start again under its own keys, and says what that means.
@@ -203,9 +162,32 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
     Ok(effect)
 }
 
+/// The server of a backup's cluster that ran on this machine. The backup may be another one's.
+fn server_here(chosen: &ChosenBackup, name: Option<Slot>) -> Outcome<Option<&ServerAddr>> {
+    let Some(setup) = &chosen.summary.setup else { return Ok(None) };
+    let source = &chosen.summary.source.slot;
+    let named = |name: &Slot| setup.servers.iter().find(|server| server.name == *name);
+    let mut candidates = named(source).into_iter().chain(&setup.servers);
+    let here = name.as_ref().and_then(named).or_else(|| {
+        candidates
+            .find(|server| server.addr.parse().is_ok_and(|address: Address| address.is_here()))
+    });
+    if here.is_some() {
+        return Ok(here);
+    }
+    if chosen.is_from_shared_folder {
+        return Err(
+            "this machine has none of the servers' addresses; give its address with --address"
+                .into(),
+        );
+    }
+    Ok(named(source).inspect(|ServerAddr { addr, .. }| print_err(format!("warning: {addr} is not an address of this machine. Unless a router forwards it, run `chatty-server set-address {source} HOST` afterwards."))))
+}
+
 impl NewServer {
     /// The server that was backed up, except where the arguments differ.
-    fn of(summary: &Summary, recover: &Recover, home: &Home) -> Outcome<Self> {
+    fn of(chosen: &ChosenBackup, recover: &Recover, home: &Home) -> Outcome<Self> {
+        let summary = &chosen.summary;
         let words = ["recover --"].into_iter().chain(recover.options.iter().map(String::as_str));
         let NewOptions { mut options, name } = NewOptions::try_parse_from(words)?;
         let setup = summary.setup.as_ref();
@@ -213,10 +195,14 @@ impl NewServer {
         let variable = |name| std::env::var(name).ok().filter(|_| home.is_served);
         let given = recover.address.clone().or_else(|| variable("CHATTY_ADDRESS")?.parse().ok());
         let name = name.or_else(|| server_name(unquote(&variable("CHATTY_NAME")?)).ok());
-        let is_this = |name: &Slot, address: &str| {
-            given.as_ref().map_or(*name == summary.source.slot, |it| it.to_string() == address)
+        let listed = match &given {
+            Some(given) => setup.and_then(|setup| {
+                setup.servers.iter().find(|server| server.addr == given.to_string())
+            }),
+            None => {
+                server_here(chosen, name.clone().or_else(|| config::name_in(&home.config_file())))?
+            }
         };
-        let listed = setup.and_then(|it| it.servers.iter().find(|it| is_this(&it.name, &it.addr)));
         let address = given
             .clone()
             .or_else(|| listed?.addr.parse().ok())

@@ -147,6 +147,16 @@ fn start_service() -> Outcome {
     run("systemctl", &["enable", "--now", NAME])
 }
 
+/// Replaces the service's copy of the program, if it runs one.
+pub(super) fn update_program(home: &Home) -> Outcome {
+    if home.is_service
+        && files::read(Path::new(UNIT_FILE)).is_ok_and(|unit| unit.contains(COPIED_PROGRAM))
+    {
+        installed_program()?;
+    }
+    Ok(())
+}
+
 /// This program, at a place where the service can run it.
 fn installed_program() -> Outcome<PathBuf> {
     let (own, copy) = (std::env::current_exe()?, PathBuf::from(COPIED_PROGRAM));

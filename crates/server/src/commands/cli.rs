@@ -507,6 +507,7 @@ fn execute(command: Command) -> CommandResult {
             (None, None) => Err("name the folder that `init` made with --dir".into()),
         },
         Command::Recover { options, server } => match &options.from {
+            Some(backup) if options.drill => cluster::drill::run(backup, server.folder(), &options),
             Some(backup) => cluster::restore::run(backup, server.folder(), &options),
             None if options.new_keys => recover::from_folder(&server.configs(), &options),
             None => recover::without_lost(&server.first()?, &options),

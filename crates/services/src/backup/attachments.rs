@@ -4,7 +4,7 @@ use std::io::{self, ErrorKind};
 
 use chatty_core::event::Identity;
 use chatty_core::store::files::{FileLookup, look_up};
-use chatty_core::types::file::{Attachment, Part};
+use chatty_core::types::file::Attachment;
 use chatty_runtime::files::folder::{Completeness, FileFolder, VerifiedFile, write_part};
 use chatty_runtime::store::FjallReader;
 
@@ -56,7 +56,7 @@ pub(super) fn restore(folder: &FileFolder, found: &FilePart<'_>) -> io::Result<(
     let FilePart { message, attachment, part, bytes } = *found;
     let file = folder.create(message)?;
     write_part(&file, attachment, part, bytes)?;
-    if part == Part::Piece(attachment.pieces() - 1) {
+    if found.is_last() {
         file.sync_data()?;
         folder.mark(message, Completeness::Whole)?;
     }

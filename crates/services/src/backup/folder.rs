@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 
 use chatty_core::id::Slot;
 
-use super::setup::Setup;
+use super::setup::{Coverage, Setup};
 use super::{MAGIC, OLDER_MAGIC, Record, Source};
+use crate::lineage::Lineage;
 
 /// The longest of a backup's first records.
 const HEAD_BYTES_MAX: u32 = 16 << 20;
@@ -19,6 +20,8 @@ pub struct FoundBackup {
     pub taken_ms: u64,
     /// The site of its server, unless that is the main one or votes.
     pub site: Option<Slot>,
+    pub lineage: Lineage,
+    pub coverage: Option<Coverage>,
 }
 
 /// The backups in a folder, newest first.
@@ -28,6 +31,39 @@ pub fn backups_in(folder: &Path) -> Vec<FoundBackup> {
     let mut found = Vec::from_iter(complete.filter_map(read_head));
     found.sort_by_key(|it| std::cmp::Reverse(it.taken_ms));
     found
+}
+
+/// Groups backups by history, each with its best backup first. They must be given newest first.
+///
+/// A history is left out if a recovery has continued it from its last backup. So several histories mean that they diverge.
+pub fn histories(backups: &[FoundBackup]) -> Vec<Vec<&FoundBackup>> {
+    let mut histories: Vec<Vec<&FoundBackup>> = Vec::new();
+    for backup in backups {
+        match histories
+            .iter_mut()
+            .find(|history| history[0].lineage.history() == backup.lineage.history())
+        {
+            Some(history) => history.push(backup),
+            None => histories.push(vec![backup]),
+        }
+    }
+    for history in &mut histories {
+        // A server that is cut off goes on saving new backups of old data.
+        let linked = history
+            .iter()
+            .filter_map(|backup| backup.coverage)
+            .filter(|coverage| !coverage.is_cut_off);
+        let events = linked.map(|coverage| coverage.events).next().unwrap_or(0);
+        history.sort_by_key(|backup| {
+            backup.coverage.is_some_and(|coverage| coverage.is_cut_off && coverage.events < events)
+        });
+    }
+    histories.retain(|history| {
+        let mut recoveries =
+            backups.iter().filter_map(|other| other.lineage.since(&history[0].lineage).first());
+        !recoveries.any(|recovery| recovery.from_ms >= history[0].taken_ms)
+    });
+    histories
 }
 
 fn read_head(file: PathBuf) -> Option<FoundBackup> {
@@ -48,6 +84,56 @@ fn read_head(file: PathBuf) -> Option<FoundBackup> {
         Some(Record::Setup(text)) => serde_json::from_str::<Setup>(&text).ok(),
         _ => None,
     };
-    let site = setup.and_then(|it| it.site_of(source.server));
-    Some(FoundBackup { file, source, taken_ms, site })
+    let setup = setup.unwrap_or_default();
+    let site = setup.site_of(source.server);
+    Some(FoundBackup {
+        file,
+        source,
+        taken_ms,
+        site,
+        lineage: setup.lineage,
+        coverage: setup.coverage,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_core::id::{ClusterId, ServerId};
+
+    use super::*;
+    use crate::lineage::Recovery;
+
+    fn backup(taken_ms: u64, restored_from: &[u64]) -> FoundBackup {
+        let mut lineage = Lineage::default();
+        for &from_ms in restored_from {
+            lineage.add(Recovery { id: 1, at_ms: from_ms, from_ms, has_new_keys: false });
+        }
+        let source = Source {
+            cluster: ClusterId::new(1),
+            slot: Slot::new("s1").unwrap(),
+            server: ServerId::new(1),
+        };
+        FoundBackup { file: PathBuf::new(), source, taken_ms, site: None, lineage, coverage: None }
+    }
+
+    fn best(backups: &[FoundBackup]) -> Vec<u64> {
+        histories(backups).iter().map(|history| history[0].taken_ms).collect()
+    }
+
+    #[test]
+    fn history_diverges_only_if_it_went_on_after_a_restore() {
+        assert_eq!(best(&[backup(3, &[1, 2]), backup(2, &[1]), backup(1, &[])]), [3]);
+        assert_eq!(best(&[backup(3, &[1]), backup(2, &[]), backup(1, &[])]), [3, 2]);
+        assert_eq!(best(&[backup(4, &[1]), backup(3, &[2]), backup(2, &[])]), [4, 3]);
+    }
+
+    #[test]
+    fn backup_of_a_cut_off_server_wins_only_with_more_events() {
+        let with = |taken_ms, events, is_cut_off| FoundBackup {
+            coverage: Some(Coverage { events, is_cut_off, unavailable_files: 0 }),
+            ..backup(taken_ms, &[])
+        };
+        assert_eq!(best(&[with(2, 10, true), with(1, 20, false)]), [1]);
+        assert_eq!(best(&[with(2, 30, true), with(1, 20, false)]), [2]);
+    }
 }

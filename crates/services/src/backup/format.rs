@@ -100,6 +100,7 @@ impl Summary {
 pub(super) enum Content<'a> {
     Events(Vec<Entry>),
     FilePart(FilePart<'a>),
+    MissingFile(Identity, Box<Attachment>),
 }
 
 /// A part of a message's attachment.
@@ -108,6 +109,12 @@ pub(super) struct FilePart<'a> {
     pub(super) attachment: &'a Attachment,
     pub(super) part: Part,
     pub(super) bytes: &'a [u8],
+}
+
+impl FilePart<'_> {
+    pub(super) fn is_last(&self) -> bool {
+        self.part == Part::Piece(self.attachment.pieces() - 1)
+    }
 }
 
 /// Reads a whole backup and verifies its lengths, order, chains and hash.
@@ -176,6 +183,9 @@ fn scan_records<R: Read>(
             Some(Record::File { message, attachment }) => {
                 let is_whole = scan_file(&mut from, &message, &attachment, &mut take)?;
                 *(if is_whole { &mut files } else { &mut missing_files }) += 1;
+                if !is_whole {
+                    take(Content::MissingFile(message, attachment))?;
+                }
             }
             Some(Record::FilePart | Record::FileMissing) => {
                 return Err(from.damaged("a part belongs to no attachment"));

@@ -17,6 +17,8 @@ pub mod folder;
 mod format;
 mod restore;
 mod free_space;
+pub(crate) mod offsite;
+mod series;
 pub(crate) mod schedule;
 #[doc(hidden)]
 pub mod setup;
@@ -54,7 +56,7 @@ pub use destination::Destination;
 pub use format::{Summary, verify, verify_from};
 pub use restore::restore;
 #[doc(hidden)]
-pub use restore::write_database;
+pub use restore::{read_back, write_database};
 
 /// The first bytes of a backup.
 const MAGIC: &[u8; 16] = b"chatty backup 4\n";

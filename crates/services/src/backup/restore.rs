@@ -2,9 +2,11 @@
 //! others count only what it has from now on. Under its old identity they would rely on events that
 //! the old disk had and the backup lacks.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 
 use chatty_core::id::ClusterId;
 use chatty_core::store::{Batch, NameHolder, Store};
@@ -13,6 +15,7 @@ use chatty_runtime::store::{FjallStore, roster_file};
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, FileError};
 
+use super::format::FilePart;
 use super::format::{Content, Summary, scan, verify};
 use super::{BackupError, attachments};
 use crate::check::CheckError;
@@ -70,7 +73,7 @@ pub fn restore(
     files::remove(&leftover).map_err(FileError::new(&leftover, "removing"))?;
     let data = DataDir::open(&config.data, &identity).map_err(CheckError::from)?;
     let opened = fs::File::open(from).map_err(FileError::new(from, "opening"))?;
-    let restored = write_database(&config.data, from, opened, &summary);
+    let restored = write_database(&config.data, from, opened, &summary, Vec::new());
     drop(data);
     restored
 }
@@ -83,7 +86,8 @@ fn verify_file(from: &Path) -> Result<Summary, BackupError> {
     verify(from)
 }
 
-/// Creates the database and the attachments of a locked data folder from a verified backup.
+/// Creates the database and the attachments of a locked data folder from a verified backup. Files that it lacks are
+/// taken from `others`.
 ///
 /// # Errors
 /// See [`BackupError`].
@@ -93,6 +97,7 @@ pub fn write_database(
     from: &Path,
     opened: fs::File,
     summary: &Summary,
+    others: Vec<fs::File>,
 ) -> Result<Summary, BackupError> {
     let broken = |source| BackupError::Store { data: data.to_owned(), source };
     let mark = data.join(HIGH_WATER_MARK);
@@ -110,17 +115,78 @@ pub fn write_database(
     let holders = Batch { slots: slots.collect(), ..Batch::default() };
     store.commit(&holders).map_err(broken)?;
     let folder = FileFolder::in_data_folder(data);
-    let again = scan(from, opened, |content| match content {
+    let write = |part: &FilePart<'_>| {
+        attachments::restore(&folder, part).map_err(|error| {
+            BackupError::from(FileError::new(&data.join(folder::NAME), "writing")(error))
+        })
+    };
+    let mut missing = BTreeMap::new();
+    let mut again = scan(from, opened, |content| match content {
         Content::Events(entries) => {
             store.commit(&Batch { entries, ..Batch::default() }).map(drop).map_err(broken)
         }
-        Content::FilePart(part) => attachments::restore(&folder, &part)
-            .map_err(|error| FileError::new(&data.join(folder::NAME), "writing")(error).into()),
+        Content::FilePart(part) => write(&part),
+        Content::MissingFile(message, attachment) => {
+            missing.insert(message, attachment);
+            Ok(())
+        }
     })?;
+    for other in others {
+        if missing.is_empty() {
+            break;
+        }
+        let mut written = Ok(());
+        // Each part is verified by itself, so a damaged backup still gives what precedes the damage.
+        _ = scan(from, other, |content| {
+            if let Content::FilePart(part) = content
+                && written.is_ok()
+                && missing.get(part.message).is_some_and(|wanted| **wanted == *part.attachment)
+            {
+                written = write(&part);
+                if part.is_last() {
+                    missing.remove(part.message);
+                    again.files += 1;
+                    again.missing_files -= 1;
+                }
+            }
+            Ok(())
+        });
+        written?;
+    }
     drop(store);
     fs::rename(&new, data_dir::database(data)).map_err(FileError::new(&new, "renaming"))?;
     files::sync_folder(data).map_err(FileError::new(data, "writing"))?;
     Ok(again)
+}
+
+/// Reads everything that [`write_database`] wrote, as a backup would. Returns the number of messages too.
+///
+/// # Errors
+/// See [`BackupError`].
+#[doc(hidden)]
+pub fn read_back(data: &Path, restored: &Summary) -> Result<(Summary, u64), BackupError> {
+    let broken = |source| BackupError::Store { data: data.to_owned(), source };
+    let mut store =
+        chatty_runtime::store::open_to_read(&data_dir::database(data)).map_err(broken)?;
+    let loaded = store.load().map_err(broken)?;
+    let messages = loaded.sums.iter().map(|(_, sum)| sum.messages).sum();
+    let held = super::DiskSnapshot {
+        vector: Arc::new(loaded.logs.iter().map(|log| (log.log, log.upto)).collect()),
+        holders: loaded.slots,
+    };
+    let folder = FileFolder::in_data_folder(data);
+    let summary = super::Destination::open(Path::new("/dev/null"))?.save(|to| {
+        super::produce(
+            &store.reader(),
+            &folder,
+            restored.source.clone(),
+            Default::default(),
+            &held,
+            |bytes| to.write_all(&bytes).is_ok(),
+        );
+        Ok(())
+    })?;
+    Ok((summary, messages))
 }
 
 fn check_cluster(summary: &Summary, certificate: ClusterId) -> Result<(), BackupError> {

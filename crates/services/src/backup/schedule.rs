@@ -1,39 +1,64 @@
 //! Scheduled backups. Each server saves its own in `backup.folder`, and keeps the last few.
 
+use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
+use chatty_core::id::Slot;
 use chatty_core::node::setting_table::{
-    BACKUP_FOLDER, BACKUP_HOURS, BACKUP_KEEP, BACKUP_WITH_KEYS, SettingValues,
+    BACKUP_FOLDER, BACKUP_HOURS, BACKUP_KEEP, BACKUP_WITH_KEYS,
 };
+use chatty_core::replica::Replica;
 use chatty_core::session::ServerState;
-use chatty_core::types::strings::calendar::utc_minute;
-use chatty_runtime::cluster_state::ClusterWatch;
+use chatty_core::types::time::Now;
 use chatty_runtime::inbox::InboxSender;
 use chatty_runtime::system::files::{self, FileError};
 use chatty_runtime::system::wall_clock::unix_ms;
+use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use super::folder::backups_in;
+use super::series::{PARTIAL_MAX, Saved, Series};
+use super::setup::Coverage;
 use super::{BackupError, Destination, Source, backup};
 use crate::config::Config;
+use crate::identity::new_keys;
+use crate::lineage::Lineage;
 
-/// How often the folder is checked, and a failed backup is tried again.
-const CHECK_INTERVAL: Duration = Duration::from_mins(5);
-/// How often a server that is catching up is checked.
-const READY_INTERVAL: Duration = Duration::from_secs(1);
-/// The shape of the time in a file's name.
-const TIME_PATTERN: &str = "0000-00-00-000000";
+/// How often the settings are checked.
+pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How often the folder is checked.
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
+/// How soon a failed backup or copy is tried again.
+pub(super) const RETRY_INTERVAL: Duration = Duration::from_mins(5);
+/// How long a server that has just linked needs to learn which files its peers have.
+const FILE_LIST_DELAY: Duration = Duration::from_secs(2);
 
+/// The state of a server's backups.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct BackupStatus {
+    pub(crate) interval: Duration,
+    pub(crate) is_overdue: bool,
+    pub(crate) lacks_files: bool,
+    pub(crate) withholds_keys: bool,
+    pub(crate) last_complete: Option<Saved>,
+    /// See [`Series::orphans`].
+    pub(crate) orphans: BTreeSet<String>,
+    pub(crate) has_recent_copy: bool,
+    pub(crate) has_copy_failed: bool,
+}
+
+/// Whenever this changes, the folder is checked at once.
 #[derive(Clone, PartialEq)]
 struct Schedule {
-    folder: PathBuf,
-    /// The start of this server's file names. Other servers and clusters may share the folder.
-    prefix: String,
+    series: Series,
+    servers: Vec<Slot>,
     interval: Duration,
     keep: usize,
     with_keys: bool,
+    /// Whoever stole the old keys may still be able to read the folder.
+    withholds_keys: bool,
 }
 
 /// Runs until the server stops.
@@ -41,100 +66,149 @@ pub(crate) async fn run(
     config: Config,
     source: Source,
     inbox: InboxSender,
-    mut cluster: ClusterWatch,
-    is_overdue: watch::Sender<bool>,
+    status: watch::Sender<BackupStatus>,
 ) {
-    while let Some((settings, state)) =
-        inbox.request(|replica, _| (replica.settings().clone(), replica.state())).await
-    {
-        if state == ServerState::CatchingUp {
-            tokio::time::sleep(READY_INTERVAL).await;
+    let lineage = match Lineage::read(&config.data) {
+        Ok(lineage) => lineage,
+        Err(error) => {
+            tracing::error!("no backups are taken: {error}");
+            return status.send_modify(|status| status.is_overdue = true);
+        }
+    };
+    let mut followed = None;
+    let mut check_at = Instant::now();
+    loop {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        if new_keys::is_pending(&config.data) {
             continue;
         }
-        let mut has_failed = false;
-        if let Some(schedule) = Schedule::of(&settings.effective(), &source) {
-            let (config, limit) = (config.clone(), schedule.interval);
-            let mut work = tokio::task::spawn_blocking(move || {
-                schedule
-                    .follow(&config)
-                    .inspect_err(|error| tracing::error!("the scheduled backup failed: {error}"))
-            });
-            // A network drive can hang for ever.
-            let done = match timeout(limit, &mut work).await {
-                Ok(done) => done,
-                Err(_) => {
-                    is_overdue.send_replace(true);
-                    work.await
-                }
-            };
-            has_failed = !matches!(done, Ok(Ok(())));
+        let source = source.clone();
+        let lineage = lineage.clone();
+        let read =
+            inbox.request(|replica, _| (replica.state(), Schedule::of(replica, source, lineage)));
+        let Some((state, schedule)) = read.await else { return };
+        if state == ServerState::CatchingUp || (schedule == followed && Instant::now() < check_at) {
+            continue;
         }
-        is_overdue.send_replace(has_failed);
-        drop(timeout(CHECK_INTERVAL, cluster.wait_for(|it| it.settings != settings.stored)).await);
+        followed.clone_from(&schedule);
+        let Some(schedule) = schedule else {
+            status.send_replace(BackupStatus::default());
+            continue;
+        };
+        let is_done = schedule.supervise(config.clone(), inbox.clone(), &status).await;
+        status.send_modify(|status| status.is_overdue = !is_done);
+        check_at = Instant::now() + if is_done { CHECK_INTERVAL } else { RETRY_INTERVAL };
     }
 }
 
 impl Schedule {
-    fn of(values: &SettingValues, source: &Source) -> Option<Self> {
+    fn of(replica: &Replica, source: Source, lineage: Lineage) -> Option<Self> {
+        let folder = replica.settings().stored.get(BACKUP_FOLDER)?.into();
+        let values = replica.settings().effective();
+        let wants_keys = values.switch(BACKUP_WITH_KEYS)?;
+        let withholds_keys =
+            wants_keys && lineage.has_new_keys() && replica.predates_keys(BACKUP_WITH_KEYS);
         Some(Self {
-            folder: values.get(BACKUP_FOLDER)?.into(),
-            prefix: format!("chatty-{:.8}-{}-", source.cluster.to_string(), source.slot),
+            series: Series { folder, cluster: source.cluster, lineage, server: source.slot },
+            servers: replica.members().all.iter().map(|server| server.name.clone()).collect(),
             interval: Duration::from_hours(values.number(BACKUP_HOURS)?),
             keep: values.number(BACKUP_KEEP)?,
-            with_keys: values.switch(BACKUP_WITH_KEYS)?,
+            with_keys: wants_keys && !withholds_keys,
+            withholds_keys,
         })
     }
 
-    /// Takes a backup if one is due. Older ones are deleted only once it is complete.
-    fn follow(&self, config: &Config) -> Result<(), BackupError> {
-        let ending = if self.with_keys { "-keys.backup" } else { ".backup" };
-        let now = SystemTime::now();
-        // The clock of a network drive may be ahead.
-        let is_recent = |file: &PathBuf| {
-            file.metadata().and_then(|it| it.modified()).is_ok_and(|at| {
-                now.duration_since(at).unwrap_or_else(|it| it.duration()) < self.interval
-            })
+    /// Follows the schedule on a blocking thread, and returns whether that succeeded.
+    async fn supervise(
+        self,
+        config: Config,
+        inbox: InboxSender,
+        status: &watch::Sender<BackupStatus>,
+    ) -> bool {
+        let limit = self.interval;
+        status.send_modify(|status| {
+            status.interval = limit;
+            status.withholds_keys = self.withholds_keys;
+        });
+        let shared = status.clone();
+        let mut work = tokio::task::spawn_blocking(move || {
+            self.follow(&config, &inbox, &shared)
+                .inspect_err(|error| tracing::error!("the scheduled backup failed: {error}"))
+        });
+        // A network drive can hang for ever.
+        let done = match timeout(limit, &mut work).await {
+            Ok(done) => done,
+            Err(_) => {
+                status.send_modify(|status| status.is_overdue = true);
+                work.await
+            }
         };
-        if self.files(&[ending])?.iter().any(is_recent) {
-            return Ok(());
-        }
-        let delete = |file: &Path| files::remove(file).map_err(FileError::new(file, "deleting"));
-        self.files(&[".backup.part", "-keys.backup.part"])?.iter().try_for_each(|it| delete(it))?;
-        let minute =
-            utc_minute(unix_ms(now)).replace(" UTC", "").replace(' ', "-").replace(':', "");
-        let new = self.folder.join(format!(
-            "{}{minute}{:02}{ending}",
-            self.prefix,
-            unix_ms(now) / 1000 % 60
-        ));
-        let summary = backup(config, &Destination::open(&new)?, self.with_keys)?;
-        tracing::info!("saved {} in {}", summary.contents(), new.display());
-        let all = self.files(&[".backup", "-keys.backup"])?;
-        Ok(all
-            .iter()
-            .rev()
-            .filter(|it| **it != new)
-            .skip(self.keep.saturating_sub(1))
-            .try_for_each(|it| delete(it))?)
+        matches!(done, Ok(Ok(())))
     }
 
-    /// This server's files with one of these endings, oldest first.
-    fn files(&self, endings: &[&str]) -> Result<Vec<PathBuf>, FileError> {
-        let is_own = |name: &str| {
-            let parts = name
-                .strip_prefix(&self.prefix)
-                .and_then(|it| it.split_at_checked(TIME_PATTERN.len()));
-            parts.is_some_and(|(time, ending)| {
-                time.replace(|c: char| c.is_ascii_digit(), "0") == TIME_PATTERN
-                    && endings.contains(&ending)
-            })
+    fn follow(
+        &self,
+        config: &Config,
+        inbox: &InboxSender,
+        status: &watch::Sender<BackupStatus>,
+    ) -> Result<(), BackupError> {
+        let orphans = self.series.orphans(&self.servers)?;
+        let saved = if self.is_due(inbox, !orphans.is_empty())? {
+            self.save(config, inbox)
+        } else {
+            Ok(())
         };
-        let entries =
-            fs::read_dir(&self.folder).map_err(FileError::new(&self.folder, "reading"))?.flatten();
-        let mut found = Vec::from_iter(
-            entries.filter(|it| it.file_name().to_str().is_some_and(is_own)).map(|it| it.path()),
-        );
-        found.sort();
-        Ok(found)
+        let own = self.series.own()?;
+        status.send_modify(|status| {
+            status.orphans = orphans;
+            status.lacks_files = own.first().is_some_and(|newest| newest.is_partial);
+            let complete = own
+                .into_iter()
+                .filter(|saved| !saved.is_partial && saved.has_keys == self.with_keys);
+            status.last_complete = complete.max_by_key(|saved| saved.modified_ms);
+        });
+        saved
+    }
+
+    fn is_due(&self, inbox: &InboxSender, has_orphans: bool) -> Result<bool, FileError> {
+        let now_ms = unix_ms(SystemTime::now());
+        // A copy that was restored for practice looks like this chat's successor, until this chat has a later backup.
+        let others = if has_orphans { backups_in(&self.series.folder) } else { Vec::new() };
+        let others = others.iter().filter(|other| other.source.cluster == self.series.cluster);
+        let copies = others.filter_map(|other| other.lineage.since(&self.series.lineage).first());
+        let copied_ms = copies.map(|recovery| recovery.at_ms).filter(|at_ms| *at_ms < now_ms).max();
+        let mut recent = self.series.own()?;
+        // The clock of a network drive may be ahead.
+        recent.retain(|saved| {
+            saved.has_keys == self.with_keys
+                && Duration::from_millis(now_ms.abs_diff(saved.modified_ms)) < self.interval
+                && Some(saved.modified_ms) > copied_ms
+        });
+        let Some(newest) = recent.first() else { return Ok(true) };
+        let has_all_files = |replica: &mut Replica, now: Now| {
+            let server = replica.observe(now);
+            server.has_quorum && server.files.to_fetch == 0
+        };
+        Ok(newest.is_partial
+            && recent.len() < PARTIAL_MAX
+            && Handle::current().block_on(inbox.request(has_all_files)) == Some(true))
+    }
+
+    /// A backup is named as partial until it is known to be complete. Older ones are deleted only afterwards.
+    fn save(&self, config: &Config, inbox: &InboxSender) -> Result<(), BackupError> {
+        let now_ms = unix_ms(SystemTime::now());
+        let partial = self.series.path(now_ms, true, self.with_keys);
+        let summary = backup(config, &Destination::open(&partial)?, self.with_keys)?;
+        let is_partial = summary.missing_files > 0 && {
+            std::thread::sleep(FILE_LIST_DELAY);
+            let coverage = Handle::current().block_on(inbox.request(Coverage::of));
+            coverage.is_none_or(|coverage| summary.missing_files > coverage.unavailable_files)
+        };
+        let new = self.series.path(now_ms, is_partial, self.with_keys);
+        fs::rename(&partial, &new)
+            .and_then(|()| files::sync_parent(&new))
+            .map_err(FileError::new(&new, "renaming"))?;
+        tracing::info!("saved {} in {}", summary.contents(), new.display());
+        Ok(self.series.rotate(&new, self.keep)?)
     }
 }

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use chatty_core::id::{ServerId, Slot};
+use chatty_core::replica::Replica;
 use chatty_core::session::ServerAddr;
 use chatty_core::types::roster::ClusterView;
 use chatty_core::types::secret::Secret;
+use chatty_core::types::time::Now;
 use chatty_runtime::links::peer_retention;
 use chatty_runtime::store::roster_file;
 use chatty_runtime::system::files;
@@ -15,6 +17,7 @@ use super::BackupError;
 use crate::config::Config;
 use crate::enrolment::settings::Settings;
 use crate::identity::authority;
+use crate::lineage::Lineage;
 
 const DAY_MS: u64 = 86_400_000;
 /// The private root and the certificates for browsers, in the data folder.
@@ -32,6 +35,38 @@ pub struct Setup {
     pub servers: Vec<ServerAddr>,
     pub view: Option<ClusterView>,
     pub keys: Option<Keys>,
+    #[serde(default)]
+    pub lineage: Lineage,
+    /// Only a running server knows this, and only since 0.5.0.
+    #[serde(default)]
+    pub coverage: Option<Coverage>,
+}
+
+/// How much of the chat a server had when it began a backup.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Coverage {
+    pub events: u64,
+    /// Whether it lacked the majority that it should have had.
+    pub is_cut_off: bool,
+    /// The files that it was not expected to have: unfinished uploads, and those of other sites.
+    pub unavailable_files: u64,
+}
+
+impl Coverage {
+    pub(crate) fn of(replica: &mut Replica, now: Now) -> Self {
+        let server = replica.observe(now);
+        let is_cut_off = !server.has_quorum && !server.may_be_away;
+        Self {
+            events: replica.durable().iter().map(|(_, upto)| upto).sum(),
+            is_cut_off,
+            // It can't know what the unreachable servers have.
+            unavailable_files: if is_cut_off {
+                0
+            } else {
+                (server.files.incomplete + server.files.elsewhere) as u64
+            },
+        }
+    }
 }
 
 /// The contents of the cluster's key files.
@@ -70,6 +105,8 @@ impl Setup {
         }
         Ok(Self {
             settings,
+            lineage: Lineage::read(&config.data)?,
+            coverage: None,
             servers,
             keys: with_keys
                 .then(|| view.as_ref().map_or(Err(BackupError::NoKeys), |_| Keys::of(config)))

@@ -42,7 +42,7 @@ keys! {
         /// A size such as `"192 MiB"`, to which [queues and caches](../operate/manual.md#memory) are fitted.
         /// - Default: The container's limit, or half of the machine's memory
         memory,
-        guests, web, irc, limits, retention, search, push, log, monitoring, servers,
+        guests, web, irc, limits, retention, backup, search, push, log, monitoring, servers,
     }
     SERVERS = "servers." {
         /// With an [offline authority](../operate/offline-authority.md), each server has a `[[servers]]` entry.
@@ -95,6 +95,14 @@ keys! {
         /// The time from a deletion until its text is [erased](../operate/manual.md#erasing-deleted-text).
         /// - Default: 72000
         purge_seconds,
+    }
+    BACKUP = "backup." {
+        /// A program and its arguments, which gets each [scheduled backup](../operate/backups.md#off-site-copies) on standard input. A single string is split at spaces.
+        /// - Default: None
+        command,
+        /// How long it may run.
+        /// - Default: The time between backups
+        timeout_seconds,
     }
     SEARCH = "search." {
         /// Whether to keep a [search index](../operate/manual.md#the-search-index).
@@ -170,7 +178,7 @@ mod tests {
     #[test]
     fn reference_lists_every_cluster_setting() {
         let defaults = SettingValues::of(&Limits::default(), <_>::default());
-        let mut table = Table::new(&["Key", "Default", "Who", "Meaning"]);
+        let mut table = Table::new(&["Key", "Default", "Who", "Since", "Meaning"]);
         for setting in ALL {
             let who = match setting.label {
                 Some(_) if Setting::is_owner_only(setting.key) => "Owner",
@@ -178,7 +186,13 @@ mod tests {
                 None => "Operator",
             };
             let default = defaults.get(*setting).unwrap_or("None");
-            table.row(&[&format!("`{}`", setting.key), default, who, setting.description]);
+            table.row(&[
+                &format!("`{}`", setting.key),
+                default,
+                who,
+                &chatty_core::node::setting_table::release_of(setting.since),
+                setting.description,
+            ]);
         }
         assert_current("configuration.md", "cluster settings", table);
     }

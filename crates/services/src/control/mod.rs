@@ -155,6 +155,9 @@ pub struct LinkSummary {
     pub is_away: bool,
     pub is_rolled_back: bool,
     pub has_forks: bool,
+    /// Servers before 0.5.0 name none.
+    #[serde(default)]
+    pub versions: std::collections::BTreeMap<Slot, String>,
 }
 
 /// A command about the cluster settings.

@@ -6,6 +6,7 @@
 //! - `texts`: the translations
 
 mod compose;
+mod encrypted;
 mod page;
 pub(crate) mod smtp;
 mod texts;
@@ -45,6 +46,7 @@ pub(crate) struct Mailer {
     pub(crate) token_key: TokenKey,
     pub(crate) inbox: InboxSender,
     pub(crate) last_failure: LastFailure,
+    pub(crate) idle: smtp::IdleConnections,
 }
 
 impl Mailer {
@@ -60,9 +62,12 @@ impl Mailer {
             tokio::spawn(async move {
                 let attempt = async {
                     let smtp = smtp?;
-                    smtp.send(Some(&compose::message(&email, &smtp.from)?)).await
+                    let message = compose::message(&email, &smtp.from)?;
+                    smtp.send_reusing(&mailer.idle, &message).await
                 };
-                let outcome = attempt.await.map_or_else(
+                let result = attempt.await;
+                let may_have_arrived = matches!(result, Err(smtp::SmtpError::Unconfirmed));
+                let outcome = result.map_or_else(
                     |error| {
                         // SMTP servers repeat the address, which must be erased with its account.
                         let reason = error.to_string().replace(&email.to, "ADDRESS");
@@ -72,6 +77,7 @@ impl Mailer {
                     |()| EmailOutcome::Accepted,
                 );
                 mailer.last_failure.record(outcome);
+                let outcome = if may_have_arrived { EmailOutcome::Accepted } else { outcome };
                 mailer.inbox.submit(move |replica, now| replica.on_email_sent(now, id, outcome));
             });
         }

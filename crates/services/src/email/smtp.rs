@@ -1,7 +1,11 @@
 //! The `email.*` cluster settings, and delivery to their SMTP server.
 
+use std::io;
 use std::net::SocketAddr;
+use std::os::fd::AsFd as _;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+use std::time::Instant;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -13,18 +17,27 @@ use chatty_core::token::TokenKey;
 use chatty_core::types::push::Authority;
 use lettre::transport::smtp::Error;
 use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
-use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParameters};
-use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
+use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream};
+use lettre::transport::smtp::commands::{Data, Mail, Rcpt, Rset, Starttls};
 use lettre::transport::smtp::extension::ClientId;
 use lettre::{Address, Message};
+use tokio::net::TcpStream;
 use tokio::time::timeout;
 
+use super::encrypted::Encrypted;
 use crate::push::addresses::is_public;
+use crate::system::http_client::{self, Tls};
 
-/// The time limit of one attempt. It ends before the next server's turn.
+/// The time limit for everything before the email itself is sent.
 const ATTEMPT_LIMIT: Duration = Duration::from_secs(30);
-/// How long one address has to accept the connection before the next is tried.
-const CONNECT_LIMIT: Duration = Duration::from_secs(5);
+/// How long a server has to confirm an email (RFC 5321, section 4.5.3.2.6).
+const CONFIRMATION_LIMIT: Duration = Duration::from_mins(10);
+/// How long an idle connection is kept, and how long it has to show that it still works.
+const IDLE_LIMIT: Duration = Duration::from_secs(60);
+const CHECK_LIMIT: Duration = Duration::from_secs(5);
+/// The enhanced status codes that concern the account at any step: Gmail's and Microsoft's daily limits, and Microsoft's
+/// refusals of a sender.
+const ACCOUNT_CODES: [&str; 6] = ["5.4.5 ", "5.1.90 ", "5.1.8 ", "5.2.252 ", "5.7.57 ", "5.7.60 "];
 const TLS_PORT: u16 = 465;
 
 #[derive(Debug, thiserror::Error)]
@@ -40,7 +53,7 @@ pub(crate) enum SmtpError {
     )]
     PublicWithoutTls,
     #[error("can't talk to the SMTP server; check --host and --security ({0})")]
-    Connection(Error),
+    Connection(io::Error),
     #[error("the SMTP server didn't answer in time; check --host, --security and the firewall")]
     TimedOut,
     #[error(
@@ -50,9 +63,15 @@ pub(crate) enum SmtpError {
     #[error(
         "the SMTP server's certificate is not trusted; check --host, or give its root certificate with --ca-file ({0})"
     )]
-    Certificate(Error),
+    Certificate(io::Error),
     #[error("the SMTP server refused the login; check --user and the password ({0})")]
     Login(Error),
+    #[error(
+        "the provider has turned off password logins for SMTP; send through a relay, as docs/operate/email.md describes ({0})"
+    )]
+    PasswordsDisabled(Error),
+    #[error("the SMTP server didn't confirm the email within ten minutes; it is not sent again")]
+    Unconfirmed,
     #[error("the SMTP server refused the sender; check --from and --user ({0})")]
     Sender(Error),
     #[error("the SMTP server refused the recipient ({0})")]
@@ -63,22 +82,42 @@ pub(crate) enum SmtpError {
 
 impl SmtpError {
     fn of_connection(error: Error) -> Self {
-        // lettre has no type for a failed handshake.
-        if error.to_string().contains("invalid peer certificate") {
-            Self::Certificate(error)
+        Self::Connection(io::Error::other(error))
+    }
+
+    fn of_handshake(error: io::Error) -> Self {
+        match error.get_ref().and_then(|inner| inner.downcast_ref()) {
+            Some(rustls::Error::InvalidCertificate(_)) => Self::Certificate(error),
+            _ => Self::Connection(error),
+        }
+    }
+
+    fn of_login(error: Error) -> Self {
+        let reply = error.to_string().to_lowercase();
+        let signs = [
+            "basic authentication is",
+            "smtpclientauthentication is disabled",
+            "no compatible authentication",
+        ];
+        if signs.iter().any(|sign| reply.contains(sign)) {
+            Self::PasswordsDisabled(error)
         } else {
-            Self::Connection(error)
+            Self::Login(error)
         }
     }
 
     pub(super) fn outcome(&self) -> EmailOutcome {
         match self {
-            Self::Login(error)
-            | Self::Sender(error)
-            | Self::Recipient(error)
-            | Self::Content(error)
-                if error.is_permanent() =>
+            Self::Settings(_) | Self::PasswordsDisabled(_) => EmailOutcome::AccountRefused,
+            Self::Login(error) if error.status().is_some() => EmailOutcome::AccountRefused,
+            Self::Sender(error) if error.is_permanent() => EmailOutcome::AccountRefused,
+            Self::Recipient(error) | Self::Content(error)
+                if error.status().is_some_and(|code| u16::from(code) == 530)
+                    || ACCOUNT_CODES.iter().any(|code| error.to_string().contains(code)) =>
             {
+                EmailOutcome::AccountRefused
+            }
+            Self::Recipient(error) | Self::Content(error) if error.is_permanent() => {
                 EmailOutcome::Rejected
             }
             Self::Unwritable(_) => EmailOutcome::Rejected,
@@ -94,7 +133,45 @@ enum Security {
     None,
 }
 
+/// The connections that wait for another email. There are no more than the core lets be in flight.
+#[derive(Clone, Default)]
+pub(crate) struct IdleConnections(Arc<Mutex<Vec<Idle>>>);
+
+struct Idle {
+    settings: Smtp,
+    connection: AsyncSmtpConnection,
+    since: Instant,
+}
+
+impl IdleConnections {
+    fn lock(&self) -> MutexGuard<'_, Vec<Idle>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn take(&self, settings: &Smtp) -> Option<AsyncSmtpConnection> {
+        let mut connection =
+            self.lock().pop().filter(|idle| idle.settings == *settings)?.connection;
+        let reply = timeout(CHECK_LIMIT, connection.command(Rset)).await;
+        matches!(reply, Ok(Ok(reply)) if reply.has_code(250)).then_some(connection)
+    }
+
+    fn put(&self, settings: Smtp, connection: AsyncSmtpConnection) {
+        self.lock().push(Idle { settings, connection, since: Instant::now() });
+        let all = self.clone();
+        tokio::spawn(async move {
+            tokio::time::sleep(IDLE_LIMIT).await;
+            let expired = Vec::from_iter(
+                all.lock().extract_if(.., |idle| idle.since.elapsed() >= IDLE_LIMIT),
+            );
+            for mut idle in expired {
+                _ = timeout(CHECK_LIMIT, idle.connection.abort()).await;
+            }
+        });
+    }
+}
+
 /// Settings that are complete.
+#[derive(Clone, PartialEq)]
 pub(crate) struct Smtp {
     server: Authority,
     security: Security,
@@ -109,7 +186,7 @@ impl Smtp {
         let host = values.get(EMAIL_HOST).ok_or(Settings("email is not set up"))?;
         let mut server =
             Authority::parse(host).ok_or(Settings("the host is not HOST or HOST:PORT"))?;
-        let (security, port) = match values.get(EMAIL_SECURITY) {
+        let (security, port) = match values.get(EMAIL_SECURITY).map(str::to_lowercase).as_deref() {
             None if server.port == TLS_PORT => (Security::Tls, TLS_PORT),
             None | Some("starttls") => (Security::StartTls, 587),
             Some("tls") => (Security::Tls, TLS_PORT),
@@ -141,16 +218,29 @@ impl Smtp {
         })
     }
 
-    /// Delivers a message. Without one, it only checks the connection, the login and the sender.
+    /// Delivers a message on a new connection. Without one, it only checks the connection, the login and the sender.
     pub(crate) async fn send(&self, message: Option<&Message>) -> Result<(), SmtpError> {
-        let attempt = async {
-            let mut connection = self.connect().await?;
-            self.transact(&mut connection, message).await.map(|()| connection)
+        let mut connection = within_limit(self.log_in()).await?;
+        let outcome = self.transact(&mut connection, message).await;
+        tokio::spawn(timeout(CHECK_LIMIT, async move { connection.abort().await }));
+        outcome
+    }
+
+    /// Providers throttle logins, so this reuses a connection if it can.
+    pub(super) async fn send_reusing(
+        self,
+        idle: &IdleConnections,
+        message: &Message,
+    ) -> Result<(), SmtpError> {
+        let mut connection = match idle.take(&self).await {
+            Some(connection) => connection,
+            None => within_limit(self.log_in()).await?,
         };
-        let mut connection =
-            timeout(ATTEMPT_LIMIT, attempt).await.or(Err(SmtpError::TimedOut))??;
-        tokio::spawn(timeout(CONNECT_LIMIT, async move { connection.abort().await }));
-        Ok(())
+        let outcome = self.transact(&mut connection, Some(message)).await;
+        if matches!(outcome, Ok(()) | Err(SmtpError::Recipient(_))) {
+            idle.put(self, connection);
+        }
+        outcome
     }
 
     async fn transact(
@@ -158,58 +248,74 @@ impl Smtp {
         connection: &mut AsyncSmtpConnection,
         message: Option<&Message>,
     ) -> Result<(), SmtpError> {
-        if let Some(login) = &self.login {
-            connection.auth(DEFAULT_MECHANISMS, login).await.map_err(SmtpError::Login)?;
-        }
         let sender = Mail::new(Some(self.from.clone()), Vec::new());
-        connection.command(sender).await.map_err(SmtpError::Sender)?;
+        within_limit(async { connection.command(sender).await.map_err(SmtpError::Sender) }).await?;
         let Some(message) = message else { return Ok(()) };
-        for to in message.envelope().to() {
-            connection
-                .command(Rcpt::new(to.clone(), Vec::new()))
-                .await
-                .map_err(SmtpError::Recipient)?;
+        within_limit(async {
+            for to in message.envelope().to() {
+                connection
+                    .command(Rcpt::new(to.clone(), Vec::new()))
+                    .await
+                    .map_err(SmtpError::Recipient)?;
+            }
+            connection.command(Data).await.map_err(SmtpError::Content)
+        })
+        .await?;
+        let reply = timeout(CONFIRMATION_LIMIT, connection.message(&message.formatted())).await;
+        reply.or(Err(SmtpError::Unconfirmed))?.map(drop).map_err(SmtpError::Content)
+    }
+
+    async fn log_in(&self) -> Result<AsyncSmtpConnection, SmtpError> {
+        let mut connection = self.connect().await?;
+        if let Some(login) = &self.login {
+            connection.auth(DEFAULT_MECHANISMS, login).await.map_err(SmtpError::of_login)?;
         }
-        connection.command(Data).await.map_err(SmtpError::Content)?;
-        connection.message(&message.formatted()).await.map(drop).map_err(SmtpError::Content)
+        Ok(connection)
+    }
+
+    async fn greet(
+        &self,
+        stream: impl AsyncTokioStream + 'static,
+    ) -> Result<AsyncSmtpConnection, SmtpError> {
+        let name = ClientId::Domain(self.from.domain().to_owned());
+        AsyncSmtpConnection::connect_with_transport(Box::new(stream), &name)
+            .await
+            .map_err(SmtpError::of_connection)
     }
 
     async fn connect(&self) -> Result<AsyncSmtpConnection, SmtpError> {
         let resolved = tokio::net::lookup_host((&*self.server.host, self.server.port)).await;
         let addresses: Vec<SocketAddr> = resolved.or(Err(SmtpError::Unresolved))?.collect();
-        let tls = match self.security {
-            Security::None if addresses.iter().any(|it| is_public(it.ip())) => {
-                return Err(SmtpError::PublicWithoutTls);
-            }
-            Security::None => None,
-            Security::StartTls | Security::Tls => Some(self.tls().await?),
-        };
-        let (at_once, later) =
-            if self.security == Security::Tls { (tls, None) } else { (None, tls) };
-        let name = ClientId::Domain(self.from.domain().to_owned());
-        let connection = AsyncSmtpConnection::connect_tokio1(
-            &addresses[..],
-            Some(CONNECT_LIMIT),
-            &name,
-            at_once,
-            None,
-        );
-        let mut connection = connection.await.map_err(SmtpError::of_connection)?;
-        if let Some(tls) = later {
-            if !connection.can_starttls() {
-                return Err(SmtpError::NoStartTls);
-            }
-            connection.starttls(tls, &name).await.map_err(SmtpError::of_connection)?;
+        if self.security == Security::None
+            && addresses.iter().any(|address| is_public(address.ip()))
+        {
+            return Err(SmtpError::PublicWithoutTls);
         }
-        Ok(connection)
+        let stream = http_client::connect(addresses).await.map_err(SmtpError::Connection)?;
+        let greeting: &[u8] = match self.security {
+            Security::None => return self.greet(stream).await,
+            Security::Tls => b"",
+            Security::StartTls => {
+                // Whatever this handle has buffered is dropped with it, so no plain text is read as if it were encrypted.
+                let handle = stream
+                    .as_fd()
+                    .try_clone_to_owned()
+                    .and_then(|copy| TcpStream::from_std(copy.into()));
+                let mut plain = self.greet(handle.map_err(SmtpError::Connection)?).await?;
+                if !plain.can_starttls() {
+                    return Err(SmtpError::NoStartTls);
+                }
+                plain.command(Starttls).await.map_err(SmtpError::of_connection)?;
+                b"220 ready\r\n"
+            }
+        };
+        let tls = Tls::with_extra_roots(self.extra_roots.iter().cloned().map(Into::into).collect());
+        let stream =
+            tls.handshake(&self.server.host, stream).await.map_err(SmtpError::of_handshake)?;
+        self.greet(Encrypted { stream, greeting }).await
     }
+}
 
-    /// It reads the system's root certificates from the disk.
-    async fn tls(&self) -> Result<TlsParameters, SmtpError> {
-        let roots = self.extra_roots.iter().filter_map(|it| Certificate::from_der(it.clone()).ok());
-        let builder = TlsParameters::builder(self.server.host.clone());
-        let builder = roots.fold(builder, |builder, root| builder.add_root_certificate(root));
-        let built = tokio::task::spawn_blocking(|| builder.build_rustls()).await;
-        built.or(Err(SmtpError::TimedOut))?.map_err(SmtpError::Certificate)
-    }
+async fn within_limit<T>(step: impl Future<Output = Result<T, SmtpError>>) -> Result<T, SmtpError> {
+    timeout(ATTEMPT_LIMIT, step).await.or(Err(SmtpError::TimedOut))?
 }

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Request;
 use super::client::{DIAL_LIMIT, exchange};
+use crate::lineage::HOW_TO_REPLACE_SECRET;
 use crate::system::console::print_err;
 
 pub(super) const CALLER: &[u8] = b"caller";
@@ -31,6 +32,8 @@ pub struct Peers {
     /// The addresses of the servers that create the cluster, in order.
     pub list: Vec<String>,
     pub secret: Option<Secret>,
+    /// Whether a stolen server may have had that secret, so that it proves nothing.
+    pub is_secret_retired: bool,
 }
 
 /// A message with the proof that its sender knows the secret.
@@ -124,8 +127,13 @@ pub fn newest_member(answers: &Answers) -> Option<&MemberState> {
 type AnyError = Box<dyn std::error::Error + Send + Sync>;
 
 impl Peers {
-    fn secret(&self) -> Result<&Secret, &'static str> {
-        self.secret.as_ref().ok_or("it has no CHATTY_SECRET")
+    fn secret(&self) -> Result<&Secret, String> {
+        if self.is_secret_retired {
+            return Err(format!(
+                "it has a retired CHATTY_SECRET, because the cluster's keys were replaced. {HOW_TO_REPLACE_SECRET}"
+            ));
+        }
+        Ok(self.secret.as_ref().ok_or("it has no CHATTY_SECRET")?)
     }
 
     pub(super) fn verify<T>(

@@ -107,6 +107,8 @@ pub struct Grant {
     /// The addresses that it watches for a split. The new member may outlast it.
     #[serde(default)]
     pub former_addresses: BTreeSet<String>,
+    #[serde(default)]
+    pub lineage: crate::lineage::Lineage,
 }
 
 /// The ID of a joining server's disk. A repeated request for a member's disk needs no unused link,

@@ -14,6 +14,7 @@ use tokio::sync::watch;
 
 use super::changes::{STOPPING, apply, stored_roster};
 use super::discovery::{Caller, MemberState, PeerState, Peers};
+use crate::monitoring::PeerProblem;
 
 /// How often the links are checked.
 const LINK_INTERVAL: Duration = Duration::from_millis(500);
@@ -80,10 +81,14 @@ impl PeerWatch {
     }
 
     /// Runs until the server stops.
-    pub(super) async fn find_peers(&self, has_met_second_cluster: watch::Sender<bool>) {
+    pub(super) async fn find_peers(&self, problem: watch::Sender<Option<PeerProblem>>) {
         self.set_address(self.disk, self.peers.address.clone()).await;
         if let Some(address) = &self.peers.client_address {
             self.set_address(client_key(self.disk), address.clone()).await;
+        }
+        if self.peers.is_secret_retired {
+            problem.send_replace(Some(PeerProblem::RetiredSecret));
+            return;
         }
         let mut reported = BTreeSet::new();
         while let Ok(stored) = stored_roster(&self.inbox).await {
@@ -115,7 +120,7 @@ impl PeerWatch {
                     "{address} has the same secret, but belongs to a second cluster; both keep their data. See `chatty health`"
                 );
             }
-            has_met_second_cluster.send_replace(!strangers.is_empty());
+            problem.send_replace((!strangers.is_empty()).then_some(PeerProblem::SecondCluster));
             reported = strangers;
             tokio::time::sleep(ASK_INTERVAL).await;
         }

@@ -28,7 +28,9 @@ use crate::config::Config;
 use crate::control::Reply;
 use crate::identity::authority;
 use crate::identity::certificate::CertificateReloader;
+use crate::lineage::Lineage;
 use crate::local_state::FormerServers;
+use crate::monitoring::PeerProblem;
 
 /// The most requests at the same time.
 const CALLERS_MAX: usize = 64;
@@ -40,6 +42,8 @@ const CALLER_LIMIT: Duration = Duration::from_secs(5);
 const DIAL_LIMIT: Duration = Duration::from_secs(3);
 /// How long the link to a dead server may stay up.
 const DEATH_WAIT: Duration = Duration::from_secs(6);
+/// The same between sites, where pings are rare.
+const SITE_DEATH_WAIT: Duration = Duration::from_secs(65);
 /// The longest host:port, in bytes.
 const ADDRESS_BYTES_MAX: usize = 260;
 
@@ -124,7 +128,7 @@ impl Enrolments {
         self,
         peers: Peers,
         disk: ServerId,
-        has_met_second_cluster: watch::Sender<bool>,
+        problem: watch::Sender<Option<PeerProblem>>,
     ) {
         let authority = match self.authority() {
             Ok(it) => it.fingerprint().to_string(),
@@ -137,7 +141,7 @@ impl Enrolments {
             inbox: self.inbox.clone(),
             missing: watch::Sender::default(),
         });
-        tokio::join!(watch.time_absences(), watch.find_peers(has_met_second_cluster));
+        tokio::join!(watch.time_absences(), watch.find_peers(problem));
     }
 
     fn peer_watch(&self) -> Result<&PeerWatch, &'static str> {
@@ -224,6 +228,15 @@ impl Enrolments {
         if site.is_some() {
             apply(&self.inbox, RosterChange::SetSite(disk, site), caller).await?;
         }
+        let mut former = FormerServers::read(&self.config.data);
+        // It may have returned at another address.
+        if request
+            .previous_name
+            .as_ref()
+            .is_some_and(|name| former.with_old_keys.remove(name).is_some())
+        {
+            former.write(&self.config.data).map_err(|error| error.to_string())?;
+        }
         let view = stored_roster(&self.inbox).await?.view.clone();
         let grant = self.grant(&authority, view, disk, &request.public_key);
         encode(&JoinOutcome::Admitted(grant.map_err(|error| error.to_string())?))
@@ -244,7 +257,9 @@ impl Enrolments {
         });
         is_valid.await.ok_or(STOPPING)??;
         // A server that has just died stays linked for a moment.
-        if !await_link(&self.inbox, disk, false, DEATH_WAIT).await {
+        let is_at_site = stored_roster(&self.inbox).await?.view.site(disk).is_some();
+        let limit = if is_at_site { SITE_DEATH_WAIT } else { DEATH_WAIT };
+        if !await_link(&self.inbox, disk, false, limit).await {
             return Err(format!(
                 "{name} is running; stop it, or run `chatty-server remove {name}`"
             ));
@@ -282,6 +297,7 @@ impl Enrolments {
         let settings = Settings::of(&self.config)?;
         Ok(Grant {
             proxies: settings.proxies(),
+            lineage: Lineage::read(&self.config.data)?,
             former_addresses: FormerServers::read(&self.config.data).addresses,
             certificate: authority.certify_key(&identity, public_key, NO_EXPIRY)?,
             authority_certificate: authority.cert_pem().to_owned(),

@@ -16,6 +16,11 @@ pub fn note(data: &Path) -> Result<(), FileError> {
     files::write(&data.join(FILE), &unix_ms(SystemTime::now()).to_string(), Readable::ByOwner)
 }
 
+/// Whether the replica has yet to record new keys.
+pub(crate) fn is_pending(data: &Path) -> bool {
+    data.join(FILE).exists()
+}
+
 /// Has the replica record the noted time, if there is one.
 pub(crate) async fn record(data: PathBuf, inbox: InboxSender) {
     let file = data.join(FILE);

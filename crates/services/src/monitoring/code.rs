@@ -36,6 +36,12 @@ codes! {
     /// A restore has left out a server at a site, which goes on by itself.
     /// - What to do: Run `chatty-server join` on it, or `chatty-server remove NAME` if it is gone.
     SiteLeftOut = "site_left_out",
+    /// A server has not joined since the [keys were replaced](../operate/something-is-lost.md#a-server-was-stolen), and may go on with the old ones.
+    /// - What to do: Run `chatty-server join` on it, or `chatty-server remove NAME` if it is gone.
+    OldKeys = "old_keys",
+    /// The server's `CHATTY_SECRET` is from before the keys were replaced, so it admits no server.
+    /// - What to do: Give all servers a new secret.
+    SecretRetired = "secret_retired",
     /// A reverse proxy connects from a private address that is not trusted, and no trusted one has connected.
     /// - What to do: Add that address to `trusted_proxies` or `CHATTY_PROXY`.
     ProxyUntrusted = "proxy_untrusted",
@@ -74,6 +80,10 @@ codes! {
     /// - Reported after: 5 s
     /// - What to do: Start it, or run `chatty-server remove NAME`.
     ServerUnreachable = "server_unreachable",
+    /// A server is linked, but no other server at its site gets an answer at its address. Clients probably can't reach it.
+    /// - Reported after: 15 s
+    /// - What to do: Run `chatty-server set-address NAME HOST`, or open its UDP port.
+    AddressUnreachable = "address_unreachable",
     /// A [site](../operate/sites.md) has not been linked for longer than `sites.away_hours`.
     /// - What to do: Check the link, or raise the setting.
     SiteAway = "site_away",
@@ -92,6 +102,9 @@ codes! {
     /// Files take over 90% of `cluster_files_size`, or number over 90% of `limits.files`.
     /// - What to do: Delete files, shorten retention, or raise the limit.
     FileLimitNear = "file_limit_near",
+    /// Over 90% of something else that is needed for storing is in use: accounts, rooms, direct conversations, inodes or open files.
+    /// - What to do: Raise the limit that the problem names.
+    LimitNear = "limit_near",
     /// The server's certificate expires within 30 days, or has expired. This only happens with an offline
     /// authority.
     /// - What to do: Run `chatty-server renew`.
@@ -106,11 +119,11 @@ codes! {
     /// A push service has rejected five notifications in a row.
     /// - What to do: Read the log, check the clock, and set `push.contact`.
     PushRejected = "push_rejected",
-    /// The last attempt to send an [email](../operate/email.md) failed, less than two hours ago. It is retried for a day.
+    /// The last attempt to send an [email](../operate/email.md) failed, less than two hours ago.
     /// - Reported after: 2 min
     /// - What to do: Run `chatty-server email test ADDRESS` on that server.
     EmailFailing = "email_failing",
-    /// The SMTP server permanently refused the last email, less than two hours ago.
+    /// **Warning.** The SMTP server permanently refused the last email, less than two hours ago.
     /// - What to do: Read the log, and run `chatty-server email test ADDRESS` on that server.
     EmailRejected = "email_rejected",
     /// Three connections for [calls](../operate/calls.md) have got no packet through, and none has worked for an hour.
@@ -123,6 +136,28 @@ codes! {
     /// A [scheduled backup](../operate/manual.md#scheduled-backups) has failed, or takes longer than its interval.
     /// - What to do: Read the log, and check the folder.
     BackupOverdue = "backup_overdue",
+    /// The server's last scheduled backup lacks files.
+    /// - What to do: Free some space, and run `chatty verify`.
+    BackupIncomplete = "backup_incomplete",
+    /// Scheduled backups leave the keys out, because those were replaced.
+    /// - What to do: End the stolen machine's access to the backups, and set `backup.with_keys` again.
+    BackupKeysWithheld = "backup_keys_withheld",
+    /// `backup.offsite` is on, and no linked server has made an [off-site copy](../operate/backups.md#off-site-copies) within two intervals.
+    /// - Reported after: 5 s
+    /// - What to do: Set `[backup] command`, and read that server's log.
+    OffsiteOverdue = "offsite_overdue",
+    /// **Warning.** The server's backup command has failed or timed out. It is tried again every five minutes.
+    /// - What to do: Read the log.
+    OffsiteFailing = "offsite_failing",
+    /// **Warning.** The backup folder has backups of a former server or of another history.
+    /// - What to do: Delete them when you no longer need them.
+    BackupsNotRotated = "backups_not_rotated",
+    /// **Warning.** The only server has no scheduled backups.
+    /// - What to do: Set `backup.folder`, or add a server.
+    NoBackups = "no_backups",
+    /// **Warning.** A server that is away ran an older version when it was last linked.
+    /// - What to do: Upgrade it when you can.
+    SiteOutdated = "site_outdated",
     /// A new server hasn't finished joining.
     /// - Reported after: 30 min; 2 min if it is unreachable
     /// - What to do: Run `chatty-server join` on it again, or remove it.
@@ -142,6 +177,24 @@ codes! {
     /// - Reported after: 30 min
     /// - What to do: Read the log. The disk may be full, or the server overloaded.
     SearchIndexBehind = "search_index_behind",
+}
+
+impl Code {
+    /// Whether it can wait, so that the cluster still counts as healthy.
+    pub(super) const fn is_warning(self) -> bool {
+        matches!(
+            self,
+            Self::EmailRejected
+                | Self::OffsiteFailing
+                | Self::BackupsNotRotated
+                | Self::NoBackups
+                | Self::SiteOutdated
+        )
+    }
+
+    pub(super) fn parse(text: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|code| code.as_str() == text)
+    }
 }
 
 #[cfg(test)]

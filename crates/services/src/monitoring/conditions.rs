@@ -3,6 +3,8 @@
 //! Anyone who can reach a server can read these texts, so they contain no paths or public addresses. They
 //! also avoid figures that keep changing, since every change is sent to all servers and the owner.
 
+mod backups;
+
 use std::time::Duration;
 
 use chatty_core::chat::email::EmailOutcome;
@@ -21,6 +23,7 @@ use chatty_runtime::files::reserve_for_files;
 use chatty_runtime::system::wall_clock::unix_ms;
 
 use super::code::Code;
+use super::host::PeerProblem;
 use super::host::{Host, ProxyState};
 use crate::search::UNINDEXED_MAX;
 
@@ -70,6 +73,9 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.calls(host);
     search.single_sign_on(host);
     search.backups(host);
+    search.theft(host);
+    search.addresses(host);
+    search.limits(host);
     search.roster(host);
     search.settings(host.settings);
     search.versions();
@@ -223,6 +229,26 @@ impl Search<'_> {
                 format!("The files on {me} take over 90% of the cluster's limit of {limit}.");
             let action = "Delete files, shorten the rooms' retention, or raise the setting `limits.cluster_files_size`.";
             self.add(Code::FileLimitNear, summary, action);
+        }
+    }
+
+    fn addresses(&mut self, host: &Host) {
+        for name in &host.unreachable_addresses {
+            let summary = format!(
+                "{name} is linked, but does not answer at its address, so clients probably can't reach it."
+            );
+            let action = format!(
+                "If it has moved, run `chatty-server set-address {name} HOST`. Otherwise open its UDP port."
+            );
+            self.add(Code::AddressUnreachable, summary, action).about(name).grace = RESTART_GRACE;
+        }
+    }
+
+    fn limits(&mut self, host: &Host) {
+        if !host.scarce.is_empty() {
+            let summary =
+                format!("{} has used over 90% of {}.", self.me, host.scarce.join(" and "));
+            self.add(Code::LimitNear, summary, "Raise that limit, or delete what is not needed. Change a setting with `chatty-server config set`.");
         }
     }
 
@@ -417,20 +443,9 @@ impl Search<'_> {
         }
     }
 
-    fn backups(&mut self, host: &Host) {
-        if host.is_backup_overdue {
-            let action = "Its log has the reason. Check that the folder in `backup.folder` exists there, is writable and has space.";
-            self.add(
-                Code::BackupOverdue,
-                format!("The scheduled backups of {} have stopped.", self.me),
-                action,
-            );
-        }
-    }
-
     fn roster(&mut self, host: &Host) {
         let (server, me) = (self.server, self.me);
-        if host.has_met_second_cluster {
+        if host.peer_problem == Some(PeerProblem::SecondCluster) {
             let action = format!(
                 "The log of {me} names it. Keep one cluster, export what you need from the other, and give its servers empty folders."
             );
@@ -516,7 +531,10 @@ impl Search<'_> {
             let summary =
                 format!("{name} runs an older version of chatty-server than other servers.");
             let action = format!("Upgrade chatty-server on {name}, and restart it.");
-            self.add(Code::UpgradeNeeded, summary, action).about(name);
+            let is_away =
+                server.peers.iter().any(|peer| peer.name == *name && peer.away_since_ms.is_some());
+            let code = if is_away { Code::SiteOutdated } else { Code::UpgradeNeeded };
+            self.add(code, summary, action).about(name);
         }
     }
 }

@@ -9,6 +9,13 @@ use chatty_core::chat::email::EmailOutcome;
 use chatty_core::id::Slot;
 use chatty_core::node::membership::Rival;
 use chatty_core::node::settings::Settings;
+use rustix::process::{Resource, getrlimit};
+
+use crate::backup::schedule::BackupStatus;
+
+/// This many free inodes are enough on a volume of any size.
+const INODES_AMPLE: u64 = 100_000;
+const OPEN_FILES: &str = "/proc/self/fd";
 
 /// The state of a server's host.
 #[derive(Clone, Debug, Default)]
@@ -26,8 +33,16 @@ pub(super) struct Host {
     /// How many connections for calls have failed since one worked.
     pub(super) failed_calls: i64,
     pub(super) is_sso_failing: bool,
-    pub(super) is_backup_overdue: bool,
-    pub(super) has_met_second_cluster: bool,
+    pub(super) backups: BackupStatus,
+    pub(super) lacks_backup_folder: bool,
+    /// Whether an off-site copy is required, and no linked server has a recent one.
+    pub(super) lacks_offsite_copy: bool,
+    pub(super) peer_problem: Option<PeerProblem>,
+    pub(super) with_old_keys: Vec<Slot>,
+    /// The linked servers that nobody at this site reaches at their addresses.
+    pub(super) unreachable_addresses: Vec<Slot>,
+    /// The limits that are nearly reached.
+    pub(super) scarce: Vec<&'static str>,
     pub(super) proxy: ProxyState,
     pub(super) rivals: Vec<Rival>,
     /// The servers that a restore left out, each with its site and address.
@@ -71,4 +86,37 @@ pub(crate) struct WebCertificate {
     pub(crate) validity: Option<(SystemTime, SystemTime)>,
     /// Whether the last ACME order for it failed, here or on a linked server.
     pub(crate) has_order_failed: bool,
+}
+
+/// What `serve` has found out about its peers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PeerProblem {
+    SecondCluster,
+    RetiredSecret,
+}
+
+pub(super) const fn is_near(used: u64, limit: u64) -> bool {
+    used > limit - limit / 10 || (used == limit && limit > 0)
+}
+
+/// The system's limits that are nearly reached. It may block.
+pub(super) fn scarce_resources(data: &Path) -> Vec<&'static str> {
+    let mut scarce = Vec::new();
+    // Some file systems report no inodes, because they have no limit.
+    if rustix::fs::statvfs(data).is_ok_and(|volume| {
+        is_near(volume.f_files.saturating_sub(volume.f_favail), volume.f_files)
+            && volume.f_favail < INODES_AMPLE
+    }) {
+        scarce.push("the inodes of its data volume");
+    }
+    // Since Linux 6.2 the size is the number of entries, which saves listing them.
+    let open = match std::fs::metadata(OPEN_FILES).map(|folder| folder.len()) {
+        Ok(0) => std::fs::read_dir(OPEN_FILES).map(|entries| entries.count() as u64),
+        counted => counted,
+    };
+    let limit = getrlimit(Resource::Nofile).current;
+    if open.ok().zip(limit).is_some_and(|(open, limit)| is_near(open, limit)) {
+        scarce.push("its open files (`ulimit -n`)");
+    }
+    scarce
 }

@@ -100,8 +100,14 @@ impl Metrics {
         let help = "Whether neither this server nor a linked one reports a problem";
         self.gauge("healthy", help, scrape.is_healthy.into());
         let count = |code: &str| problems.iter().filter(|it| it.code == code).count() as f64;
-        let counts = Code::ALL.iter().map(|code| (code.as_str(), count(code.as_str())));
-        self.gauges("problems", "Problems that this server has found", "code", counts);
+        let counts = |is_warning| {
+            Code::ALL
+                .iter()
+                .filter(move |code| code.is_warning() == is_warning)
+                .map(|code| (code.as_str(), count(code.as_str())))
+        };
+        self.gauges("problems", "Problems that this server has found", "code", counts(false));
+        self.gauges("warnings", "Warnings that this server has found", "code", counts(true));
     }
 
     fn cluster(&mut self, server: &Observation) {
@@ -225,6 +231,10 @@ impl Metrics {
             let help = "Free space below which messages are rejected";
             self.gauge("disk_reserve_bytes", help, disk.reserve);
         }
+        let saved_ms = host.backups.last_complete.as_ref().map_or(0, |saved| saved.modified_ms);
+        let help =
+            "Age of this server's last complete scheduled backup. Without one, it counts from 1970";
+        self.gauge("backup_age_seconds", help, server.time_ms.saturating_sub(saved_ms) / 1000);
         if let Some(lag) = host.search_index_lag {
             let help = "Events that the search index lacks. Up to a few thousand are normal, and are still \
                         searched. Absent if the index is off";

@@ -3,6 +3,7 @@
 //! Once a second, the monitor looks for this server's problems (`conditions`) and passes those that
 //! have outlasted their grace period (`tracker`) to the replica, which shares them with the cluster.
 
+mod addresses;
 mod code;
 mod conditions;
 mod host;
@@ -14,15 +15,19 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use chatty_core::id::Slot;
 use chatty_core::node::files::FILES_MAX;
 use chatty_core::node::setting_table::FILES;
+use chatty_core::node::setting_table::{BACKUP_FOLDER, BACKUP_OFFSITE};
 use chatty_core::node::settings::Settings;
+use chatty_core::types::problem::Findings;
 use chatty_core::types::problem::Problem;
 use chatty_runtime::inbox::InboxSender;
 use chatty_runtime::measurements::{Measurements, Probe, PushCounts};
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::watch;
 
+use crate::backup::schedule::BackupStatus;
 use crate::config::Config;
 use crate::email::LastFailure;
 use crate::local_state::FormerServers;
@@ -34,7 +39,7 @@ use memory::Memory;
 use metrics::Scrape;
 use tracker::Tracker;
 
-pub(crate) use host::{ProxyState, WebCertificate};
+pub(crate) use host::{PeerProblem, ProxyState, WebCertificate};
 
 /// How often the monitor looks for problems.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -51,8 +56,9 @@ pub(crate) struct Monitor {
     pub(crate) push_rejections: Rejections,
     pub(crate) email_failure: LastFailure,
     pub(crate) is_sso_failing: watch::Sender<bool>,
-    pub(crate) is_backup_overdue: watch::Sender<bool>,
-    pub(crate) has_met_second_cluster: watch::Sender<bool>,
+    pub(crate) backups: watch::Sender<BackupStatus>,
+    pub(crate) peer_problem: watch::Sender<Option<PeerProblem>>,
+    unanswered: watch::Sender<Vec<Slot>>,
     pub(crate) proxy: watch::Sender<ProxyState>,
     last_check: Arc<Mutex<Check>>,
 }
@@ -77,8 +83,9 @@ impl Monitor {
             push_rejections: Rejections::default(),
             email_failure: LastFailure::default(),
             is_sso_failing: watch::Sender::default(),
-            is_backup_overdue: watch::Sender::default(),
-            has_met_second_cluster: watch::Sender::default(),
+            backups: watch::Sender::default(),
+            unanswered: watch::Sender::default(),
+            peer_problem: watch::Sender::default(),
             proxy: watch::Sender::default(),
             last_check: Arc::default(),
         }
@@ -109,11 +116,25 @@ impl Monitor {
 
     /// Checks for problems until the server stops.
     pub(crate) async fn run(self, web_certificate: impl Fn() -> WebCertificate) {
+        tokio::select! {
+            () = self.check(web_certificate) => {}
+            () = addresses::probe_peers(&self.inbox, &self.unanswered) => {}
+        }
+    }
+
+    async fn check(&self, web_certificate: impl Fn() -> WebCertificate) {
         let (mut tracker, mut memory) = (Tracker::default(), Memory::default());
         loop {
             let (data, reserve) = (self.data.clone(), self.disk_reserve);
-            let read = move || (DiskSpace::of(&data, reserve), FormerServers::read(&data).at_sites);
-            let (disk, left_at_sites) = tokio::task::spawn_blocking(read).await.unwrap_or_default();
+            let read = move || {
+                (
+                    DiskSpace::of(&data, reserve),
+                    FormerServers::read(&data),
+                    host::scarce_resources(&data),
+                )
+            };
+            let (disk, former, mut scarce) =
+                tokio::task::spawn_blocking(read).await.unwrap_or_default();
             let apart = self
                 .inbox
                 .request(|it, _| (it.membership_mut().take_rivals(), it.site_clock_leads()));
@@ -125,9 +146,43 @@ impl Monitor {
             for peer in &mut server.peers {
                 peer.settings = peer.settings.map(|it| it.overridden_by(&stored));
             }
+            let shared = self.inbox.request(|replica, _| {
+                let mut peers = replica.peer_findings().clone();
+                peers.retain(|name, _| {
+                    !replica.members().may_be_away(name) || !replica.members().is_remote(name)
+                });
+                let mut at_site = peers.clone();
+                at_site.retain(|name, _| !replica.members().is_remote(name));
+                (peers.values().any(|peer| peer.has_offsite_copy), at_site, replica.limit_usage())
+            });
+            let Some((has_peer_copy, at_site, usage)) = shared.await else { return };
+            scarce.extend(
+                usage
+                    .into_iter()
+                    .filter(|(_, used, limit)| host::is_near(*used as u64, *limit as u64))
+                    .map(|(key, ..)| key),
+            );
+            let backups = self.backups.borrow().clone();
+            let mut findings = Findings::default();
+            findings.version = env!("CARGO_PKG_VERSION").into();
+            findings.has_offsite_copy = backups.has_recent_copy;
+            findings.unanswered.clone_from(&self.unanswered.borrow());
+            let is_unanimous = |name: &&Slot| {
+                at_site
+                    .iter()
+                    .all(|(prober, peer)| prober == *name || peer.unanswered.contains(name))
+            };
             let host = Host {
                 disk,
-                left_at_sites,
+                scarce,
+                left_at_sites: former.at_sites,
+                with_old_keys: former.with_old_keys.into_keys().collect(),
+                unreachable_addresses: findings
+                    .unanswered
+                    .iter()
+                    .filter(is_unanimous)
+                    .cloned()
+                    .collect(),
                 rivals: memory.rivals(&server, rivals),
                 clock_leads: memory.clock_leads(&server, clock_leads),
                 proxy: *self.proxy.borrow(),
@@ -139,24 +194,34 @@ impl Monitor {
                 email_failure: self.email_failure.get(),
                 failed_calls: self.measurements.calls.failures_in_a_row.get(),
                 is_sso_failing: *self.is_sso_failing.borrow(),
-                is_backup_overdue: *self.is_backup_overdue.borrow(),
-                has_met_second_cluster: *self.has_met_second_cluster.borrow(),
+                lacks_backup_folder: stored.get(BACKUP_FOLDER).is_none(),
+                lacks_offsite_copy: stored.switch(BACKUP_OFFSITE) == Some(true)
+                    && !backups.has_recent_copy
+                    && !has_peer_copy,
+                backups,
+                peer_problem: *self.peer_problem.borrow(),
             };
 
-            let problems = tracker.update(server.uptime, conditions::find(&server, &host));
+            let mut problems = tracker.update(server.uptime, conditions::find(&server, &host));
             let check = Check { host, problems: problems.clone() };
             let before = std::mem::replace(&mut *self.last_check(), check).problems;
-            if problems != before {
-                log_quorum_change(&before, &problems);
-                self.inbox.request(move |replica, _| replica.report_problems(&problems)).await;
-            }
+            log_quorum_change(&before, &problems);
+            findings.warnings = problems
+                .extract_if(.., |problem| Code::parse(&problem.code).is_some_and(Code::is_warning))
+                .collect();
+            self.inbox
+                .request(move |replica, _| {
+                    replica.report_problems(&problems);
+                    replica.report_findings(findings);
+                })
+                .await;
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
     }
 
-    /// The cluster's problems as this server knows them, or `None` if it is stopping.
-    pub(crate) async fn problems(&self) -> Option<Vec<Problem>> {
-        self.inbox.request(|replica, _| replica.problems()).await
+    /// The cluster's problems and warnings as this server knows them, or `None` if it is stopping.
+    pub(crate) async fn problems(&self) -> Option<(Vec<Problem>, Vec<Problem>)> {
+        self.inbox.request(|replica, _| (replica.problems(), replica.warnings())).await
     }
 
     /// The metrics in Prometheus's text format, or `None` if the server is stopping.

@@ -37,6 +37,7 @@ pub(super) async fn execute(
             };
             attempt.await.map_err(|error| error.to_string())?;
             context.mailer.last_failure.record(EmailOutcome::Accepted);
+            context.inbox.request(|replica, _| replica.resume_email()).await;
             return Ok(format!("The SMTP server accepted an email to {to}."));
         }
         EmailCommand::Off => notes.push("Email is off for all servers.".to_owned()),

@@ -259,10 +259,11 @@ async fn send_backup(
     context: &OperatorContext,
     with_keys: bool,
 ) -> std::io::Result<()> {
-    let setup = match backup::setup::Setup::of(&context.reloader.config(), with_keys) {
+    let mut setup = match backup::setup::Setup::of(&context.reloader.config(), with_keys) {
         Ok(setup) => setup,
         Err(error) => return link.reply(&Reply::Error(error.to_string())).await,
     };
+    setup.coverage = context.inbox.request(backup::setup::Coverage::of).await;
     let Some(held) = context.inbox.request(|replica, _| DiskSnapshot::of(replica)).await else {
         return link.reply(&Reply::Error("the server is stopping".into())).await;
     };

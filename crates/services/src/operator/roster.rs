@@ -1,11 +1,14 @@
 //! The operator's commands that concern the cluster's servers.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chatty_core::config::Members;
 use chatty_core::id::Slot;
 use chatty_core::io::Standing;
 use chatty_core::node::membership::{MemberStatus, Progress, RosterChange};
+use chatty_core::node::observation::PeerObservation;
+use chatty_core::node::setting_table::release_of;
 use chatty_core::replica::Replica;
 use chatty_core::session::{LinkState, ServerState};
 use chatty_core::time::Now;
@@ -135,10 +138,10 @@ async fn remove(
     let (inbox, wanted) = (&context.inbox, name.clone());
     let data = &context.reloader.config().data;
     let mut former = FormerServers::read(data);
-    if former.at_sites.remove(&name).is_some() {
+    if former.at_sites.remove(&name).is_some() || former.with_old_keys.remove(&name).is_some() {
         former.write(data).map_err(|error| error.to_string())?;
         return Ok(format!(
-            "The {name} that the restore left out is no longer expected. {}",
+            "The {name} that was left out is no longer expected. {}",
             summary(view)
         ));
     }
@@ -149,7 +152,14 @@ async fn remove(
     }
     let leaver = member(view, &name)?;
     let has_web_app = !context.reloader.config().web.listen.is_empty();
-    for warning in warnings(view, leaver, has_web_app) {
+    let mut warnings = warnings(view, leaver, has_web_app);
+    if view.site(leaver.disk).is_some() {
+        if !await_link(inbox, leaver.disk, true, Duration::ZERO).await {
+            warnings.push(format!("{name} is away. The messages that it has not sent stay there, unless it joins again."));
+        }
+        warnings.push(format!("the backups of {name} may have the cluster's keys. Delete them, or run `chatty-server recover --new-keys`."));
+    }
+    for warning in warnings {
         let warning = Reply::Progress(format!("warning: {warning}"));
         warning.send(caller).await.map_err(|error| error.to_string())?;
     }
@@ -242,6 +252,13 @@ fn readiness(replica: &Replica) -> Progress {
 
 pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
     let (server, members) = (replica.observe(now), replica.members());
+    let version = |peer: &PeerObservation| match replica.peer_findings().get(&peer.name) {
+        Some(findings) => findings.version.clone(),
+        None => peer.minor.map_or_else(|| "unknown".into(), release_of),
+    };
+    let mut versions =
+        BTreeMap::from_iter(server.peers.iter().map(|peer| (peer.name.clone(), version(peer))));
+    versions.insert(server.name.clone(), env!("CARGO_PKG_VERSION").into());
     let (up, down): (Vec<_>, Vec<_>) = server.peers.iter().partition(|it| it.link == LinkState::Up);
     let needed = down.into_iter().filter(|it| {
         it.stage == Stage::Full && (members.counts(&it.name) || !members.is_remote(&it.name))
@@ -253,6 +270,7 @@ pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
         is_away: server.may_be_away && !server.has_quorum,
         is_rolled_back: server.disk_health == Standing::RolledBack,
         has_forks: server.has_forks,
+        versions,
     }
 }
 
@@ -264,7 +282,11 @@ pub(super) fn summary(view: &ClusterView) -> String {
     };
     let names = Vec::from_iter(view.roster.members.iter().map(name));
     let tolerance = match view.roster.voters.len().saturating_sub(1) / 2 {
-        0 => "It takes three to survive the loss of one.".to_owned(),
+        0 if view.roster.voters.len() == 2 => {
+            "Chat goes on if one fails, but new messages are then on one disk until it returns."
+                .to_owned()
+        }
+        0 => "Add a second to keep chatting when one fails.".to_owned(),
         spare => format!("It survives the loss of {spare}."),
     };
     let servers = if names.len() == 1 { "server" } else { "servers" };

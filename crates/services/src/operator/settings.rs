@@ -4,7 +4,8 @@ use std::time::{Duration, Instant};
 
 use chatty_core::node::membership::RosterChange;
 use chatty_core::node::setting_table::{
-    ALL, BACKUP_FOLDER, BACKUP_WITH_KEYS, GUESTS, PREVIOUS_NAME, PUBLIC_NAME, SSO_ISSUER, Setting,
+    ALL, BACKUP_FOLDER, BACKUP_OFFSITE, BACKUP_WITH_KEYS, GUESTS, PREVIOUS_NAME, PUBLIC_NAME,
+    SSO_ISSUER, Setting, release_of,
 };
 use chatty_core::node::settings::ClusterSettings;
 use chatty_core::store::{Reader as _, Rows};
@@ -81,10 +82,22 @@ pub(super) async fn execute(
         {
             return Err(format!("{key}: {}", BackupError::NoKeys));
         }
-        (BACKUP_WITH_KEYS, Some("yes")) => {
+        (BACKUP_OFFSITE, Some("yes")) => notes.push("`chatty health` fails unless a server's `[backup] command` has copied a recent backup from `backup.folder`.".into()),
+(BACKUP_WITH_KEYS, Some("yes")) => {
             notes.push("Anyone who gets such a backup can take over the whole cluster.".into())
         }
         _ => {}
+    }
+    let server =
+        context.inbox.request(|replica, now| replica.observe(now)).await.ok_or(STOPPING)?;
+    for peer in
+        server.peers.iter().filter(|peer| peer.minor.is_some_and(|minor| minor < setting.since))
+    {
+        notes.push(format!(
+            "warning: {} ignores this setting until it has version {}.",
+            peer.name,
+            release_of(setting.since)
+        ));
     }
     notes.extend(store(vec![(setting, value)], context).await?);
     Ok(notes.join("\n"))

@@ -5,6 +5,7 @@
 mod page;
 
 use std::collections::VecDeque;
+use std::io::Read as _;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -24,11 +25,11 @@ use url::{Position, Url};
 use crate::push::addresses;
 use crate::system::http_client::{Tls, connect, exchange};
 
-/// How much of a page is read.
-const PAGE_BYTES_MAX: usize = 512 * 1024;
+/// How much of a page is read, before and after decompression.
+const PAGE_BYTES_MAX: usize = 2 << 20;
 /// How long a page may take, with its redirects.
 const TIME_LIMIT: Duration = Duration::from_secs(10);
-/// Nothing after this is needed.
+/// Nothing after this is needed if a title precedes it.
 const HEAD_END: &[u8] = b"</head>";
 const REDIRECTS_MAX: usize = 5;
 /// The most pages that are fetched at once. Others wait.
@@ -66,7 +67,10 @@ impl Previews {
             let (inbox, shared) = (self.inbox.clone(), self.shared.clone());
             tokio::spawn(async move {
                 let _permit = tokio::time::timeout(PERIOD, shared.1.acquire()).await.ok()?;
-                let page = fetch(&shared.0, &request).await?;
+                let page = fetch(&shared.0, &request)
+                    .await
+                    .inspect_err(|error| tracing::info!("a link got no preview: {error}"))
+                    .ok()?;
                 inbox.submit(move |replica, now| replica.on_preview_fetched(now, &request, page));
                 Some(())
             });
@@ -74,10 +78,30 @@ impl Previews {
     }
 }
 
+/// None of these names the link, which is part of a message.
+#[derive(Debug, thiserror::Error)]
+enum FetchError {
+    #[error("its address is not allowed")]
+    NotAllowed,
+    #[error("its site can't be reached ({})", .0.kind())]
+    Connection(#[from] std::io::Error),
+    #[error("{0}")]
+    Http(#[from] hyper::Error),
+    #[error("its site responds with {0}")]
+    Status(hyper::StatusCode),
+    #[error("it is not an HTML page")]
+    NotHtml,
+    #[error("its page has no title")]
+    NoTitle,
+    #[error("it redirects too often")]
+    Redirects,
+    #[error("its site is too slow")]
+    Timeout,
+}
+
 enum Fetched {
     Redirect(String),
-    /// With its content type.
-    Page(String, Vec<u8>),
+    Page { content_type: String, is_gzip: bool, bytes: Vec<u8> },
 }
 
 /// Whether a URL is on the web, has no credentials, and is not of this chat.
@@ -97,64 +121,100 @@ fn is_allowed(url: &Url, own_addresses: &[String]) -> bool {
         && !own_addresses.iter().any(is_own)
 }
 
-async fn fetch(tls: &Tls, request: &PreviewRequest) -> Option<PagePreview> {
-    let (mut url, deadline) =
-        (Url::parse(&url_of(&request.link)).ok()?, tokio::time::Instant::now() + TIME_LIMIT);
+async fn fetch(tls: &Tls, request: &PreviewRequest) -> Result<PagePreview, FetchError> {
+    let mut next = Url::parse(&url_of(&request.link));
+    let deadline = tokio::time::Instant::now() + TIME_LIMIT;
     for _ in 0..=REDIRECTS_MAX {
-        if !is_allowed(&url, &request.own_addresses) {
-            return None;
-        }
-        match tokio::time::timeout_at(deadline, get(tls, &url)).await.ok()?? {
-            Fetched::Redirect(location) => url = url.join(&location).ok()?,
-            Fetched::Page(content_type, bytes) => {
-                let (link, host) = (request.link.clone(), url.host_str()?.to_owned());
-                return tokio::task::spawn_blocking(move || {
-                    page::preview(link, &host, &content_type, &bytes)
-                })
-                .await
-                .ok()?;
+        let url = next
+            .ok()
+            .filter(|url| is_allowed(url, &request.own_addresses))
+            .ok_or(FetchError::NotAllowed)?;
+        match tokio::time::timeout_at(deadline, get(tls, &url))
+            .await
+            .or(Err(FetchError::Timeout))??
+        {
+            Fetched::Redirect(location) => next = url.join(&location),
+            Fetched::Page { content_type, is_gzip, bytes } => {
+                let link = request.link.clone();
+                let parse = tokio::task::spawn_blocking(move || {
+                    let bytes = if is_gzip { decompress(&bytes) } else { bytes };
+                    page::preview(link, url.host_str()?, &content_type, &bytes)
+                });
+                return parse.await.ok().flatten().ok_or(FetchError::NoTitle);
             }
         }
     }
-    None
+    Err(FetchError::Redirects)
 }
 
-async fn get(tls: &Tls, url: &Url) -> Option<Fetched> {
-    let host = url.host_str()?.trim_matches(['[', ']']);
-    let resolved = tokio::net::lookup_host((host, url.port_or_known_default()?)).await.ok()?;
-    let stream = connect(addresses::allowed(resolved, false)).await.ok()?;
+fn decompress(compressed: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    // The limit may have cut the stream, and its start is still of use.
+    _ = flate2::read::GzDecoder::new(compressed)
+        .take(PAGE_BYTES_MAX as u64)
+        .read_to_end(&mut bytes);
+    bytes
+}
+
+fn contains(bytes: &[u8], tag: &[u8]) -> bool {
+    bytes.windows(tag.len()).any(|window| window.eq_ignore_ascii_case(tag))
+}
+
+async fn get(tls: &Tls, url: &Url) -> Result<Fetched, FetchError> {
+    let host = url.host_str().ok_or(FetchError::NotAllowed)?.trim_matches(['[', ']']);
+    let resolved =
+        tokio::net::lookup_host((host, url.port_or_known_default().ok_or(FetchError::NotAllowed)?))
+            .await?;
+    let allowed = addresses::allowed(resolved, false);
+    if allowed.is_empty() {
+        return Err(FetchError::NotAllowed);
+    }
+    let stream = connect(allowed).await?;
     let request = Request::get(&url[Position::BeforePath..Position::AfterQuery])
         .header(HOST, &url[Position::BeforeHost..Position::AfterPort])
         .header(USER_AGENT, "Mozilla/5.0 (compatible; chatty link preview)")
         .header(ACCEPT, "text/html")
         .body(Full::new(Bytes::new()))
-        .ok()?;
+        .or(Err(FetchError::NotAllowed))?;
     match url.scheme() {
-        "https" => exchange(tls.handshake(host, stream).await.ok()?, request, read).await.ok()?,
-        _ => exchange(stream, request, read).await.ok()?,
+        "https" => exchange(tls.handshake(host, stream).await?, request, read).await?,
+        _ => exchange(stream, request, read).await?,
     }
 }
 
-async fn read(response: Response<Incoming>) -> Option<Fetched> {
+async fn read(response: Response<Incoming>) -> Result<Fetched, FetchError> {
     let (head, mut body) = response.into_parts();
     let header =
         |name| Some(String::from_utf8_lossy(head.headers.get(name)?.as_bytes()).into_owned());
     if head.status.is_redirection() {
-        return header(LOCATION).map(Fetched::Redirect);
+        return header(LOCATION).map(Fetched::Redirect).ok_or(FetchError::Status(head.status));
+    }
+    if !head.status.is_success() {
+        return Err(FetchError::Status(head.status));
     }
     let content_type = header(CONTENT_TYPE)
-        .filter(|it| head.status.is_success() && it.to_ascii_lowercase().contains("html"))?;
+        .filter(|kind| kind.to_ascii_lowercase().contains("html"))
+        .ok_or(FetchError::NotHtml)?;
+    let is_gzip = header(hyper::header::CONTENT_ENCODING)
+        .is_some_and(|coding| coding.to_ascii_lowercase().contains("gzip"));
+    let mut has_title = false;
     let mut bytes = Vec::new();
     while bytes.len() < PAGE_BYTES_MAX
         && let Some(Ok(frame)) = body.frame().await
     {
         let start = bytes.len().saturating_sub(HEAD_END.len());
         bytes.extend_from_slice(frame.data_ref().map_or(&[], |data| data));
-        if bytes[start..].windows(HEAD_END.len()).any(|it| it.eq_ignore_ascii_case(HEAD_END)) {
+        let added = &bytes[start..];
+        if let Some(end) =
+            added.windows(HEAD_END.len()).position(|window| window.eq_ignore_ascii_case(HEAD_END))
+            && !is_gzip
+            && (has_title || contains(&added[..end], b"<title"))
+        {
             break;
         }
+        has_title |= contains(added, b"<title");
     }
-    Some(Fetched::Page(content_type, bytes))
+    Ok(Fetched::Page { content_type, is_gzip, bytes })
 }
 
 #[cfg(test)]

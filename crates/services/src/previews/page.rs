@@ -25,10 +25,13 @@ fn fields(html: &str) -> BTreeMap<String, String> {
         }
     };
     let (mut tag, mut attribute, mut key, mut content) = (Vec::new(), Vec::new(), None, None);
+    // An image has a title of its own.
+    let mut is_in_svg = false;
     // The default emitter would queue an error for each invalid character, at a hundred times its size.
     let mut emitter = CallbackEmitter::new(|event: CallbackEvent<'_>, _: Span<()>| {
         match event {
             CallbackEvent::OpenStartTag { name } => {
+                is_in_svg |= name == b"svg";
                 (tag, key, content) = (name.to_vec(), None, None)
             }
             CallbackEvent::AttributeName { name } => attribute = name.to_vec(),
@@ -45,8 +48,13 @@ fn fields(html: &str) -> BTreeMap<String, String> {
             CallbackEvent::CloseStartTag { .. } => {
                 key.zip(content.take()).into_iter().for_each(|(key, value)| add(key, value))
             }
-            CallbackEvent::String { value } if tag == b"title" => add("title", text(value)),
-            CallbackEvent::EndTag { .. } => tag.clear(),
+            CallbackEvent::String { value } if tag == b"title" && !is_in_svg => {
+                add("title", text(value))
+            }
+            CallbackEvent::EndTag { name } => {
+                is_in_svg &= name != b"svg";
+                tag.clear();
+            }
             _ => {}
         }
         None::<()>

@@ -255,26 +255,31 @@ impl Provider {
             return Err(invalid("its subject is empty"));
         }
 
-        let info =
-            self.user_info(tokens.access_token(), claims.subject()).await.map_err(|reason| {
-                InvalidToken.error(format!("the UserInfo request failed: {reason}"))
-            })?;
+        let info = self
+            .user_info(tokens.access_token(), claims.subject())
+            .await
+            .map_err(|error| error.kind.error(format!("the UserInfo request failed: {error}")))?;
         Ok(Claims([json!(claims)].into_iter().chain(info).collect()))
     }
 
     /// The response comes straight from the provider, over TLS. A signature adds nothing to that, so any is accepted.
-    async fn user_info(&self, token: &AccessToken, subject: &str) -> Result<Option<Value>, String> {
+    async fn user_info(
+        &self,
+        token: &AccessToken,
+        subject: &str,
+    ) -> Result<Option<Value>, SsoError> {
         let Some(url) = self.metadata.userinfo_endpoint() else { return Ok(None) };
-        let body = self.settings.http.get_as_bearer(url, token).await.map_err(|it| it.message)?;
+        let body = self.settings.http.get_as_bearer(url, token).await?;
         let signed = || match Vec::from_iter(body.split(|byte| *byte == b'.'))[..] {
             [_, payload, _] => serde_json::from_slice(&URL_SAFE_NO_PAD.decode(payload).ok()?).ok(),
             _ => None,
         };
         let info: Option<Value> = serde_json::from_slice(&body).ok().or_else(signed);
-        let mut info =
-            info.ok_or("its response is not JSON; turn off its encryption at the provider")?;
+        let mut info = info.ok_or_else(|| {
+            InvalidToken.error("its response is not JSON; turn off its encryption at the provider")
+        })?;
         if info["sub"] != subject {
-            return Err("Invalid subject: it differs from the ID token's".into());
+            return Err(InvalidToken.error("Invalid subject: it differs from the ID token's"));
         }
         if info["email_verified"] == "true" {
             info["email_verified"] = true.into();

@@ -5,3 +5,4 @@ pub mod hosts;
 pub mod http_client;
 pub(crate) mod memory;
 pub mod systemd;
+pub mod probe;

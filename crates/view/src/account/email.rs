@@ -3,7 +3,7 @@
 use chatty_protocol::features::Tell as _;
 use chatty_protocol::features::account::email::{
     EmailAddresses, EmailInvitation, EmailPersonalInvitations, EmailPreferences, EmailStatus,
-    GetEmailAddresses, InvitationsEmailed, SetEmail, SetEmailPreferences,
+    EmailsRefused, GetEmailAddresses, InvitationsEmailed, SetEmail, SetEmailPreferences,
 };
 use chatty_protocol::features::admin::account_list::AccountPage;
 use chatty_protocol::features::invite::{INVITEES_MAX, InviteIdentities};
@@ -87,7 +87,12 @@ pub(super) fn store(state: &mut AccountState, update: &Fact) -> bool {
             sends_missed: status.preferences.sends_missed,
             includes_text: status.preferences.includes_text,
             language: status.preferences.language,
+            refused: Vec::new(),
         });
+    } else if let Some(refused) = EmailsRefused::read(update) {
+        if let Some(email) = &mut state.email {
+            email.refused = refused.addresses;
+        }
     } else if let Some(EmailAddresses { addresses, .. }) = EmailAddresses::read(update) {
         state.email_addresses.retain(|known| addresses.iter().all(|new| new.0 != known.0));
         state.email_addresses.extend(addresses);

@@ -21,6 +21,9 @@ pub struct EmailState {
     pub includes_text: bool,
     /// The language of the emails, such as `de`. It may be empty.
     pub language: String,
+    /// The addresses to which the user's invitations or confirmations could not be sent.
+    #[cfg_attr(feature = "ts", ts(as = "Option<Vec<String>>", optional))]
+    pub refused: Vec<String>,
 }
 
 /// A request about email. Each has the language of the emails that follow from it.

@@ -9,6 +9,7 @@ import { Confirm, ConfirmButton } from "../components/confirm";
 import { Icon } from "../components/icon";
 import { EmailIdentities } from "../email/email-invitations";
 import { List, type PageProps, Row, Search, UserForm, matches, useLoad } from "./parts";
+import { RefusedEmails } from "../email/refused-emails";
 
 export function Identities({ session, snapshot, state }: PageProps & { state: AccountState }): JSX.Element {
   const [query, setQuery] = useState("");
@@ -28,6 +29,7 @@ export function Identities({ session, snapshot, state }: PageProps & { state: Ac
         </small>
       )}
       {hasEmail && <EmailIdentities session={session} identities={state.identities} />}
+      <RefusedEmails email={snapshot.email} />
       <Search label={t("admin-search-imported")} {...{ query, setQuery }} />
       <List items={found} status="done">
         {(identity) => (

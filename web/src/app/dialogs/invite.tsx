@@ -10,6 +10,7 @@ import { Field, RequestForm } from "../components/request-form";
 import { Dialog } from "../components/dialog";
 import type { ChatSession } from "../chat-session";
 import { formatDay } from "../util/time-format";
+import { RefusedEmails } from "../email/refused-emails";
 
 /** The most invitations that are drawn at once. */
 const SHOWN_MAX = 100;
@@ -63,6 +64,7 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
           {t("inviting-not-allowed")} {room && t("inviting-members-only")}
         </p>
       )}
+      <RefusedEmails email={snapshot.email} />
       {link ? (
         <>
           <p>

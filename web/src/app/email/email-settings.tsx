@@ -6,6 +6,7 @@ import type { AccountAction, EmailState } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { Switch } from "../components/card";
 import { Field, RequestForm } from "../components/request-form";
+import { RefusedEmails } from "./refused-emails";
 
 interface Props {
   session: ChatSession;
@@ -35,6 +36,7 @@ export function EmailSettings({ hasPassword, ...props }: Props & { hasPassword: 
         {address && <p>{tx("email-confirmed", { address: <bdi>{address}</bdi> })}</p>}
         {pending && <p>{tx("email-pending", { address: <bdi>{pending}</bdi> })}</p>}
       </div>
+      <RefusedEmails email={props.email} />
       {!canChange && <small>{isFromProvider ? t("email-from-provider") : t("email-needs-password")}</small>}
       {address && <Preferences {...props} />}
       {/* The key closes the form after a change. */}

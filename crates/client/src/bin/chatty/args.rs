@@ -613,7 +613,12 @@ pub enum Answers {
 
 impl Args {
     pub fn cluster(&self) -> Result<Cluster, Trouble> {
-        Ok(self.cluster.as_deref().map_or_else(Cluster::usual, Cluster::open)?)
+        let default = if matches!(self.command, Some(Command::Health)) {
+            Cluster::of_this_machine
+        } else {
+            Cluster::usual
+        };
+        Ok(self.cluster.as_deref().map_or_else(default, Cluster::open)?)
     }
 
     /// Asks the cluster for its servers, if `--server` names one that is not known yet.

@@ -80,7 +80,11 @@ async fn run(mut args: Args) -> Result<(), Trouble> {
     if let (Some(Command::Health), Err(_)) = (&args.command, args.cluster())
         && let Some(problem) = commands::health::local_problem(&args)
     {
-        return commands::health::report(output::printer::Printer::new(args.json), vec![problem]);
+        return commands::health::report(
+            output::printer::Printer::new(args.json),
+            vec![problem],
+            Vec::new(),
+        );
     }
     // A link includes its cluster's address.
     let (cluster, secret) = match commands::links::from_args(&args)? {

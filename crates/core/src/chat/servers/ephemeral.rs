@@ -64,6 +64,7 @@ impl Chat {
             calls::DECLINED_EVENT => calls::show_declined(self, node, event.room, event.account),
             apps::APP_EVENT => apps::deliver(self, node, now, &event),
             problems::PROBLEMS_EVENT => self.problems.receive(server_name, &event),
+            problems::FINDINGS_EVENT => self.problems.receive_findings(server_name, &event),
             NOTICE_EVENT => GatewayContext::new(self, node, now).on_notice(server_name, &event),
             PROFILE_EVENT => GatewayContext::new(self, node, now).on_profile(&event),
             PUSH_EVENT => self.pushes.notices.receive(node.clock.client_time_ms(now), &event),
@@ -91,7 +92,10 @@ impl Chat {
             .chain(self.pushes.notices.events_for_new_link())
             .chain(self.login_cache.events_for_new_link());
         let own = self.listeners.event_for_new_link(&node.config.me.slot);
-        let own = own.into_iter().chain(self.problems.event_for_new_link());
+        let own = own
+            .into_iter()
+            .chain(self.problems.event_for_new_link())
+            .chain(self.problems.findings_event());
         send(node, &[link], users.chain(self.addresses.events_for_new_link()).chain(own).collect());
     }
 }

@@ -46,6 +46,15 @@ pub struct EmailStatus {
     pub preferences: EmailPreferences,
 }
 
+/// Follows [`EmailStatus`] if the SMTP server has refused invitations or confirmations that the user sent through this server.
+#[update(148)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct EmailsRefused {
+    /// Their recipients.
+    pub addresses: Vec<String>,
+}
+
 /// What an account is sent, and how.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -24,6 +24,15 @@ pub struct HealthReport {
     pub problems: Vec<Problem>,
 }
 
+/// Precedes the response to [`GetHealth`] if there is something that can wait.
+#[update(147)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct HealthWarnings {
+    /// They don't make the cluster unhealthy.
+    pub warnings: Vec<Problem>,
+}
+
 impl GetHealth {
     /// The request as it is sent without an account.
     pub fn before_attach(self, request: RequestId) -> Request {

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chatty_core::id::Slot;
+use chatty_core::node::setting_table::Setting;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::setting_kind::{parse_number, unquote};
 use chatty_core::types::strings::nearest::nearest;
@@ -58,6 +59,12 @@ pub(crate) struct Serve {
     /// Serve IRC on this TCP port.
     #[arg(long, value_name = "[IP:]PORT", value_parser = listener)]
     pub(super) irc: Option<String>,
+    /// A program with its arguments, separated by spaces, that gets each scheduled backup on standard input.
+    #[arg(long, value_name = "COMMAND")]
+    pub(super) backup_command: Option<String>,
+    /// Cluster settings for a new chat, as in calls=no,limits.cluster_files_size=5GB. An existing chat keeps its own.
+    #[arg(long, value_name = "SETTINGS", value_delimiter = ',', value_parser = setting)]
+    pub(super) initial_settings: Vec<(String, String)>,
     /// Join again although this server was removed.
     #[arg(long)]
     pub(super) rejoin: bool,
@@ -123,6 +130,20 @@ fn listener(text: &str) -> Result<String, &'static str> {
         .map_err(|_| "use a port, or an IP address and a port as in 127.0.0.1:6667")
 }
 
+fn setting(text: &str) -> Result<(String, String), String> {
+    let (key, value) = text.split_once('=').ok_or("use KEY=VALUE, as in calls=no")?;
+    let setting = Setting::named(key.trim())?;
+    Ok((setting.key.into(), setting.parse(value)?))
+}
+
+/// The secret in the variables of a command that runs in a server's container.
+pub(crate) fn secret_in_environment() -> Option<Secret> {
+    let file = std::env::var("CHATTY_SECRET_FILE").ok().filter(|file| !file.is_empty());
+    PeerOptions { list: Vec::new(), secret_file: file.map(|file| unquote(&file).into()) }
+        .secret()
+        .ok()?
+}
+
 impl Serve {
     /// The name that this server would like.
     pub(super) fn preferred_name(&self) -> Outcome<Slot> {
@@ -169,7 +190,7 @@ impl Serve {
         };
         let client_address = self.client_address.as_ref().map(Address::to_string);
         let drain_limit = Duration::from_secs(self.drain);
-        Ok(Peers { address, client_address, drain_limit, list, secret })
+        Ok(Peers { address, client_address, drain_limit, list, secret, is_secret_retired: false })
     }
 }
 

@@ -50,9 +50,11 @@ impl Candidate<'_> {
         };
         let (name, address, seconds) = (&old.name, self.address, self.replace_after);
         Decision::Wait(
-            if members.iter().any(|it| {
-                it.view.roster.member(old.disk).is_some() && !it.missing.contains_key(&old.disk)
-            }) {
+            if view.site(old.disk).is_none()
+                && members.iter().any(|it| {
+                    it.view.roster.member(old.disk).is_some() && !it.missing.contains_key(&old.disk)
+                })
+            {
                 format!("{name} is running at {address}; give each server its own CHATTY_ADDRESS")
             } else if view.site(old.disk).is_some() {
                 format!(

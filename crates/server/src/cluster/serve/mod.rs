@@ -20,12 +20,14 @@ use std::time::Duration;
 use chatty_runtime::store::roster_file;
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, FileError, Readable};
+use chatty_runtime::system::random;
 use chatty_runtime::system::state_file::StateFile;
 use chatty_services::config::{self, Config};
 use chatty_services::control;
 use chatty_services::data_dir;
 use chatty_services::enrolment::discovery::Peers;
 use chatty_services::identity::authority;
+use chatty_services::lineage::Lineage;
 use chatty_services::logging;
 use chatty_services::runtime::restart;
 use chatty_services::system::console::print_err;
@@ -42,8 +44,11 @@ const HOSTING_FILE: &str = "serve-options.json";
 const KEYS_FILE: &str = "serve-keys.json";
 /// The file with the last `--instance` that took part in the cluster.
 const INSTANCE_FILE: &str = "serve-instance";
+/// The file with the settings of a new chat, until they are stored.
+const SETTINGS_FILE: &str = "serve-settings.json";
 /// Set in the later stages of a process.
 const CONTINUED: &str = "CHATTY_CONTINUED";
+const SETTING_RETRIES_MAX: u32 = 120;
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// What a server's folder holds.
@@ -134,8 +139,16 @@ pub(crate) fn run(serve: Serve) -> Outcome {
     Err(next.args(std::env::args_os().skip(1)).env(CONTINUED, "yes").exec().into())
 }
 
-fn resume(serve: &Serve, home: &Home, peers: Peers) -> Outcome {
+fn resume(serve: &Serve, home: &Home, mut peers: Peers) -> Outcome {
     let file = home.config_file();
+    if let Some(secret) = &peers.secret {
+        let data = config::load(&file)?.data;
+        let mut lineage = Lineage::read(&data)?;
+        if lineage.record_secret(secret, random::bits64()?) {
+            lineage.write(&data)?;
+        }
+        peers.is_secret_retired = lineage.is_retired(secret);
+    }
     apply_options(serve, home, &config::load(&file)?).map_err(arguments::name_variables)?;
     if peers.list.first().is_none_or(|first| *first == peers.address) {
         let config = config::load(&file)?;
@@ -244,6 +257,7 @@ fn apply_keys(serve: &Serve, home: &Home, config: &Config) -> Outcome {
         ("log", "level", serve.log_level.as_ref()),
         ("monitoring", "listen", serve.monitoring.as_ref()),
         ("irc", "listen", serve.irc.as_ref()),
+        ("backup", "command", serve.backup_command.as_ref()),
     ];
     let changed = Vec::from_iter(all.into_iter().filter(|(section, key, wanted)| {
         let current = file.get(*section).and_then(|it| it.get(*key)?.as_str());
@@ -267,8 +281,26 @@ fn log_links(config: &Config) {
     while control::ready(config).is_err() {
         std::thread::sleep(RETRY_INTERVAL);
     }
+    if let Err(error) = store_initial_settings(config) {
+        tracing::warn!("CHATTY_INITIAL_SETTINGS: {error}");
+    }
     match new::user_links(config) {
         Ok(links) => logging::announce(links),
         Err(error) => tracing::warn!("cannot show the links: {error}"),
     }
+}
+
+fn store_initial_settings(config: &Config) -> Outcome {
+    let settings: Option<Vec<(String, String)>> = StateFile::open(&config.data, SETTINGS_FILE).1;
+    for (key, value) in settings.unwrap_or_default() {
+        let change = control::SettingChange { key, value: Some(value) };
+        // A setting is refused while a server that is joining has not linked yet.
+        let store = || control::settings(config, control::SettingsCommand::Change(change.clone()));
+        let mut retries = 0..SETTING_RETRIES_MAX;
+        while let Err(error) = store() {
+            retries.next().ok_or(error)?;
+            std::thread::sleep(RETRY_INTERVAL);
+        }
+    }
+    Ok(files::remove(&config.data.join(SETTINGS_FILE))?)
 }

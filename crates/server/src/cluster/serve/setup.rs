@@ -11,6 +11,7 @@ use chatty_services::backup::folder::backups_in;
 use chatty_services::config;
 use chatty_services::enrolment::discovery::{Caller, MemberState, Peers, members};
 use chatty_services::enrolment::join_link::JoinLink;
+use chatty_services::lineage::HOW_TO_REPLACE_SECRET;
 use chatty_services::local_state::set_problem;
 use chatty_services::runtime::signals::Signals;
 use chatty_services::system::console::print_err;
@@ -85,6 +86,17 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
                 Ok(_) => return create(serve, home),
                 Err(error) => format!("CHATTY_ADDRESS: {error}"),
             },
+            Decision::Wait(_)
+                if let Some(refusal) = answers.iter().find_map(|(address, answer)| {
+                    let reason = answer
+                        .as_ref()
+                        .err()
+                        .filter(|reason| reason.ends_with(HOW_TO_REPLACE_SECRET))?;
+                    Some(format!("{address}: {}", reason.trim_end_matches('.')))
+                }) =>
+            {
+                refusal
+            }
             Decision::Wait(reason) => match backups.filter(|_| members(&answers).is_empty()) {
                 Some(backups) => format!(
                     "no peer answers as a member, and there are backups in {0}. If all servers have lost their data, run \
@@ -125,6 +137,10 @@ fn folder_id(home: &Home) -> Outcome<String> {
 fn create(serve: &Serve, home: &Home) -> Outcome {
     let Serve { address, options, .. } = serve;
     address.check_free().map_err(|error| format!("CHATTY_ADDRESS: {error}"))?;
+    let settings = serde_json::to_string(&serve.initial_settings)?;
+    as_owner_of(&home.dir, || {
+        files::write(&home.data().join(super::SETTINGS_FILE), &settings, Readable::ByOwner)
+    })?;
     new::found(
         home,
         ClusterId::new(random::uuid_v4()?),

@@ -42,10 +42,12 @@ pub(super) enum Audience {
 
 /// Responds to `GET /health`.
 pub(super) async fn health(monitor: &Monitor, audience: Audience) -> HttpResponse {
-    let Some(problems) = monitor.problems().await else { return stopping() };
+    let Some((problems, warnings)) = monitor.problems().await else { return stopping() };
     let is_healthy = problems.is_empty();
     let body = match audience {
-        Audience::Operator => json!({ "healthy": is_healthy, "problems": problems }),
+        Audience::Operator => {
+            json!({ "healthy": is_healthy, "problems": problems, "warnings": warnings })
+        }
         Audience::Public if is_healthy => json!({ "healthy": true }),
         Audience::Public => {
             json!({ "healthy": false, "action": "Run `chatty health` to see what to do." })

@@ -147,8 +147,35 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
     (|_, host| host.email_failure = Some(EmailOutcome::Rejected), "email_rejected", "s1", 0),
     (|_, host| host.failed_calls = 3, "calls_unreachable", "s1", 0),
     (|_, host| host.is_sso_failing = true, "sso_failing", "s1", 120),
-    (|_, host| host.is_backup_overdue = true, "backup_overdue", "s1", 0),
-    (|_, host| host.has_met_second_cluster = true, "second_cluster", "s1", 0),
+    (|_, host| host.backups.is_overdue = true, "backup_overdue", "s1", 0),
+    (|_, host| host.backups.lacks_files = true, "backup_incomplete", "s1", 0),
+    (|_, host| host.backups.withholds_keys = true, "backup_keys_withheld", "s1", 0),
+    (|_, host| host.lacks_offsite_copy = true, "offsite_overdue", "s1", 5),
+    (|_, host| host.backups.has_copy_failed = true, "offsite_failing", "s1", 0),
+    (|_, host| host.backups.orphans = ["old".into()].into(), "backups_not_rotated", "s1", 0),
+    (
+        |server, host| {
+            server.peers.clear();
+            host.lacks_backup_folder = true;
+        },
+        "no_backups",
+        "s1",
+        0,
+    ),
+    (
+        |server, _| {
+            server.peers[0].minor = Some(1);
+            server.peers[0].away_since_ms = Some(server.time_ms);
+        },
+        "site_outdated",
+        "s2",
+        0,
+    ),
+    (|_, host| host.with_old_keys = vec![name("s4")], "old_keys", "s4", 0),
+    (|_, host| host.peer_problem = Some(PeerProblem::RetiredSecret), "secret_retired", "s1", 0),
+    (|_, host| host.unreachable_addresses = vec![name("s2")], "address_unreachable", "s2", 5),
+    (|_, host| host.scarce = vec!["limits.rooms"], "limit_near", "s1", 0),
+    (|_, host| host.peer_problem = Some(PeerProblem::SecondCluster), "second_cluster", "s1", 0),
     (|it, _| it.peers[0].minor = Some(SERVER_MINOR - 1), "upgrade_needed", "s2", 0),
     (|_, host| host.search_index_lag = Some(UNINDEXED_MAX + 1), "search_index_behind", "s1", 1800),
 ];

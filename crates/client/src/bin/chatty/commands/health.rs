@@ -16,6 +16,7 @@ use crate::output::printer::{self, Paint, Printer};
 struct Health {
     healthy: bool,
     problems: Vec<Problem>,
+    warnings: Vec<Problem>,
 }
 
 /// The reason that a server on this machine has left for not serving.
@@ -30,29 +31,48 @@ pub async fn run(args: &Args, cluster: &Cluster, out: Printer) -> Result<(), Tro
     let learned = cluster.learned_servers().into_iter().map(|it| (it.name.to_string(), it.addr));
     let queries: Vec<_> = named_addresses(cluster).chain(learned).map(check_server).collect();
     let (mut reports, mut silent) = (Vec::new(), Vec::new());
+    let mut warnings = Vec::new();
     for (name, query) in queries {
         match query.await? {
-            Ok(problems) => reports.push(problems),
-            Err(error) => {
-                silent.push(format!("{name} did not answer: {}", sanitize::one_line(&error)))
+            Ok((problems, found)) => {
+                reports.push(problems);
+                warnings.extend(found);
             }
+            Err(error) => silent.push((name, error)),
         }
     }
     // An address may be outdated, or unreachable only from here. The servers know better.
-    silent.iter().for_each(|line| printer::note(line));
+    for (name, error) in silent {
+        if reports.is_empty()
+            || reports
+                .iter()
+                .flatten()
+                .any(|problem| problem.server == name && problem.code.ends_with("unreachable"))
+        {
+            printer::note(&format!("{name} did not answer: {}", sanitize::one_line(&error)));
+        }
+    }
     reports.extend(local_problem(args).map(|problem| vec![problem]));
     if reports.is_empty() {
         let action = "Run `chatty-server start` on the servers, or check this machine's network connection. If all have lost \
                       their data, run `chatty-server recover --from BACKUP` on one.";
         reports.push(vec![Problem::new("no_answer", "", "No server answers.", action)]);
     }
-    report(out, Problem::merge(reports.iter().flatten()))
+    report(out, Problem::merge(reports.iter().flatten()), Problem::merge(&warnings))
 }
 
 /// Prints the problems, and fails if there are any.
-pub fn report(out: Printer, problems: Vec<Problem>) -> Result<(), Trouble> {
-    let health = Health { healthy: problems.is_empty(), problems };
-    out.print(&health, |paint| format_problems(paint, &health.problems))?;
+pub fn report(out: Printer, problems: Vec<Problem>, warnings: Vec<Problem>) -> Result<(), Trouble> {
+    let health = Health { healthy: problems.is_empty(), problems, warnings };
+    out.print(&health, |paint| {
+        // Scripts compare the standard output with "healthy".
+        for warning in health.warnings.chunks(1) {
+            format!("warning: {}", format_problems(Paint::None, warning))
+                .lines()
+                .for_each(printer::note);
+        }
+        format_problems(paint, &health.problems)
+    })?;
     match health.problems.len() as u64 {
         0 => Ok(()),
         count => {
@@ -61,20 +81,23 @@ pub fn report(out: Printer, problems: Vec<Problem>) -> Result<(), Trouble> {
     }
 }
 
-async fn problems_at(cluster: Cluster, address: String) -> Result<Vec<Problem>, String> {
-    if let Ok(report) = query::health(&cluster, &address, TIMEOUT).await {
-        return Ok(report.problems);
+async fn problems_at(
+    cluster: Cluster,
+    address: String,
+) -> Result<(Vec<Problem>, Vec<Problem>), String> {
+    if let Ok((report, more)) = query::health_with_warnings(&cluster, &address, TIMEOUT).await {
+        return Ok((report.problems, more.warnings));
     }
     // An older server reports only its status. A current one may have started meanwhile.
     let status = query::status(&cluster, &address, TIMEOUT).await?;
-    if let Ok(report) = query::health(&cluster, &address, TIMEOUT).await {
-        return Ok(report.problems);
+    if let Ok((report, more)) = query::health_with_warnings(&cluster, &address, TIMEOUT).await {
+        return Ok((report.problems, more.warnings));
     }
     let name = status.server.as_str();
     let summary =
         format!("{name} runs a version of chatty-server that does not report its health.");
     let action = format!("Upgrade chatty-server on {name}, and restart it.");
-    Ok(vec![Problem::new("upgrade_needed", name, &summary, &action)])
+    Ok((vec![Problem::new("upgrade_needed", name, &summary, &action)], Vec::new()))
 }
 
 fn format_problems(paint: Paint, problems: &[Problem]) -> String {

@@ -36,6 +36,7 @@ pub(crate) fn apply(chat: &mut Chat, node: &mut Node) {
     ALL.iter().for_each(|setting| stored.set(*setting, chat.rooms.cluster_setting(*setting)));
     if stored != node.settings.stored && !bug!(SettingsIgnored) {
         node.apply_settings(stored);
+        chat.emails.resume();
         chat.sessions.reset_rates(&node.config.limits);
     }
 }

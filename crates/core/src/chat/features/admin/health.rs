@@ -1,6 +1,6 @@
 //! The cluster's health: the problems that a person must act on.
 
-pub use chatty_protocol::features::admin::health::{GetHealth, HealthReport};
+pub use chatty_protocol::features::admin::health::{GetHealth, HealthReport, HealthWarnings};
 
 use crate::chat::Chat;
 use crate::chat::access::Scope;
@@ -25,6 +25,10 @@ impl FeatureHandler for GetHealth {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let warnings = context.chat.problems.warnings();
+        if !warnings.is_empty() {
+            context.answer(Item::Fact(HealthWarnings::new(warnings).to_fact()));
+        }
         context.answer(Item::Fact(HealthReport::new(context.problems()).to_fact()));
         context.done();
         Ok(())

@@ -43,7 +43,13 @@ fn check_count(count: usize, max: usize) -> Result<(), Refusal> {
 
 fn queue(context: &mut RequestContext<'_>, to: String, secret: Secret, language: &str) {
     let (language, request) = (language.to_owned(), context.change_id().unwrap_or_default());
-    context.queue_email(Letter::Invitation { to, secret, language, request });
+    context.queue_email(Letter::Invitation {
+        by: context.account(),
+        to,
+        secret,
+        language,
+        request,
+    });
 }
 
 impl FeatureHandler for EmailInvitation {

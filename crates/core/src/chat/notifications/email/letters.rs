@@ -28,7 +28,7 @@ pub(crate) enum Letter {
     Confirmation { account: AccountId, pending: StoredAddress },
     AddressChanged { account: AccountId, old: StoredAddress },
     Reset { account: AccountId, minute: u32 },
-    Invitation { to: String, secret: Secret, language: String, request: Mid },
+    Invitation { by: AccountId, to: String, secret: Secret, language: String, request: Mid },
 }
 
 impl RequestContext<'_> {
@@ -37,6 +37,7 @@ impl RequestContext<'_> {
         let emails = &mut self.chat.emails;
         emails.readiness.await_writes(self.node);
         emails.last_id += 1;
+        emails.refused.retain(|(user, address)| letter.typed_address() != Some((*user, address)));
         if emails.letters.len() < LETTERS_MAX {
             emails.letters.insert((self.now.time, emails.last_id), (letter, 0));
         }
@@ -44,6 +45,15 @@ impl RequestContext<'_> {
 }
 
 impl Letter {
+    /// The user who gave its address, and that address, unless it is a confirmed one.
+    pub(super) fn typed_address(&self) -> Option<(AccountId, &str)> {
+        match self {
+            Self::Confirmation { account, pending } => Some((*account, &pending.address)),
+            Self::Invitation { by, to, .. } => Some((*by, to)),
+            Self::AddressChanged { .. } | Self::Reset { .. } => None,
+        }
+    }
+
     /// Returns `None` if there is no longer a reason for it.
     pub(super) fn draft(
         self,

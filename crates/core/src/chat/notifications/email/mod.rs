@@ -25,6 +25,7 @@ use crate::types::secret::Secret;
 use crate::types::time::{Key, Now, Time};
 use crate::types::translatable::Text;
 
+use chatty_protocol::features::account::email::EmailsRefused;
 use letters::{LETTERS_MAX, Letter};
 use missed::Missed;
 
@@ -33,6 +34,10 @@ const RETRY_DELAY: Duration = Duration::from_secs(30);
 const RETRY_DELAY_MAX: Duration = Duration::from_hours(1);
 /// This many take a day.
 const RETRIES_MAX: u32 = 30;
+/// How long nothing is sent after the account was refused.
+const PAUSE: Duration = Duration::from_mins(5);
+/// How many refused addresses are remembered.
+const REFUSED_MAX: usize = 200;
 /// How soon a server that is behind tries again.
 const RECHECK_DELAY: Duration = Duration::from_millis(250);
 /// The maximum number of emails being sent. Others wait, so that they are built just before sending.
@@ -99,6 +104,8 @@ pub enum EmailOutcome {
     Failed,
     /// The SMTP server has refused it permanently.
     Rejected,
+    /// The SMTP server has refused the login or the sender, or a quota is used up. Other emails would fail too.
+    AccountRefused,
 }
 
 /// The parts of an [`Email`] that depend on its kind.
@@ -131,6 +138,8 @@ pub(crate) struct Emails {
     readiness: Readiness,
     /// Nothing is started before this time.
     held_until: Time,
+    /// The addresses that the SMTP server has refused, each with the user who gave it.
+    refused: VecDeque<(AccountId, String)>,
 }
 
 impl Emails {
@@ -158,6 +167,27 @@ impl Emails {
 
     fn is_sending_missed(&self, account: AccountId) -> bool {
         self.in_flight.values().any(|(job, _)| matches!(job, Job::Missed(to, _) if *to == account))
+    }
+
+    pub(crate) fn resume(&mut self) {
+        self.held_until = Time::default();
+    }
+
+    /// Remembers the address of a refused attempt, and returns the user who gave it.
+    pub(crate) fn record_refusal(&mut self, id: u64) -> Option<AccountId> {
+        let (Job::Letter(letter), _) = self.in_flight.get(&id)? else { return None };
+        let (user, address) = letter.typed_address()?;
+        if self.refused.len() >= REFUSED_MAX {
+            self.refused.pop_front();
+        }
+        self.refused.push_back((user, address.to_owned()));
+        Some(user)
+    }
+
+    pub(crate) fn refused_for(&self, user: AccountId) -> Option<EmailsRefused> {
+        let own = self.refused.iter().filter(|(by, _)| *by == user);
+        let addresses = Vec::from_iter(own.map(|(_, address)| address.clone()));
+        (!addresses.is_empty()).then(|| EmailsRefused::new(addresses))
     }
 
     pub(crate) fn assert_invariants(&self) {
@@ -222,6 +252,17 @@ impl Emails {
         outcome: EmailOutcome,
     ) -> Option<Effect> {
         let (job, failures) = self.in_flight.remove(&id)?;
+        if outcome == EmailOutcome::AccountRefused {
+            self.held_until = now.time + PAUSE;
+            match job {
+                Job::Letter(letter) if self.letters.len() < LETTERS_MAX => {
+                    self.letters.insert((now.time, id), (letter, failures));
+                }
+                Job::Letter(_) => {}
+                Job::Missed(account, _) => self.missed.plan(account, now.time, failures),
+            }
+            return None;
+        }
         let retry = retry_delay(failures).filter(|_| outcome == EmailOutcome::Failed);
         match (job, retry.map(|delay| now.time + delay)) {
             (Job::Letter(letter), Some(due)) if self.letters.len() < LETTERS_MAX => {

@@ -12,7 +12,7 @@ const HEADER: [u8; 6] = [0xc0, 0x1a, 0x2a, 0x3a, 0x4a, 8];
 const PACKET_BYTES: usize = 1200;
 
 /// Whether a QUIC server answers there.
-pub(crate) fn answers(address: SocketAddr) -> bool {
+pub fn answers(address: SocketAddr) -> bool {
     let probe = || {
         let local: IpAddr = if address.is_ipv4() {
             Ipv4Addr::UNSPECIFIED.into()

@@ -1,0 +1,183 @@
+//! Finds the backup that `recover --from` means, and the others that can supply the files that it lacks.
+
+use std::fs::File;
+use std::io::{self, BufReader, IsTerminal as _, Seek as _};
+use std::path::{Path, PathBuf};
+
+use chatty_core::types::strings::calendar::utc_minute;
+use chatty_runtime::system::files::FileError;
+use chatty_services::backup::folder::{FoundBackup, backups_in, histories};
+use chatty_services::backup::{self, Summary};
+use chatty_services::system::console::print_err;
+
+use super::{Outcome, prompt};
+
+/// How many other backups are searched for missing files.
+const OTHERS_MAX: usize = 500;
+
+/// A verified backup. Its files are open, because the service's user, who writes the data, may not be able to open them.
+pub(super) struct ChosenBackup {
+    pub(super) summary: Summary,
+    /// Whether it was chosen among the backups of several servers.
+    pub(super) is_from_shared_folder: bool,
+    path: PathBuf,
+    file: File,
+    /// The chat's other backups in the same folder.
+    neighbours: Vec<FoundBackup>,
+    supplements: Vec<File>,
+}
+
+impl ChosenBackup {
+    /// `scratch` is a folder for the copy of a stream.
+    pub(super) fn find(from: &Path, is_for_site: bool, scratch: &Path) -> Outcome<Self> {
+        if !from.is_dir() {
+            return Self::read(from, scratch);
+        }
+        let found = candidates(from, is_for_site)?;
+        for backup in choose_history(&found)? {
+            match Self::read(&backup.file, scratch) {
+                Ok(chosen) => {
+                    print_err(format!(
+                        "Using {}, from {}.",
+                        backup.file.display(),
+                        utc_minute(backup.taken_ms)
+                    ));
+                    let is_from_shared_folder =
+                        found.iter().any(|other| other.source.slot != backup.source.slot);
+                    return Ok(Self { is_from_shared_folder, ..chosen });
+                }
+                Err(error) => print_err(format!("warning: {error}")),
+            }
+        }
+        let advice =
+            if found.is_empty() { "" } else { " of the latest history; name an older file" };
+        Err(format!("{} has no intact backup{advice}", from.display()).into())
+    }
+
+    fn read(path: &Path, scratch: &Path) -> Outcome<Self> {
+        let mut file = open(path, scratch).map_err(FileError::new(path, "reading"))?;
+        let summary = backup::verify_from(path, BufReader::new(&file))?;
+        file.rewind()?;
+        let mut neighbours =
+            if path.is_file() { backups_in(&path.with_file_name(".")) } else { Vec::new() };
+        neighbours.retain(|other| {
+            other.source.cluster == summary.source.cluster
+                && other.file.file_name() != path.file_name()
+        });
+        let needed = if summary.missing_files > 0 { OTHERS_MAX } else { 0 };
+        let supplements =
+            neighbours.iter().take(needed).flat_map(|other| File::open(&other.file)).collect();
+        Ok(Self {
+            summary,
+            is_from_shared_folder: false,
+            path: path.to_owned(),
+            file,
+            neighbours,
+            supplements,
+        })
+    }
+
+    /// Refuses keys that another backup shows to have been replaced.
+    pub(super) fn check_keys_are_current(&self) -> Outcome {
+        let Some(setup) = self.summary.setup.as_ref().filter(|setup| setup.keys.is_some()) else {
+            return Ok(());
+        };
+        for other in &self.neighbours {
+            if let Some(recovery) =
+                other.lineage.since(&setup.lineage).iter().find(|recovery| recovery.has_new_keys)
+            {
+                return Err(format!("the keys in this backup were replaced on {}, as {} shows; add --new-keys. If that was only practice, move its backups away", utc_minute(recovery.at_ms), other.file.display()).into());
+            }
+        }
+        Ok(())
+    }
+
+    /// How many files no server had completely when the backup was taken, if it says so.
+    pub(super) fn unavailable_files(&self) -> Option<u64> {
+        Some(self.summary.setup.as_ref()?.coverage?.unavailable_files)
+    }
+
+    /// Writes the database and the files.
+    pub(super) fn restore(self, data: &Path) -> Outcome<Summary> {
+        let restored =
+            backup::write_database(data, &self.path, self.file, &self.summary, self.supplements)?;
+        if restored.files > self.summary.files {
+            print_err(format!(
+                "Files taken from other backups: {}.",
+                restored.files - self.summary.files
+            ));
+        }
+        if restored.missing_files > 0 {
+            print_err(format!(
+                "warning: files that are still missing: {} of {}. They may be unfinished uploads, or in another server's backup.",
+                restored.missing_files,
+                restored.files + restored.missing_files
+            ));
+        }
+        Ok(restored)
+    }
+}
+
+/// The backups of a site, or else of the main site.
+fn candidates(folder: &Path, is_for_site: bool) -> Outcome<Vec<FoundBackup>> {
+    let name = folder.display();
+    std::fs::read_dir(folder).map_err(FileError::new(folder, "reading"))?;
+    let mut found = backups_in(folder);
+    if found.windows(2).any(|pair| pair[0].source.cluster != pair[1].source.cluster) {
+        return Err(format!("{name} has backups of several clusters; name one file").into());
+    }
+    let has_any = !found.is_empty();
+    found.retain(|backup| backup.site.is_some() == is_for_site);
+    if found.windows(2).any(|pair| pair[0].site != pair[1].site) {
+        return Err(format!("{name} has backups of several sites; name one file").into());
+    }
+    if has_any && found.is_empty() {
+        let what = if is_for_site {
+            "a site; leave out --site to restore the main site"
+        } else {
+            "the main site; add --site to restore a site, or name a file"
+        };
+        return Err(format!("{name} has no backup of {what}").into());
+    }
+    Ok(found)
+}
+
+fn choose_history(found: &[FoundBackup]) -> Outcome<Vec<&FoundBackup>> {
+    let mut histories = histories(found);
+    if histories.len() <= 1 {
+        return Ok(histories.pop().unwrap_or_default());
+    }
+    let mut list = "the folder has diverging histories:".to_owned();
+    for (number, best) in (1..).zip(histories.iter().filter_map(|history| history.first())) {
+        let origin = best.lineage.history().map_or_else(
+            || "the original".to_owned(),
+            |recovery| {
+                let what = if recovery.has_new_keys { "got new keys" } else { "restored" };
+                format!("{what} on {}", utc_minute(recovery.at_ms))
+            },
+        );
+        list += &format!(
+            "\n  {number}. {origin}, last saved on {}: {}",
+            utc_minute(best.taken_ms),
+            best.file.display()
+        );
+    }
+    if !io::stdin().is_terminal() {
+        return Err(format!("{list}\nName one of these files with --from").into());
+    }
+    let answer = prompt(&format!("{list}\nType the number of the one to restore:"))?;
+    let chosen = (1..).zip(histories).find(|(number, _)| answer.parse() == Ok(*number));
+    Ok(chosen.ok_or("that is none of the numbers; nothing was changed")?.1)
+}
+
+/// Opens a backup. It is read twice, so a stream is first copied to a nameless file in `scratch`.
+fn open(from: &Path, scratch: &Path) -> io::Result<File> {
+    let mut stream: Box<dyn io::Read> = match from == Path::new("-") {
+        true => Box::new(io::stdin()),
+        false if from.is_file() => return File::open(from),
+        false => Box::new(File::open(from)?),
+    };
+    let mut copy = tempfile::tempfile_in(scratch)?;
+    io::copy(&mut stream, &mut copy)?;
+    copy.rewind().map(|()| copy)
+}

@@ -1,0 +1,76 @@
+//! `chatty-server recover --drill`: restores a backup into a temporary folder, and reads everything back.
+
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+
+use chatty_core::types::file::format_size;
+use chatty_core::types::strings::calendar::utc_minute;
+use chatty_net::Authority;
+use chatty_services::backup;
+use chatty_services::system::console::print_out;
+
+use super::Outcome;
+use super::backup_choice::ChosenBackup;
+use super::home::Home;
+use super::recover::Recover;
+
+/// What is left free, because a server may use the same volume.
+const RESERVE_BYTES: u64 = 512 << 20;
+
+pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome {
+    let mut builder = tempfile::Builder::new();
+    builder.prefix("chatty-drill-").permissions(Permissions::from_mode(0o700));
+    // A container has no temporary folder.
+    let home = Home::choose(dir)?;
+    let folder = builder
+        .tempdir()
+        .or_else(|_| builder.tempdir_in(&home.dir))
+        .map_err(|error| format!("{error}; set TMPDIR to a writable folder"))?;
+    let chosen = ChosenBackup::find(from, recover.site, folder.path())?;
+    let volume = rustix::fs::statvfs(folder.path())?;
+    let needed = chosen.summary.bytes.saturating_mul(2).saturating_add(RESERVE_BYTES);
+    if volume.f_bavail.saturating_mul(volume.f_frsize) < needed {
+        return Err(format!(
+            "a drill needs {} of free space; set TMPDIR to a folder that has it",
+            format_size(needed)
+        )
+        .into());
+    }
+    let keys = check_keys(&chosen)?;
+    let unavailable = chosen.unavailable_files().unwrap_or(0);
+    let restored = chosen.restore(folder.path())?;
+    let (read, messages) = backup::read_back(folder.path(), &restored)?;
+    folder.close()?;
+    print_out(format!(
+        "Backup: from {}, taken on {}\nMessages: {messages}\nEvents: {}\nFiles: {}\nMissing files: {}\nKeys: {keys}",
+        restored.source.slot,
+        utc_minute(restored.taken_ms),
+        read.events,
+        read.files,
+        read.missing_files
+    ))?;
+    if read.events != restored.events {
+        return Err(format!(
+            "the backup has {} events, but {} were restored",
+            restored.events, read.events
+        )
+        .into());
+    }
+    if read.missing_files > unavailable {
+        return Err("a restore would lack files; put the other servers' backups in the same folder, or take a new one".into());
+    }
+    Ok(print_out("The backup can be restored. Nothing was changed.")?)
+}
+
+fn check_keys(chosen: &ChosenBackup) -> Outcome<&'static str> {
+    let Some(keys) = chosen.summary.setup.as_ref().and_then(|setup| setup.keys.as_ref()) else {
+        return Ok("none, so a restore needs --new-keys, and everyone has to log in again");
+    };
+    chosen.check_keys_are_current()?;
+    let authority = Authority::load(&keys.authority_certificate, keys.authority_key.reveal())?;
+    if authority.cluster() != chosen.summary.source.cluster {
+        return Err("the backup has the keys of another cluster".into());
+    }
+    Ok("valid")
+}

@@ -1,0 +1,78 @@
+//! What must change together with the keys, so that nothing on a stolen machine admits it again.
+
+use std::io::{self, IsTerminal as _};
+
+use chatty_runtime::system::random;
+use chatty_services::config::Config;
+use chatty_services::control::{self, SettingRow, SettingsCommand};
+use chatty_services::lineage::{HOW_TO_REPLACE_SECRET, Lineage};
+use chatty_services::local_state::FormerServers;
+use chatty_services::system::console::print_err;
+
+use super::serve::arguments::secret_in_environment;
+use super::{Outcome, prompt};
+
+/// What to do for each setting that is in use.
+const STEPS: [(&str, &str); 4] = [
+    (
+        "backup.folder",
+        "End the stolen machine's access to the backup folder and to off-site copies, and change their passwords.",
+    ),
+    (
+        "backup.with_keys",
+        "Then run `chatty-server config set backup.with_keys yes`. Until then, scheduled backups lack the keys.",
+    ),
+    ("email.password", "Change the SMTP password, and run `chatty-server email setup`."),
+    (
+        "sso.client_secret",
+        "Replace the client secret at the sign-on provider, and run `chatty-server sso setup`.",
+    ),
+];
+
+/// Versions before 0.5.0 recorded no secret, so the one in this container may be the old one or already its replacement.
+pub(super) fn retire_secrets(lineage: &mut Lineage) -> Outcome {
+    if let Some(secret) = secret_in_environment().filter(|_| !lineage.has_secret()) {
+        let question = "Could a stolen machine have had this container's CHATTY_SECRET? [Y/n]";
+        if !io::stdin().is_terminal() || !prompt(question)?.starts_with('n') {
+            lineage.record_secret(&secret, random::bits64()?);
+        }
+    }
+    lineage.retire_secrets();
+    Ok(())
+}
+
+/// If the server is not running, this lists the steps for all settings.
+pub(super) fn print_checklist(config: &Config, keeps_secret: bool) -> Outcome {
+    let mut steps = Vec::new();
+    let lineage = Lineage::read(&config.data)?;
+    if secret_in_environment()
+        .map_or(lineage.has_secret() && !keeps_secret, |secret| lineage.is_retired(&secret))
+    {
+        steps.push(HOW_TO_REPLACE_SECRET.to_owned());
+    }
+    for name in FormerServers::read(&config.data).with_old_keys.keys() {
+        steps.push(format!("Run `chatty-server join` on {name}. If it is stolen or gone, run `chatty-server remove {name}` here."));
+    }
+    let listed = control::settings(config, SettingsCommand::List).ok();
+    let rows: Option<Vec<SettingRow>> = listed.and_then(|text| serde_json::from_str(&text).ok());
+    for (key, step) in STEPS {
+        match &rows {
+            None => steps.push(format!("If you use {key}: {step}")),
+            Some(rows)
+                if rows.iter().any(|row| row.key == key && !matches!(&*row.value, "" | "no")) =>
+            {
+                steps.push(step.to_owned())
+            }
+            Some(_) => {}
+        }
+    }
+    if config.web.https.is_some() {
+        steps.push("Revoke the web app's old certificate, or remove its old private root from all devices.".into());
+    }
+    steps.push(
+        "Replace the tokens of apps, and create API tokens, webhooks and invitations again.".into(),
+    );
+    steps.push("Give users the new URL. Ask them to change their passwords and to set up their second factors again.".into());
+    print_err(format!("Still to do:\n- {}", steps.join("\n- ")));
+    Ok(())
+}

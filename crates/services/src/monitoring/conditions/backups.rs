@@ -1,0 +1,100 @@
+//! The conditions about backups, and about what is left to do after a theft.
+
+use super::{Code, Host, PeerProblem, RESTART_GRACE, Search, how_to_join};
+use crate::lineage::HOW_TO_REPLACE_SECRET;
+
+impl Search<'_> {
+    pub(super) fn backups(&mut self, host: &Host) {
+        let me = self.me;
+        let status = &host.backups;
+        if status.is_overdue {
+            let action = "Its log has the reason. Check that the folder in `backup.folder` exists there, is writable and has space.";
+            self.add(
+                Code::BackupOverdue,
+                format!("The scheduled backups of {me} have stopped."),
+                action,
+            );
+        }
+        if status.lacks_files {
+            let action = "Check that it has free space, and run `chatty verify`. If this lasts, delete its partial backups, and it takes a new one.";
+            self.add(
+                Code::BackupIncomplete,
+                format!("The last backup of {me} lacks files."),
+                action,
+            );
+        }
+        if status.has_copy_failed {
+            self.add(
+                Code::OffsiteFailing,
+                format!("The backup command of {me} has failed."),
+                "Its log has the reason.",
+            );
+        }
+        if !status.orphans.is_empty() {
+            let names =
+                Vec::from_iter(status.orphans.iter().map(|prefix| format!("{prefix}*"))).join(", ");
+            let action = "They are from a former server, from before a recovery, or from a restored copy. Stop any such copy, and delete them when you no longer need them.";
+            self.add(
+                Code::BackupsNotRotated,
+                format!("Nobody rotates these backups in the folder of {me}: {names}"),
+                action,
+            );
+        }
+        if host.lacks_backup_folder && self.server.peers.is_empty() {
+            let action = "Run `chatty-server config set backup.folder FOLDER`, or add a server.";
+            self.add(
+                Code::NoBackups,
+                format!("{me} is the only server, and has no scheduled backups."),
+                action,
+            );
+        }
+        // Nobody at a site can act on the following, and each server would report the same.
+        if self.server.may_be_away {
+            return;
+        }
+        let first = self.server.peers.iter().map(|peer| &peer.name).fold(me, Ord::min);
+        if host.lacks_offsite_copy {
+            let action = if host.lacks_backup_folder {
+                "Run `chatty-server config set backup.folder FOLDER`. Only scheduled backups are copied."
+            } else {
+                "Set `[backup] command` in a server's server.toml, or CHATTY_BACKUP_COMMAND. If it is set, read that server's log."
+            };
+            self.add(
+                Code::OffsiteOverdue,
+                "There is no recent off-site copy of a backup.".into(),
+                action,
+            )
+            .about(first)
+            .grace = RESTART_GRACE;
+        }
+        if status.withholds_keys {
+            let action = "Once the stolen machine can't read the backups or their copies, run `chatty-server config set backup.with_keys yes`.";
+            self.add(
+                Code::BackupKeysWithheld,
+                "Scheduled backups lack the new keys.".into(),
+                action,
+            )
+            .about(first);
+        }
+    }
+
+    pub(super) fn theft(&mut self, host: &Host) {
+        let me = self.me;
+        if host.peer_problem == Some(PeerProblem::RetiredSecret) {
+            let summary = format!(
+                "The CHATTY_SECRET of {me} is from before the new keys, so no server can join with it."
+            );
+            self.add(Code::SecretRetired, summary, HOW_TO_REPLACE_SECRET);
+        }
+        for name in &host.with_old_keys {
+            let summary = format!(
+                "{name} has not joined since the keys were replaced, and may go on with the old ones."
+            );
+            let action = format!(
+                "When it is reachable, {} If it is stolen or gone, run `chatty-server remove {name}` on {me}.",
+                how_to_join(name)
+            );
+            self.add(Code::OldKeys, summary, action).about(name);
+        }
+    }
+}

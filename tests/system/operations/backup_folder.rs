@@ -1,0 +1,106 @@
+//! Restoring from a folder, drills, and the backup command.
+
+use std::fs;
+
+use chatty_tests::{LONG, TestCluster, eventually, http_get, system};
+
+fn run(cluster: &TestCluster, words: &[&str]) -> Result<String, String> {
+    system::output(&mut cluster.server("s1").command(words))
+}
+
+/// One server, and a folder for its backups.
+fn with_folder() -> (TestCluster, String) {
+    let cluster = TestCluster::up(1);
+    let folder = cluster.folder().join("backups").display().to_string();
+    fs::create_dir(&folder).unwrap();
+    cluster.user("ann").send("lobby", "kept");
+    (cluster, folder)
+}
+
+#[track_caller]
+fn wait_for_health(cluster: &TestCluster, status: u16, text: &str) {
+    eventually(text, LONG, || {
+        let (found, body) = http_get(cluster.base_port(), "/health", &[])?;
+        (found == status && body.contains(text)).then_some(()).ok_or(body)
+    });
+}
+
+#[track_caller]
+fn wait_for_drill(cluster: &TestCluster, from: &str, text: &str) {
+    eventually(text, LONG, || {
+        let report = run(cluster, &["recover", "--drill", "--from", from])?;
+        report.contains(text).then_some(()).ok_or(report)
+    });
+}
+
+#[test]
+fn restore_takes_missing_files_from_the_other_backups() {
+    let (cluster, folder) = with_folder();
+    let server = cluster.server("s1");
+    cluster.user("ann").ok(&["upload", "lobby", server.config().to_str().unwrap()]);
+    run(&cluster, &["backup", "--out", &format!("{folder}/old")]).unwrap();
+    cluster.user("ann").send("lobby", "later");
+    cluster.ok(&["down"]);
+    fs::remove_dir_all(server.data().join("files")).unwrap();
+    run(&cluster, &["backup", "--out", &format!("{folder}/new")]).unwrap();
+    let drill = || run(&cluster, &["recover", "--drill", "--from", &folder]);
+    let report = drill().unwrap();
+    assert!(
+        report.contains("Messages: 3\n") && report.contains("Files: 1\nMissing files: 0"),
+        "{report}"
+    );
+    fs::remove_file(format!("{folder}/old")).unwrap();
+    assert!(drill().unwrap_err().contains("would lack files"));
+}
+
+#[test]
+fn stolen_keys_do_not_return_and_new_ones_wait_for_a_confirmation() {
+    let (cluster, folder) = with_folder();
+    let old = format!("{folder}/old");
+    run(&cluster, &["backup", "--with-keys", "--out", &old]).unwrap();
+    let confirm = ["config", "set", "backup.with_keys", "yes"];
+    run(&cluster, &confirm).unwrap();
+    run(&cluster, &["config", "set", "backup.folder", &folder]).unwrap();
+    run(&cluster, &["recover", "--new-keys"]).unwrap();
+    wait_for_health(&cluster, 503, "backup_keys_withheld");
+    wait_for_drill(&cluster, &folder, "Keys: none");
+    assert!(
+        run(&cluster, &["recover", "--drill", "--from", &old])
+            .unwrap_err()
+            .contains("were replaced")
+    );
+    run(&cluster, &confirm).unwrap();
+    wait_for_drill(&cluster, &folder, "Keys: valid");
+    wait_for_health(&cluster, 200, "healthy");
+}
+
+#[test]
+fn backup_command_that_fails_or_hangs_is_reported_and_delays_no_message() {
+    let (cluster, folder) = with_folder();
+    wait_for_health(&cluster, 200, "no_backups");
+    run(&cluster, &["config", "set", "backup.folder", &folder]).unwrap();
+    run(&cluster, &["config", "set", "backup.offsite", "yes"]).unwrap();
+    let config = cluster.server("s1").config();
+    let text = fs::read_to_string(&config).unwrap();
+    let set = |script: &str, seconds: u32| {
+        fs::write(&config, format!("{text}\n[backup]\ncommand = ['sh', '-c', '{script}']\ntimeout_seconds = {seconds}\n")).unwrap();
+    };
+    for (script, seconds, reason) in [
+        ("echo no bucket >&2; exit 1", 600, "no bucket"),
+        ("true", 600, "did not read"),
+        ("sleep 600", 1, "was stopped after"),
+    ] {
+        set(script, seconds);
+        cluster.wait_for_log("s1", reason, |line| line.contains(reason));
+    }
+    wait_for_health(&cluster, 503, "offsite_failing");
+
+    let copy = cluster.folder().join("copy").display().to_string();
+    set(&format!("touch {copy}; sleep 600"), 600);
+    eventually("it hangs", LONG, || fs::metadata(&copy).map_err(|error| error.to_string()));
+    assert_eq!(cluster.user("ann").send("lobby", "meanwhile")["level"], "replicated");
+    set(&format!("cat >{copy}"), 600);
+    wait_for_health(&cluster, 200, r#""warnings":[]"#);
+    wait_for_drill(&cluster, &copy, "Messages: 1\n");
+    assert!(!String::from_utf8_lossy(&fs::read(&copy).unwrap()).contains("timeout_seconds"));
+}

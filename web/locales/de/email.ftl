@@ -1,0 +1,1 @@
+email-refused-addresses = Der Mailserver hat deine E-Mails an { $addresses } abgelehnt. Prüfe die Schreibweise.

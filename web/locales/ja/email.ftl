@@ -1,0 +1,1 @@
+email-refused-addresses = メールサーバーが { $addresses } へのメールを拒否しました。つづりを確認してください。
