@@ -3,37 +3,8 @@
 # CHATTY_BUILT is the folder with the programs.
 # shellcheck disable=SC2317  # functions that `eventually` and the trap call
 set -euo pipefail
-repository=$(cd -- "${BASH_SOURCE[0]%/*}/../.." && pwd)
-chart=$repository/deploy/helm/chatty driver=$repository/tests/browser/driver.js
-PATH=$CHATTY_BUILT:$PATH
-
-step() { printf '%4d s  %s\n' "$SECONDS" "$1" | tee -a samples; }
-fail() { echo "failed: $*" >&2 && exit 1; }
-eventually() {
-  local until=$((SECONDS + 120))
-  until "$@" &>last; do
-    ((SECONDS < until)) || fail "never: $*: $(<last)"
-    sleep 1
-  done
-}
-show_state() {
-  kubectl get pods,jobs,pvc
-  for pod in $(kubectl get pods -o name); do echo "── $pod" && kubectl logs --tail 12 "$pod"; done
-}
-trap '(($? == 0)) || show_state >&2' EXIT
-
-on() { kubectl exec "chat-$1" -- "${@:2}"; }
-has_logged() { kubectl logs "chat-$1" >log && grep -q "$2" log; }
-pod_ids() { kubectl get pods chat-{0,1,2} -o jsonpath='{.items[*].metadata.uid}'; }
-upgrade() { helm upgrade chat "$chart" --reuse-values "$@" >/dev/null; }
-# shellcheck disable=SC1090  # a block of the manual
-recipe() { source <(sed -n "/^\`\`\`sh recipe=$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$repository/docs/operate/kubernetes.md") >/dev/null; }
-is_settled() { # SERVERS
-  local members
-  members=$(on 0 chatty-server status | sed -n 's/^Servers: //p' | tr -d , | xargs -n 1 | sort | xargs)
-  [[ $members == "$(seq -f chat-%g 0 $(($1 - 1)) | xargs)" ]] && on 0 chatty health &&
-    [[ $(kubectl get statefulset chat -o jsonpath='{.status.replicas} {.status.readyReplicas}') == "$1 $1" ]]
-}
+# shellcheck source=tests/kubernetes/lib.sh
+source "${BASH_SOURCE[0]%/*}/lib.sh"
 
 step 'wrong values are refused by name'
 for wrong in host= host=https://chat replicas=0 replicas=many replica=5 udp.type=Public udp.type=LoadBalancer \
@@ -47,21 +18,6 @@ helm template chat "$chart" --set host=chat.example.org,udp.type=HostPort,antiAf
 helm template chat "$chart" --set host=chat.example.org,serviceMonitor.enabled=true | grep 'kind: ServiceMonitor' >/dev/null
 
 step 'install'
-kubectl label namespace default pod-security.kubernetes.io/enforce=restricted >/dev/null
-for n in {1..20}; do
-  mkdir -p "volumes/$n"
-  cat <<TEXT
----
-apiVersion: v1
-kind: PersistentVolume
-metadata: { name: volume-$n }
-spec:
-  capacity: { storage: 10Gi }
-  accessModes: [ReadWriteOnce]
-  local: { path: $PWD/volumes/$n }
-  nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: kubernetes.io/hostname, operator: Exists }] }] } }
-TEXT
-done | kubectl apply -f - >/dev/null
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=chat.example.org \
   -addext 'subjectAltName=DNS:chat.example.org,DNS:*.chat.example.org' -keyout tls.key -out tls.pem 2>/dev/null
 trust=$(openssl pkey -in tls.key -pubout -outform der | openssl dgst -sha256 -binary | base64)

@@ -1,5 +1,7 @@
 # See docs/operate/kubernetes.md.
 
+# For the `condition` of a parent chart. This chart ignores it.
+enabled: true
 # The name that people open, such as chat.example.org. Required.
 host: ""
 # Browsers fail over to each server's own name: its pod's name in this domain. The default is `host`.
@@ -8,12 +10,17 @@ serverDomain: ""
 replicas: 3
 # Whether the installation creates an empty chat. Turn it off to restore a backup instead.
 create: true
+# For how long after the installation that can happen. Later, a rollback to the first revision creates nothing.
+createSeconds: 3600
+# Whether an upgrade may restart the pods while one of them is down, which can cost the majority.
+upgradeWhileDegraded: false
 # A Secret of your own, whose key `secret` has at least 32 random characters. Otherwise one is generated.
 existingSecret: ""
 
 image:
   repository: localhost/chatty
-  tag: latest
+  # The default is the chart's version.
+  tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -37,11 +44,13 @@ udp:
 
 # Kubernetes can't change these after the installation.
 storage:
+  # A new chat may fill half of it with files.
   size: 10Gi
   className: ""
 backups:
   # One claim that all servers share, instead of a volume for each.
   existingClaim: ""
+  # Each server keeps seven full backups, and needs space for an eighth.
   size: 10Gi
   className: ""
 
@@ -51,11 +60,19 @@ antiAffinity: preferred
 minReadySeconds: 35
 # Further variables of `chatty-server serve`, such as CHATTY_GUESTS: "no".
 env: {}
+# Secrets and ConfigMaps with further variables, such as those of a backup command.
+envFrom: []
 resources:
   requests: { cpu: 100m, memory: 256Mi }
 nodeSelector: {}
 tolerations: []
 podAnnotations: {}
+podLabels: {}
+topologySpreadConstraints: []
+priorityClassName: ""
+# These replace the defaults, which run as user 7400 and meet the "restricted" Pod Security Standard.
+podSecurityContext: {}
+securityContext: {}
 
 # For the Prometheus Operator.
 serviceMonitor:

@@ -202,7 +202,12 @@ fn cluster_is_created_on_request_grows_beyond_its_list_and_is_scaled_down() {
         assert!(error.as_ref().is_err_and(|it| it.contains("another CHATTY_SECRET")), "{error:?}");
     };
     with_wrong_secret(&servers, &["create"]);
-    servers.run(5, &["create"]).unwrap();
+    assert!(servers.run(5, &["create", "--until", "1"]).unwrap_err().contains("has passed"));
+    servers.run(5, &["create", "--set", "calls=no"]).unwrap();
+    eventually("the new chat has its setting", LONG, || {
+        let value = servers.run(2, &["config", "get", "calls"])?;
+        (value.trim() == "no").then_some(()).ok_or(value)
+    });
     servers.user(4).send("lobby", "first");
 
     let leavers = [servers.address(4), servers.address(5)];
@@ -262,11 +267,8 @@ fn wrong_secret_or_list_is_named_and_admits_nobody() {
 fn secret_from_before_new_keys_admits_nobody() {
     let mut servers = Servers::new();
     let first = servers.address(1);
-    servers.start(1, &[("CHATTY_PEERS", &first), ("CHATTY_INITIAL_SETTINGS", "calls=no")]);
-    eventually("the setting is stored", LONG, || {
-        let value = servers.run(1, &["config", "get", "calls"])?;
-        (value.trim() == "no").then_some(()).ok_or(value)
-    });
+    servers.start(1, &[("CHATTY_PEERS", &first)]);
+    servers.user(1);
     servers.run(1, &["recover", "--new-keys"]).unwrap();
     servers.start(2, &[]);
     servers.assert_waits(2, "retired CHATTY_SECRET");

@@ -63,7 +63,7 @@ enum Command {
     /// Let the servers that `serve` runs with CHATTY_CREATE=on-request create an empty chat.
     ///
     /// It does nothing if one of them is a member. Run it on any machine, with their CHATTY_PEERS and secret.
-    Create(remote::Remote),
+    Create(remote::Create),
     /// Remove the servers at these addresses, if there are any, before their containers are deleted.
     ///
     /// Run it on any machine, with the CHATTY_PEERS and the secret of `serve`. If no server answers, it succeeds only
@@ -482,7 +482,7 @@ fn execute(command: Command) -> CommandResult {
         Command::New(args) => cluster::new::run(&args),
         Command::Join(args) => cluster::join::run(&args),
         Command::Serve(args) => serve::run(args),
-        Command::Create(remote) => remote::create(&remote),
+        Command::Create(options) => remote::create(&options),
         Command::ScaleDown { addresses, remote } => remote::scale_down(&remote, &addresses),
         Command::Status { ready, server } => cluster::lifecycle::status(&server.config()?, ready),
         Command::Start { server } => cluster::lifecycle::start(&server.config()?),

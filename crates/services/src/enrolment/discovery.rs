@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Request;
 use super::client::{DIAL_LIMIT, exchange};
+use crate::control::SettingChange;
 use crate::lineage::HOW_TO_REPLACE_SECRET;
 use crate::system::console::print_err;
 
@@ -82,6 +83,9 @@ pub struct Caller {
     /// Whether it is `chatty-server create`.
     #[serde(default)]
     pub requests_creation: bool,
+    /// The cluster settings that the new chat gets.
+    #[serde(default)]
+    pub settings: Vec<SettingChange>,
 }
 
 /// What a peer says about itself.

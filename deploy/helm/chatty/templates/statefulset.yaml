@@ -1,12 +1,16 @@
 {{- $udp := .Values.udp }}
 {{- if and (eq $udp.type "LoadBalancer") (not $udp.domain) }}
 {{- fail "udp.domain is required with udp.type=LoadBalancer" }}
-{{- end -}}
+{{- end }}
+{{- $template := include "chatty.serverPod" . }}
+{{- $hash := $template | fromYaml | toJson | sha256sum | trunc 16 }}
+{{- include "chatty.checkRollout" (list . $hash) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "chatty.name" . }}
   labels: {{- include "chatty.servers" . | nindent 4 }}
+  annotations: { chatty/template: {{ quote $hash }} }
 spec:
   serviceName: {{ include "chatty.name" . }}-peers
   replicas: {{ .Values.replicas }}
@@ -15,65 +19,7 @@ spec:
   minReadySeconds: {{ .Values.minReadySeconds }}
   selector:
     matchLabels: {{- include "chatty.servers" . | nindent 6 }}
-  template:
-    metadata:
-      labels: {{- include "chatty.servers" . | nindent 8 }}
-      annotations: {{ toJson .Values.podAnnotations }}
-    spec:
-      {{- include "chatty.pod" . | nindent 6 }}
-      affinity:
-        podAntiAffinity:
-          {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "chatty.servers" . | fromYaml)) }}
-          {{- if eq .Values.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: {{ toJson $term }} }]
-          {{- end }}
-      containers:
-        - {{- include "chatty.container" . | nindent 10 }}
-          env:
-            - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            - { name: NODE_ADDRESS, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
-            - { name: CHATTY_INSTANCE, valueFrom: { fieldRef: { fieldPath: metadata.uid } } }
-            {{- include "chatty.peerVariables" . | nindent 12 }}
-            {{- $own := dict
-              "CHATTY_NAME" "$(POD)"
-              "CHATTY_ADDRESS" (printf "$(POD).%s" (include "chatty.peerDomain" .))
-              "CHATTY_DIR" "/var/lib/chatty/server"
-              "CHATTY_CREATE" "on-request"
-              "CHATTY_DRAIN" "20"
-              "CHATTY_MONITORING" "9740"
-              "CHATTY_PROXY" (join "," .Values.ingress.trustedProxies)
-              "CHATTY_WEB_ADDRESS" (printf "https://%s" .Values.host)
-              "CHATTY_DIRECT_ADDRESS" (printf "https://$(POD).%s" (include "chatty.serverDomain" .)) }}
-            {{- if ne $udp.type "None" }}
-            {{- $_ := set $own "CHATTY_CLIENT_ADDRESS" (empty $udp.domain | ternary "$(NODE_ADDRESS)" (printf "$(POD).%s" $udp.domain)) }}
-            {{- end }}
-            {{- range $name, $value := mergeOverwrite $own .Values.env }}
-            - { name: {{ quote $name }}, value: {{ quote $value }} }
-            {{- end }}
-          ports:
-            - name: quic
-              containerPort: 7400
-              protocol: UDP
-              {{- if eq $udp.type "HostPort" }}
-              hostPort: 7400
-              {{- end }}
-            - { name: http, containerPort: 7400 }
-            - { name: monitoring, containerPort: 9740 }
-          # It doesn't depend on the other servers. There is no liveness probe: a server may wait for its peers or
-          # a restore for any time, and ends itself if it hangs.
-          readinessProbe:
-            httpGet: { path: /ready, port: monitoring }
-            periodSeconds: 2
-            timeoutSeconds: 3
-          volumeMounts:
-            - { name: data, mountPath: /var/lib/chatty }
-            - { name: backups, mountPath: /backups }
-      {{- with .Values.backups.existingClaim }}
-      volumes:
-        - { name: backups, persistentVolumeClaim: { claimName: {{ quote . }} } }
-      {{- end }}
+  template: {{- $template | nindent 4 }}
   volumeClaimTemplates:
     {{- include "chatty.claim" (list "data" .Values.storage) | nindent 4 }}
     {{- if not .Values.backups.existingClaim }}

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chatty_core::id::Slot;
-use chatty_core::node::setting_table::Setting;
+
 use chatty_core::types::secret::Secret;
 use chatty_core::types::setting_kind::{parse_number, unquote};
 use chatty_core::types::strings::nearest::nearest;
@@ -62,9 +62,7 @@ pub(crate) struct Serve {
     /// A program with its arguments, separated by spaces, that gets each scheduled backup on standard input.
     #[arg(long, value_name = "COMMAND")]
     pub(super) backup_command: Option<String>,
-    /// Cluster settings for a new chat, as in calls=no,limits.cluster_files_size=5GB. An existing chat keeps its own.
-    #[arg(long, value_name = "SETTINGS", value_delimiter = ',', value_parser = setting)]
-    pub(super) initial_settings: Vec<(String, String)>,
+
     /// Join again although this server was removed.
     #[arg(long)]
     pub(super) rejoin: bool,
@@ -128,12 +126,6 @@ fn listener(text: &str) -> Result<String, &'static str> {
     address
         .map(|it| it.to_string())
         .map_err(|_| "use a port, or an IP address and a port as in 127.0.0.1:6667")
-}
-
-fn setting(text: &str) -> Result<(String, String), String> {
-    let (key, value) = text.split_once('=').ok_or("use KEY=VALUE, as in calls=no")?;
-    let setting = Setting::named(key.trim())?;
-    Ok((setting.key.into(), setting.parse(value)?))
 }
 
 /// The secret in the variables of a command that runs in a server's container.

@@ -2,7 +2,7 @@
 //! do so.
 
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, Ordering};
+
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use chatty_net::endpoint::is_enrolment;
 use chatty_net::pki::NO_EXPIRY;
 use chatty_net::{Accepted, Authority, Connection, Endpoint, Identity, ServerEndpointConfig};
 use chatty_runtime::system::random;
+use chatty_services::control::SettingChange;
 use chatty_services::enrolment::discovery::{Caller, PeerState, Peers};
 use chatty_services::enrolment::{Request, respond};
 use tokio::runtime::{Builder, Runtime};
@@ -35,7 +36,8 @@ struct Responder {
     peers: Peers,
     /// The only server whose new cluster this one agrees to, in case two have the first address.
     founder: OnceLock<String>,
-    is_creation_requested: AtomicBool,
+    /// The settings for the new chat, once its creation was requested.
+    creation: OnceLock<Vec<SettingChange>>,
 }
 
 impl EmptyListener {
@@ -54,18 +56,15 @@ impl EmptyListener {
             authority_pem: authority.cert_pem().to_owned(),
             reset_secret: random::bytes()?,
         })?;
-        let responder = Arc::new(Responder {
-            peers,
-            founder: OnceLock::new(),
-            is_creation_requested: AtomicBool::new(false),
-        });
+        let responder =
+            Arc::new(Responder { peers, founder: OnceLock::new(), creation: OnceLock::new() });
         tokio::spawn(responder.clone().accept(endpoint.clone()));
         drop(entered);
         Ok(Self { endpoint, responder, _runtime: runtime })
     }
 
-    pub(super) fn is_creation_requested(&self) -> bool {
-        self.responder.is_creation_requested.load(Ordering::Relaxed)
+    pub(super) fn requested_creation(&self) -> Option<Vec<SettingChange>> {
+        self.responder.creation.get().cloned()
     }
 }
 
@@ -114,7 +113,9 @@ impl Responder {
         if caller.founder.is_some_and(|id| *self.founder.get_or_init(|| id.clone()) != id) {
             return Err("it waits for another server with this CHATTY_ADDRESS; if that one is gone, restart it".into());
         }
-        self.is_creation_requested.fetch_or(caller.requests_creation, Ordering::Relaxed);
+        if caller.requests_creation {
+            self.creation.get_or_init(|| caller.settings);
+        }
         Ok(PeerState::Empty(self.peers.address.clone()))
     }
 }

@@ -282,7 +282,7 @@ fn log_links(config: &Config) {
         std::thread::sleep(RETRY_INTERVAL);
     }
     if let Err(error) = store_initial_settings(config) {
-        tracing::warn!("CHATTY_INITIAL_SETTINGS: {error}");
+        tracing::warn!("cannot store the new chat's settings: {error}");
     }
     match new::user_links(config) {
         Ok(links) => logging::announce(links),
@@ -291,9 +291,9 @@ fn log_links(config: &Config) {
 }
 
 fn store_initial_settings(config: &Config) -> Outcome {
-    let settings: Option<Vec<(String, String)>> = StateFile::open(&config.data, SETTINGS_FILE).1;
-    for (key, value) in settings.unwrap_or_default() {
-        let change = control::SettingChange { key, value: Some(value) };
+    let settings: Option<Vec<control::SettingChange>> =
+        StateFile::open(&config.data, SETTINGS_FILE).1;
+    for change in settings.unwrap_or_default() {
         // A setting is refused while a server that is joining has not linked yet.
         let store = || control::settings(config, control::SettingsCommand::Change(change.clone()));
         let mut retries = 0..SETTING_RETRIES_MAX;

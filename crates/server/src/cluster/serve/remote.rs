@@ -1,7 +1,10 @@
 //! `chatty-server create` and `scale-down`, which direct the servers of `serve` with their secret, from any machine.
 
+use std::time::UNIX_EPOCH;
 use std::time::{Duration, Instant};
 
+use chatty_core::types::setting_table::Setting;
+use chatty_services::control::SettingChange;
 use chatty_services::enrolment::discovery::{Answers, Caller, PeerState, Peers, newest_member};
 use chatty_services::system::console::{print_err, print_out};
 use clap::Args;
@@ -19,8 +22,27 @@ pub(crate) struct Remote {
     limit: u64,
 }
 
+#[derive(Debug, Args)]
+pub(crate) struct Create {
+    #[command(flatten)]
+    remote: Remote,
+    /// Create nothing after this time, in seconds since 1970, so that running the same command again later is harmless.
+    #[arg(long, value_name = "TIME")]
+    until: Option<u64>,
+    /// A cluster setting for the new chat, as in calls=no. An existing chat keeps its own.
+    #[arg(long = "set", value_name = "KEY=VALUE", value_parser = setting)]
+    settings: Vec<SettingChange>,
+}
+
+fn setting(text: &str) -> Result<SettingChange, String> {
+    let (key, value) = text.split_once('=').ok_or("use KEY=VALUE, as in calls=no")?;
+    let setting = Setting::named(key.trim())?;
+    Ok(SettingChange { key: setting.key.into(), value: Some(setting.parse(value)?) })
+}
+
 enum Attempt {
     Done(&'static str),
+    Failed(&'static str),
     /// Try again, and report this.
     Waiting(String),
 }
@@ -33,6 +55,7 @@ impl Remote {
         loop {
             match runtime.block_on(attempt(&peers)) {
                 Attempt::Done(what) => return Ok(print_out(what)?),
+                Attempt::Failed(reason) => return Err(reason.into()),
                 Attempt::Waiting(reason) if began.elapsed() > Duration::from_secs(self.limit) => {
                     return Err(format!("not done after {} s: {reason}", self.limit).into());
                 }
@@ -47,8 +70,8 @@ impl Remote {
     }
 }
 
-pub(crate) fn create(remote: &Remote) -> Outcome {
-    remote.repeat(async |peers| {
+pub(crate) fn create(options: &Create) -> Outcome {
+    options.remote.repeat(async |peers| {
         let answers = peers.ask_all(Caller::default()).await;
         if newest_member(&answers).is_some() {
             return Attempt::Done("The cluster exists.");
@@ -60,7 +83,12 @@ pub(crate) fn create(remote: &Remote) -> Outcome {
                 &answers,
             ));
         }
-        peers.ask_all(Caller { requests_creation: true, ..Caller::default() }).await;
+        let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+if options.until.is_some_and(|until| now > until) {
+return Attempt::Failed("the time for creating a chat has passed; restore a backup, or run `chatty-server create` for an empty chat");
+}
+let settings = options.settings.clone();
+peers.ask_all(Caller { requests_creation: true, settings, ..Caller::default() }).await;
         Attempt::Waiting("the first server is creating the cluster".into())
     })
 }

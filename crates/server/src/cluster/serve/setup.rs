@@ -9,6 +9,7 @@ use chatty_runtime::system::files::{self, Readable};
 use chatty_runtime::system::random;
 use chatty_services::backup::folder::backups_in;
 use chatty_services::config;
+use chatty_services::control::SettingChange;
 use chatty_services::enrolment::discovery::{Caller, MemberState, Peers, members};
 use chatty_services::enrolment::join_link::JoinLink;
 use chatty_services::lineage::HOW_TO_REPLACE_SECRET;
@@ -56,9 +57,13 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
     let mut is_new =
         folder == Folder::Empty && serve.create != Creation::Never && backups.is_none();
     let mut is_wanted = serve.create == Creation::AtOnce;
+    let mut settings = Vec::new();
     let (mut listener, mut logged) = (None, String::new());
     while !pause::is_requested(home) {
-        is_wanted |= listener.as_ref().is_some_and(EmptyListener::is_creation_requested);
+        if let Some(requested) = listener.as_ref().and_then(EmptyListener::requested_creation) {
+            is_wanted = true;
+            settings = requested;
+        }
         let may_create = is_new && is_first && is_wanted;
         let founder = may_create.then(|| folder_id(home)).transpose()?;
         let answers = runtime.block_on(peers.ask_all(Caller { founder, ..Caller::default() }));
@@ -83,7 +88,7 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
         let reason = match candidate.decide(&answers) {
             // A new container's name can take a while to appear in DNS.
             Decision::Create => match serve.address.resolve() {
-                Ok(_) => return create(serve, home),
+                Ok(_) => return create(serve, home, &settings),
                 Err(error) => format!("CHATTY_ADDRESS: {error}"),
             },
             Decision::Wait(_)
@@ -134,10 +139,10 @@ fn folder_id(home: &Home) -> Outcome<String> {
     Ok(files::read(&file)?)
 }
 
-fn create(serve: &Serve, home: &Home) -> Outcome {
+fn create(serve: &Serve, home: &Home, settings: &[SettingChange]) -> Outcome {
     let Serve { address, options, .. } = serve;
     address.check_free().map_err(|error| format!("CHATTY_ADDRESS: {error}"))?;
-    let settings = serde_json::to_string(&serve.initial_settings)?;
+    let settings = serde_json::to_string(settings)?;
     as_owner_of(&home.dir, || {
         files::write(&home.data().join(super::SETTINGS_FILE), &settings, Readable::ByOwner)
     })?;
