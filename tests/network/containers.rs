@@ -129,6 +129,32 @@ echo '=== result'
 grep -o 'ms of silence' call
 "#;
 
+    const RESTIC: &str = r#"
+cp "$repository/deploy/compose.yaml" "$(command -v restic)" .
+echo CHATTY_ADDRESS=10.0.0.9 >.env
+install --directory --owner 7400 backups
+docker() { podman-compose -p chatty "${@:2}"; }
+inside() { podman exec chatty_chatty_1 "$@"; }
+compose up -d
+eventually is_healthy chatty
+inside chatty --nick ann send lobby kept
+inside chatty-server config set backup.with_keys yes
+inside chatty-server config set backup.folder /backups
+backup_block compose.override.yaml >compose.override.yaml
+eval "$(backup_block container-set-up)"
+eventually has_logged chatty 'has copied the backup'
+inside chatty-server config set backup.offsite yes
+eventually inside chatty health
+compose down -v
+rm backups/*
+echo CHATTY_CREATE=no >>.env
+compose up -d
+eventually has_logged chatty Waiting
+eval "$(backup_block container-restore)"
+echo '=== result'
+inside chatty history lobby | grep -o 'ann: kept'
+"#;
+
     fn with_image(steps: &[&str]) -> String {
         let packages = String::from_utf8(run_script("package", &[]).stdout).expect("UTF-8");
         let image = packages.lines().find(|it| it.contains("-image-")).expect("an image");
@@ -137,6 +163,12 @@ grep -o 'ms of silence' call
             steps,
         ]
         .concat())
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn restic_restores_a_container_without_its_volumes() {
+        assert_eq!(result(&with_image(&[S3, RESTIC])), ["ann: kept"]);
     }
 
     #[test]

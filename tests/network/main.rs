@@ -21,6 +21,16 @@ mod sites;
 mod systemd;
 mod webhooks;
 
+/// Starts an S3 server on the home computer. `backup_block` prints a block of the manual that uses it.
+const S3: &str = r#"
+"$repository/tests/s3.sh" 10.0.0.9 s3 &
+curl -s --noproxy '*' --retry 60 --retry-delay 1 --retry-connrefused -o /dev/null http://10.0.0.9:8333/
+backup_block() {
+  sed -n "/^\`\`\`.*=$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$repository/docs/operate/backups.md" |
+    sed 's|https://s3.example.org|http://10.0.0.9:8333|'
+}
+"#;
+
 /// Simulated machines and an admin workstation. The workstation's commands are collected into
 /// a script first.
 struct Machines {

@@ -12,6 +12,9 @@ page plain '<meta property="og:site_name" content="Site"><meta name="description
 page latin '' $'Gr\xfc\xdfe'
 page sjis '<meta charset="Shift_JIS">' $'\x93\x8c\x8b\x9e'
 page secret '' Secret
+page late "<script>$(printf %700000s)</script>" Late
+printf '<head></head><body>%200000s<title>Body</title>' >www/body
+printf '<title>Zipped</title>%50000000s' | gzip >www/zipped
 printf '<head><title>Huge</title>' >www/huge
 truncate -s 2G www/huge
 cat >endless.py <<'END_OF_FILE'
@@ -31,6 +34,7 @@ http {
   access_log $PWD/access.log;
   server {
     listen 80; root $PWD/www; default_type text/html;
+    location = /zipped { add_header Content-Encoding gzip; }
     location = /latin { charset iso-8859-1; }
     location = /moved { absolute_redirect off; return 302 /plain; }
     location = /loop { return 302 /loop; }
@@ -70,6 +74,7 @@ grown=$(($(peak_kib) - before))
 echo "the peak grew by $grown KiB"
 # nginx logs a request when it ends.
 slow_requests=$(grep -c /slow access.log || true)
+for page in late body zipped; do send cid "http://9.9.9.9/$page" && eventually has $page; done
 eventually grep -q /slow access.log
 echo '=== result'
 previews
@@ -101,6 +106,9 @@ mod long {
             "secret",
             "code`",
             "moved | Site | Plain | a <b> & c",
+            "late | 9.9.9.9 | Late |",
+            "body | 9.9.9.9 | Body |",
+            "zipped | 9.9.9.9 | Zipped |",
             "done before the slow page: 1",
             "under 20 MiB: 1",
             "loop: 6, forbidden: 0",

@@ -8,7 +8,7 @@ mod long {
 
     const INSTALL: &str = r#"
 on() { ssh "root@10.0.0.$1" "${@:2}"; }
-for i in 1 2 3 4 5; do
+for i in $(seq "$MACHINES"); do
   until [[ $(on $i systemctl is-system-running --wait) =~ running|degraded ]]; do sleep 0.2; done
   for n in {1..5}; do echo "10.0.0.$n s$n.example.org"; done >"$work/10.0.0.$i/etc/hosts"
   scp "$deb" install.sh root@10.0.0.$i:/root/
@@ -45,6 +45,22 @@ on 5 chatty history lobby | grep -o 'ann: kept'
 on 5 'chatty verify >&2 && systemctl is-enabled chatty'
 "#;
 
+    const RESTIC: &str = r#"
+on 1 'chatty-server new s1.example.org && chatty --nick ann send lobby kept && chatty --nick ann upload lobby /etc/hosts'
+on 1 'install --directory --owner chatty --mode 700 /var/backups/chatty && chatty-server config set backup.with_keys yes'
+on 1 chatty-server config set backup.folder /var/backups/chatty
+for i in 1 2; do backup_block chatty-restic | on $i install /dev/stdin /usr/local/bin/chatty-restic; done
+on 1 "set -e; $(backup_block set-up)"
+on 1 "timeout 120 sh -c 'until journalctl -u chatty | grep -q has.copied && chatty health; do sleep 1; done'"
+on 1 "$(backup_block prune)"
+on 1 systemctl stop chatty
+echo '10.0.0.2 s1.example.org' >"$work/10.0.0.2/etc/hosts"
+echo '=== result'
+on 2 "$(backup_block drill)" | grep -i 'files\|keys'
+on 2 "$(backup_block restore)" >&2
+on 2 chatty history lobby | grep -o 'ann: kept'
+"#;
+
     /// Writes the first block of a page that contains a text to a file.
     fn write_block(machines: &mut Machines, page: &str, text: &str, file: &str) {
         let blocks =
@@ -55,24 +71,43 @@ on 5 'chatty verify >&2 && systemctl is-enabled chatty'
         );
     }
 
-    #[test]
-    #[ignore = "long"]
-    fn manual_works_from_installing_the_package_to_restoring_a_backup() {
-        let packages = String::from_utf8(run_script("package", &[]).stdout).unwrap();
-        let mut machines = Machines::with(5);
+    fn with_package(count: usize) -> Machines {
+        let packages = String::from_utf8(run_script("package", &[]).stdout).expect("UTF-8");
+        let mut machines = Machines::with(count);
         machines.debian = std::env::var_os("CHATTY_DEBIAN")
             .expect("scripts/release-check systemd sets it")
             .into();
-        machines
-            .types(&format!("deb='{}'", packages.lines().find(|it| it.ends_with(".deb")).unwrap()));
+        machines.types(&format!(
+            "deb='{}'",
+            packages.lines().find(|it| it.ends_with(".deb")).expect("a package")
+        ));
         write_block(&mut machines, "docs/operate/install.md", "apt install", "install.sh");
+        machines.types(INSTALL);
+        machines
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn restic_copies_backups_from_inside_the_sandbox() {
+        let mut machines = with_package(2);
+        machines.types(&format!("repository='{}'{S3}{RESTIC}", repository().display()));
+        assert_eq!(
+            result(&machines.run()),
+            ["Files: 1", "Missing files: 0", "Keys: valid", "ann: kept"]
+        );
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn manual_works_from_installing_the_package_to_restoring_a_backup() {
+        let mut machines = with_package(5);
         write_block(
             &mut machines,
             "docs/operate/something-is-lost.md",
             "--new-keys --from",
             "restore.sh",
         );
-        machines.types(INSTALL);
+
         machines.types_manual();
         machines.types(CHECKS);
         let expected = [
