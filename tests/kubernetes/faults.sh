@@ -22,7 +22,7 @@ enabled: true
 createSeconds: 90
 podLabels: { team: ops, app.kubernetes.io/name: other }
 priorityClassName: chat
-topologySpreadConstraints: [{ maxSkew: 1, topologyKey: zone, whenUnsatisfiable: ScheduleAnyway }]
+topologySpreadConstraints: [{ maxSkew: 1, topologyKey: zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: { matchLabels: { team: ops } } }]
 podSecurityContext: { runAsNonRoot: true, runAsUser: 9000, fsGroup: 9000, seccompProfile: { type: RuntimeDefault } }
 TEXT
 kubectl create priorityclass chat --value 5 >/dev/null
