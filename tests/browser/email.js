@@ -100,6 +100,9 @@ async function join_by_email() {
   await ann.fill("Email addresses, separated by commas", "bob");
   await ann.click("Send by email");
   await ann.find("dialog [role=alert]");
+  await ann.fill("Email addresses, separated by commas", "refused@example.org");
+  await ann.click("Send by email");
+  await ann.find("dialog [role=alert]", /refused@example.org/);
   await ann.fill("Email addresses, separated by commas", ADDRESS);
   await ann.click("Send by email");
   await ann.find("[role=status]", "1 invitation is on its way.");

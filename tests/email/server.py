@@ -8,7 +8,7 @@ becomes `FOLDER/N.eml`, from 1, and then `FOLDER/N.json` with `to`, `headers`, `
     chatty-server email setup --host localhost:PORT --from chat@example.org \\
         --user chatty --password-file FOLDER/password --ca-file FOLDER/ca.pem
 
-With `none`, it has neither TLS nor a login. It refuses recipients that start with `refused`. While `FOLDER/stall`
+With `none`, it has neither TLS nor a login. It refuses recipients that start with `refused` or `remote`. While `FOLDER/stall`
 exists, it stores emails but doesn't confirm them. While `FOLDER/quota` exists, it refuses all emails, and adds a line to that file.
 Each login adds a line to `FOLDER/logins`. With `tls`, its certificate is the self-signed `ca.pem` itself.
 """
@@ -58,6 +58,8 @@ def authenticate(server, session, envelope, mechanism, given):
 
 class Handler:
     async def handle_RCPT(self, server, session, envelope, address, options):
+        if address.startswith("remote"):
+            return "554 5.7.1 Relay access denied"
         if address.startswith("refused"):
             return "550 5.1.1 No such user"
         envelope.rcpt_tos.append(address)

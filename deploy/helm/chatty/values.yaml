@@ -6,7 +6,7 @@ enabled: true
 host: ""
 # Browsers fail over to each server's own name: its pod's name in this domain. The default is `host`.
 serverDomain: ""
-# Three servers survive the loss of one, and five the loss of two.
+# Three servers survive the loss of one, and five the loss of two. The chart allows up to nine.
 replicas: 3
 # Whether the installation creates an empty chat. Turn it off to restore a backup instead.
 create: true

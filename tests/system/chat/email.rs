@@ -193,6 +193,11 @@ async fn user_confirms_an_address_unsubscribes_and_resets_their_password() {
         assert_eq!(status, 200, "{report}");
         if report.contains("email_rejected") { Ok(()) } else { Err(report) }
     });
+    ann.set_email(Some("remote@example.org"), Secret::new(PASSWORD), "").await.unwrap();
+    eventually("a refusal to relay is not blamed on the address", LONG, || {
+        let (_, report) = http_get(cluster.base_port(), "/health", &[])?;
+        if report.contains("email_rejected") { Err(report) } else { Ok(()) }
+    });
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]

@@ -104,3 +104,30 @@ fn backup_command_that_fails_or_hangs_is_reported_and_delays_no_message() {
     wait_for_drill(&cluster, &copy, "Messages: 1\n");
     assert!(!String::from_utf8_lossy(&fs::read(&copy).unwrap()).contains("timeout_seconds"));
 }
+
+#[test]
+fn damaged_backup_is_replaced() {
+    let (cluster, folder) = with_folder();
+    run(&cluster, &["config", "set", "backup.folder", &folder]).unwrap();
+    cluster
+        .wait_for_log("s1", "the backup", |line| line.contains("saved ") && line.contains(&folder));
+    for entry in fs::read_dir(&folder).unwrap() {
+        fs::write(entry.unwrap().path(), "damaged").unwrap();
+    }
+    // Any change of the schedule has the folder checked at once.
+    run(&cluster, &["config", "set", "backup.keep", "3"]).unwrap();
+    wait_for_drill(&cluster, &folder, "Messages: 1\n");
+}
+
+#[test]
+fn joining_after_a_theft_keeps_the_backup_command() {
+    let cluster = TestCluster::up(2);
+    let other = cluster.server("s2");
+    let text = fs::read_to_string(other.config()).unwrap();
+    fs::write(other.config(), text + "\n[backup]\ncommand = ['copy-it']\n").unwrap();
+    cluster.ok(&["stop", "s2"]);
+    run(&cluster, &["recover", "--new-keys"]).unwrap();
+    system::succeed(&mut other.command(&["join", run(&cluster, &["invite"]).unwrap().trim()]))
+        .unwrap();
+    assert!(fs::read_to_string(other.config()).unwrap().contains("copy-it"));
+}

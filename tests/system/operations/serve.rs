@@ -509,3 +509,16 @@ mod long {
         servers.assert_one_cluster(&["first"]);
     }
 }
+
+#[test]
+fn restore_of_another_servers_backup_takes_the_address_of_the_waiting_one() {
+    let mut servers = Servers::up();
+    let backup = servers.test.folder().join("backup").display().to_string();
+    servers.run(3, &["backup", "--with-keys", "--out", &backup]).unwrap();
+    (1..=3).for_each(|n| servers.lose(n));
+    servers.start(1, &[("CHATTY_CREATE", "no")]);
+    servers.wait_for_log(1, "Waiting");
+    let mut restore = servers.command(1, &[], &["recover", "--from", &backup]);
+    chatty_tests::system::succeed(restore.env_remove("CHATTY_ADDRESS")).unwrap();
+    assert_eq!(servers.user(1).history("lobby"), ["first"]);
+}

@@ -3,12 +3,15 @@
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
+use std::path::PathBuf;
 
 use chatty_core::types::file::format_size;
 use chatty_core::types::strings::calendar::utc_minute;
 use chatty_net::Authority;
 use chatty_services::backup;
 use chatty_services::system::console::print_out;
+use tokio::runtime::{Builder, Runtime};
+use tokio::signal::unix::{SignalKind, signal};
 
 use super::Outcome;
 use super::backup_choice::ChosenBackup;
@@ -25,8 +28,9 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
     let home = Home::choose(dir)?;
     let folder = builder
         .tempdir()
-        .or_else(|_| builder.tempdir_in(&home.dir))
+        .or_else(|error| builder.tempdir_in(&home.dir).or(Err(error)))
         .map_err(|error| format!("{error}; set TMPDIR to a writable folder"))?;
+    let _cleaner = delete_on_signal(folder.path().to_owned())?;
     let chosen = ChosenBackup::find(from, recover.site, folder.path())?;
     let volume = rustix::fs::statvfs(folder.path())?;
     let needed = chosen.summary.bytes.saturating_mul(2).saturating_add(RESERVE_BYTES);
@@ -73,4 +77,20 @@ fn check_keys(chosen: &ChosenBackup) -> Outcome<&'static str> {
         return Err("the backup has the keys of another cluster".into());
     }
     Ok("valid")
+}
+
+/// An interrupted drill must not leave a copy of all messages behind.
+fn delete_on_signal(folder: PathBuf) -> Outcome<Runtime> {
+    let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
+    for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
+        let mut signals = runtime.block_on(async { signal(kind) })?;
+        let folder = folder.clone();
+        runtime.spawn(async move {
+            if signals.recv().await.is_some() {
+                _ = std::fs::remove_dir_all(folder);
+                std::process::exit(128 + kind.as_raw_value());
+            }
+        });
+    }
+    Ok(runtime)
 }

@@ -25,6 +25,8 @@ use super::{Address, Outcome};
 pub(super) const HTTPS_PORT: u16 = 443;
 /// The copy of the root certificate for the ACME directory, beside `server.toml`.
 const ACME_AUTHORITY: &str = "acme-authority.pem";
+/// The keys and sections that describe a machine, whichever cluster it is in.
+const MACHINE_KEYS: [&str; 5] = ["backup", "log", "memory", "monitoring", "search"];
 
 /// The configuration of a folder's previous server, whose data may be gone.
 pub(super) struct OldConfig {
@@ -75,6 +77,9 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str, old: Option<&OldCon
         &sections(grant.settings.clone(), grant.view.roster.public_name.as_ref(), &address),
     );
     check_config(home, &identity.slot, &address, &text)?;
+    let text = with_machine_keys(home, &text)
+        .filter(|merged| check_config(home, &identity.slot, &address, merged).is_ok())
+        .unwrap_or(text);
     as_owner_of(&home.dir, || {
         let data = DataDir::reassign(&home.data(), &identity)?;
         let contents = [
@@ -98,6 +103,17 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str, old: Option<&OldCon
         }
         write_config(home, &grant.settings, &text)
     })
+}
+
+/// Adds what the folder's previous configuration says about this machine, if it says anything.
+fn with_machine_keys(home: &Home, text: &str) -> Option<String> {
+    let mut old: toml::Table = files::read(&home.config_file()).ok()?.parse().ok()?;
+    old.retain(|key, value| {
+        MACHINE_KEYS.contains(&key) && value.as_table().is_none_or(|section| !section.is_empty())
+    });
+    let mut new: toml::Table = text.parse().ok().filter(|_| !old.is_empty())?;
+    new.extend(old);
+    Some(new.to_string())
 }
 
 /// The keys of `server.toml` that differ from the defaults.

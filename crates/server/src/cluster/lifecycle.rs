@@ -72,7 +72,8 @@ pub(crate) fn start(file: &Path) -> Outcome {
 
 /// Drains and starts the server, and waits until the next one can be restarted.
 pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome {
-    let (home, config) = (Home::of(file)?.ok_or(NOT_OURS)?, check::check(file)?.0);
+    let config = check::check(file)?.0;
+    let home = Home::of(file)?.ok_or(NOT_OURS)?;
     let name = &config.name;
     let members = roster_file::read(&config.data)?.map(|it| Members::of(name.clone(), &it.view));
     // A site without a vote endangers no majority, and its link may be down without its knowing yet.
@@ -120,7 +121,14 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
             if links.is_away {
                 print_err(format!("{name} has no link to the main site, and goes on without it."));
             }
-            return Ok(print_out(format!("{name} has restarted. It is safe to go on."))?);
+            let advice = match missing_before.is_empty() {
+                true => "It is safe to go on.".to_owned(),
+                false => format!(
+                    "It had no link to {}, so check `chatty health` before you go on.",
+                    list(&missing_before)
+                ),
+            };
+            return Ok(print_out(format!("{name} has restarted. {advice}"))?);
         }
         if began.elapsed() > limit.max(main_site_limit * 2) {
             let awaited = match links.missing.is_empty() {

@@ -9,6 +9,7 @@ use chatty_runtime::system::files;
 use chatty_services::config::{self, Config, Https};
 use chatty_services::control::{self, ControlError, RosterCommand};
 use chatty_services::identity::{authority, owner_link};
+use chatty_services::local_state::FormerServers;
 use chatty_services::system::console::{print_err, print_out};
 use chatty_services::system::hosts::is_public_host;
 use rustls::pki_types::CertificateDer;
@@ -39,8 +40,14 @@ pub(super) fn print_web_advice(config: &Config) -> Outcome {
     let view = roster_file::read(&config.data)?.map(|it| it.view);
     let public = view.as_ref().and_then(|it| it.roster.public_name.clone());
     if let Some(site) = view.and_then(|it| it.site_name(it.roster.named(name)?.disk)) {
+        let origin = match config.web.listen.first().filter(|_| config.web.https.is_some()) {
+            Some(listener) if listener.port() != super::install::HTTPS_PORT => {
+                format!("https://{host}:{}", listener.port())
+            }
+            _ => host.clone(),
+        };
         print_err(format!(
-            "Users at {site} open the web app at {host}. Their terminals use {}",
+            "Users at {site} open the web app at {origin}. Their terminals use {}",
             url(config)?
         ));
     } else if let Some(public) = &public {
@@ -96,6 +103,7 @@ pub(crate) fn remove(running: &[Config], name: &Slot) -> Outcome {
     let executor = executor.ok_or("no server is running here")?;
     let listed = executor.servers.iter().find(|it| it.name == *name).filter(|_| leaver.is_none());
     let remote = listed.and_then(|it| it.addr.parse::<Address>().ok()).filter(Address::answers);
+    let has_old_keys = FormerServers::read(&executor.data).with_old_keys.contains_key(name);
     let done = match execute(executor, RosterCommand::Remove { name: name.clone() }) {
         // A server that removes itself may exit before it replies.
         Err(_) if executor.name == *name && has_left(executor) => {
@@ -112,7 +120,7 @@ pub(crate) fn remove(running: &[Config], name: &Slot) -> Outcome {
             ),
             false => format!("{name} stops once a majority of the others have confirmed this."),
         });
-    } else {
+    } else if !has_old_keys {
         print_err(describe_departure(name, remote));
     }
     Ok(print_out(done)?)

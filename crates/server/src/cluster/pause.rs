@@ -3,6 +3,7 @@
 
 use std::fs::{self, File};
 use std::io;
+use std::io::Write as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -10,10 +11,11 @@ use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, FileError, Readable};
 use rustix::io::{FdFlags, fcntl_setfd};
 
+use super::Address;
 use super::Outcome;
 use super::home::Home;
 
-/// Locked for as long as `serve` runs.
+/// Locked for as long as `serve` runs. It contains the address that `serve` was given.
 const SERVE_FILE: &str = "serve.lock";
 /// It exists if `serve` has to start over, and is locked until it may.
 const PAUSE_FILE: &str = "pause.lock";
@@ -26,11 +28,27 @@ pub(super) fn is_served(dir: &Path) -> bool {
     File::open(dir.join(SERVE_FILE)).is_ok_and(|file| file.try_lock_shared().is_err())
 }
 
+pub(super) fn served_address(home: &Home) -> Option<Address> {
+    fs::read_to_string(home.dir.join(SERVE_FILE)).ok().filter(|_| home.is_served)?.parse().ok()
+}
+
 /// Marks the folder as served until this process ends, even if it executes itself again.
-pub(super) fn claim(home: &Home) -> Outcome {
+pub(super) fn claim(home: &Home, address: &Address) -> Outcome {
     files::create_folder(&home.dir, Readable::ByOwner)?;
-    let file = as_owner_of(&home.dir, || File::create(home.dir.join(SERVE_FILE))).map_err(|error| { let folder = home.dir.display(); format!("cannot write to {folder}: {error}; give it to this user with `chown -R {} {folder}`", rustix::process::geteuid().as_raw()) })?;
+    let file = as_owner_of(&home.dir, || {
+        File::options().create(true).append(true).open(home.dir.join(SERVE_FILE))
+    })
+    .map_err(|error| {
+        let folder = home.dir.display();
+        format!(
+            "cannot write to {folder}: {error}; give it to this user with `chown -R {} {folder}`",
+            rustix::process::geteuid().as_raw()
+        )
+    })?;
     if lock_within(&file, CLAIM_LIMIT) {
+        file.set_len(0)?;
+        // A server with a full disk must still start.
+        _ = write!(&file, "{address}");
         fcntl_setfd(&file, FdFlags::empty())?;
         std::mem::forget(file);
     }

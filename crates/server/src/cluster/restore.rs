@@ -184,6 +184,23 @@ fn server_here(chosen: &ChosenBackup, name: Option<Slot>) -> Outcome<Option<&Ser
     Ok(named(source).inspect(|ServerAddr { addr, .. }| print_err(format!("warning: {addr} is not an address of this machine. Unless a router forwards it, run `chatty-server set-address {source} HOST` afterwards."))))
 }
 
+/// Keeps a server from taking the web port and the web address of the one whose backup it restores.
+fn adapt_web(web: &mut toml::Table, source: &Address, own: &Address) {
+    web.remove("direct_address");
+    let listeners = match web.get_mut("listen") {
+        Some(toml::Value::Array(list)) => &mut list[..],
+        Some(single) => std::slice::from_mut(single),
+        None => return,
+    };
+    for listener in listeners {
+        if let Some(host) =
+            listener.as_str().and_then(|text| text.strip_suffix(&format!(":{}", source.port)))
+        {
+            *listener = format!("{host}:{}", own.port).into();
+        }
+    }
+}
+
 impl NewServer {
     /// The server that was backed up, except where the arguments differ.
     fn of(chosen: &ChosenBackup, recover: &Recover, home: &Home) -> Outcome<Self> {
@@ -193,7 +210,7 @@ impl NewServer {
         let setup = summary.setup.as_ref();
         // In a container, the backup may be another server's.
         let variable = |name| std::env::var(name).ok().filter(|_| home.is_served);
-        let given = recover.address.clone().or_else(|| variable("CHATTY_ADDRESS")?.parse().ok());
+        let given = recover.address.clone().or_else(|| super::pause::served_address(home));
         let name = name.or_else(|| server_name(unquote(&variable("CHATTY_NAME")?)).ok());
         let listed = match &given {
             Some(given) => setup.and_then(|setup| {
@@ -217,6 +234,15 @@ impl NewServer {
             .or(options.public)
             .or_else(|| setup?.view.as_ref()?.roster.public_name.clone());
         let mut settings = setup.map(|it| it.settings.clone()).unwrap_or_default();
+        let source = setup.and_then(|setup| {
+            setup.servers.iter().find(|server| server.name == summary.source.slot)
+        });
+        if let Some(source) = source.and_then(|server| server.addr.parse::<Address>().ok())
+            && listed.is_some()
+            && source != address
+        {
+            adapt_web(&mut settings.own_web, &source, &address);
+        }
         if options.hosting().is_some() || settings.web_port.is_none() && settings.own_web.is_empty()
         {
             settings.replace_hosting(options.settings(&address)?);

@@ -90,7 +90,8 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
             last.reverse();
             return Err(format!("{name} did not start:\n  {}", last.join("\n  ")).into());
         }
-        if began.elapsed() > START_LIMIT {
+        if began.elapsed() > START_LIMIT || (home.is_served && !super::pause::is_served(&home.dir))
+        {
             return Err(format!("{name} did not start; see {where_to_look}").into());
         }
         std::thread::sleep(Duration::from_millis(20));

@@ -23,6 +23,16 @@ pub(super) struct OneServer {
 impl OneServer {
     /// Its configuration file.
     pub(super) fn config(self) -> Outcome<PathBuf> {
+        if let Some(dir) = self.dir.as_ref().filter(|_| self.config.is_none())
+            && let [first, _, ..] = &home::configs_in(dir)[..]
+        {
+            return Err(format!(
+                "{} has several servers; choose one, as in --config {}",
+                dir.display(),
+                first.display()
+            )
+            .into());
+        }
         if let Some(file) = self.config.or(self.dir.map(|dir| dir.join("server.toml"))) {
             return Ok(file);
         }

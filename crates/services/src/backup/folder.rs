@@ -58,12 +58,17 @@ pub fn histories(backups: &[FoundBackup]) -> Vec<Vec<&FoundBackup>> {
             backup.coverage.is_some_and(|coverage| coverage.is_cut_off && coverage.events < events)
         });
     }
-    histories.retain(|history| {
-        let mut recoveries =
-            backups.iter().filter_map(|other| other.lineage.since(&history[0].lineage).first());
-        !recoveries.any(|recovery| recovery.from_ms >= history[0].taken_ms)
-    });
+    histories.retain(|history| !backups.iter().any(|other| supersedes(other, history[0])));
     histories
+}
+
+/// Whether one backup shows that the history with this last backup has ended.
+fn supersedes(later: &FoundBackup, last: &FoundBackup) -> bool {
+    later.lineage.since(&last.lineage).first().is_some_and(|recovery| {
+        // After a theft, the other servers go on with the old keys until they join.
+        let is_after_theft = recovery.has_new_keys && recovery.from_ms == recovery.at_ms;
+        recovery.from_ms >= last.taken_ms || (is_after_theft && later.taken_ms > last.taken_ms)
+    })
 }
 
 fn read_head(file: PathBuf) -> Option<FoundBackup> {
@@ -118,6 +123,15 @@ mod tests {
 
     fn best(backups: &[FoundBackup]) -> Vec<u64> {
         histories(backups).iter().map(|history| history[0].taken_ms).collect()
+    }
+
+    #[test]
+    fn server_that_joins_late_after_a_theft_leaves_no_second_history() {
+        for (from_ms, expected) in [(10, 1), (5, 2)] {
+            let mut new = backup(30, &[]);
+            new.lineage.add(Recovery { id: 1, at_ms: 10, from_ms, has_new_keys: true });
+            assert_eq!(histories(&[new, backup(20, &[])]).len(), expected);
+        }
     }
 
     #[test]

@@ -126,6 +126,7 @@ impl Running {
     fn start(command: &BackupCommand, backup: &Path, interval: Duration) -> io::Result<Self> {
         let (program, arguments) =
             command.words.split_first().ok_or(io::ErrorKind::InvalidInput)?;
+        super::verify(backup).map_err(io::Error::other)?;
         let input = File::open(backup)?;
         let length = input.metadata()?.len();
         let (mut errors, error_writer) = io::pipe()?;

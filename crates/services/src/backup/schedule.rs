@@ -21,6 +21,7 @@ use tokio::time::timeout;
 use super::folder::backups_in;
 use super::series::{PARTIAL_MAX, Saved, Series};
 use super::setup::Coverage;
+use super::verify;
 use super::{BackupError, Destination, Source, backup};
 use crate::config::Config;
 use crate::identity::new_keys;
@@ -153,21 +154,38 @@ impl Schedule {
         status: &watch::Sender<BackupStatus>,
     ) -> Result<(), BackupError> {
         let orphans = self.series.orphans(&self.servers)?;
-        let saved = if self.is_due(inbox, !orphans.is_empty())? {
+        let verified = status.borrow().last_complete.clone();
+        let is_intact = |saved: &Saved| {
+            Some(saved) == verified.as_ref()
+                || verify(&saved.file).inspect_err(|error| tracing::error!("{error}")).is_ok()
+        };
+        let is_damaged = self.latest_complete()?.is_some_and(|latest| !is_intact(&latest));
+        let saved = if is_damaged || self.is_due(inbox, !orphans.is_empty())? {
             self.save(config, inbox)
         } else {
             Ok(())
         };
+        let last_complete = self.latest_complete()?.filter(is_intact);
         let own = self.series.own()?;
         status.send_modify(|status| {
             status.orphans = orphans;
             status.lacks_files = own.first().is_some_and(|newest| newest.is_partial);
-            let complete = own
-                .into_iter()
-                .filter(|saved| !saved.is_partial && saved.has_keys == self.with_keys);
-            status.last_complete = complete.max_by_key(|saved| saved.modified_ms);
+            status.last_complete = last_complete;
         });
         saved
+    }
+
+    fn latest_complete(&self) -> Result<Option<Saved>, FileError> {
+        let now_ms = unix_ms(SystemTime::now());
+        let mut own = self.series.own()?;
+        own.retain(|saved| !saved.is_partial && saved.has_keys == self.with_keys);
+        // The clock may have been ahead when an older one was saved.
+        Ok(own.into_iter().max_by_key(|saved| {
+            (
+                Duration::from_millis(now_ms.abs_diff(saved.modified_ms)) < self.interval,
+                saved.modified_ms,
+            )
+        }))
     }
 
     fn is_due(&self, inbox: &InboxSender, has_orphans: bool) -> Result<bool, FileError> {

@@ -38,6 +38,15 @@ const CHECK_LIMIT: Duration = Duration::from_secs(5);
 /// The enhanced status codes that concern the account at any step: Gmail's and Microsoft's daily limits, and Microsoft's
 /// refusals of a sender.
 const ACCOUNT_CODES: [&str; 6] = ["5.4.5 ", "5.1.90 ", "5.1.8 ", "5.2.252 ", "5.7.57 ", "5.7.60 "];
+/// Words in a refusal that blames the setup. It may still concern only some recipients, so the other emails go on.
+const SETUP_SIGNS: [&str; 6] = [
+    "sender address",
+    "relay access",
+    "relaying",
+    "unable to relay",
+    "client host",
+    "not verified",
+];
 const TLS_PORT: u16 = 465;
 
 #[derive(Debug, thiserror::Error)]
@@ -118,7 +127,12 @@ impl SmtpError {
                 EmailOutcome::AccountRefused
             }
             Self::Recipient(error) | Self::Content(error) if error.is_permanent() => {
-                EmailOutcome::Rejected
+                let reply = error.to_string().to_lowercase();
+                if SETUP_SIGNS.iter().any(|sign| reply.contains(sign)) {
+                    EmailOutcome::Failed
+                } else {
+                    EmailOutcome::Rejected
+                }
             }
             Self::Unwritable(_) => EmailOutcome::Rejected,
             _ => EmailOutcome::Failed,
@@ -198,7 +212,11 @@ impl Smtp {
         }
         let login = match (values.get(EMAIL_USER), values.get(EMAIL_PASSWORD)) {
             (None, _) => None,
-            _ if security == Security::None => return Err(Settings("a login needs encryption")),
+            _ if security == Security::None => {
+                return Err(Settings(
+                    "a login needs encryption, so change --security or leave out --user",
+                ));
+            }
             (Some(user), stored) => {
                 let password = stored.and_then(|it| EMAIL_PASSWORD.decrypt(key, it));
                 let password = password.ok_or(Settings(
@@ -262,7 +280,13 @@ impl Smtp {
         })
         .await?;
         let reply = timeout(CONFIRMATION_LIMIT, connection.message(&message.formatted())).await;
-        reply.or(Err(SmtpError::Unconfirmed))?.map(drop).map_err(SmtpError::Content)
+        reply.or(Err(SmtpError::Unconfirmed))?.map(drop).map_err(|error| {
+            if error.status().is_some() {
+                SmtpError::Content(error)
+            } else {
+                SmtpError::of_connection(error)
+            }
+        })
     }
 
     async fn log_in(&self) -> Result<AsyncSmtpConnection, SmtpError> {

@@ -142,7 +142,7 @@ codes! {
     /// Scheduled backups leave the keys out, because those were replaced.
     /// - What to do: End the stolen machine's access to the backups, and set `backup.with_keys` again.
     BackupKeysWithheld = "backup_keys_withheld",
-    /// `backup.offsite` is on, and no linked server has made an [off-site copy](../operate/backups.md#off-site-copies) within two intervals.
+    /// `backup.offsite` is on, and no linked server has made an [off-site copy](../operate/backups.md#the-backup-command) within two intervals.
     /// - Reported after: 5 s
     /// - What to do: Set `[backup] command`, and read that server's log.
     OffsiteOverdue = "offsite_overdue",

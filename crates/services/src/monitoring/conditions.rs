@@ -162,6 +162,12 @@ impl Search<'_> {
                 "Run `chatty-server start` on {name}, or check its log and its network.{lost} If it is permanently gone, \
                  run {first}`chatty-server remove {name}`."
             );
+            let caveat = if server.has_quorum {
+                ""
+            } else {
+                " Replacing and removing need a majority; without one, use `chatty-server recover`."
+            };
+            let action = action + caveat;
             let summary = format!("{name} is unreachable from {me}.");
             self.add(Code::ServerUnreachable, summary, action).about(name).grace = RESTART_GRACE;
         }
@@ -447,7 +453,7 @@ impl Search<'_> {
         let (server, me) = (self.server, self.me);
         if host.peer_problem == Some(PeerProblem::SecondCluster) {
             let action = format!(
-                "The log of {me} names it. Keep one cluster, export what you need from the other, and give its servers empty folders."
+                "The log of {me} names it. If you have replaced the keys, run `chatty-server join` on the servers with the old ones. Otherwise keep one cluster, export what you need from the other, and give its servers empty folders."
             );
             self.add(
                 Code::SecondCluster,

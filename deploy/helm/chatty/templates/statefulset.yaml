@@ -2,6 +2,9 @@
 {{- if and (eq $udp.type "LoadBalancer") (not $udp.domain) }}
 {{- fail "udp.domain is required with udp.type=LoadBalancer" }}
 {{- end }}
+{{- if hasKey .Values.env "CHATTY_SECRET" }}
+{{- fail "the Jobs would lack env.CHATTY_SECRET; put it into a Secret, and name that in existingSecret" }}
+{{- end }}
 {{- $template := include "chatty.serverPod" . }}
 {{- $hash := $template | fromYaml | toJson | sha256sum | trunc 16 }}
 {{- include "chatty.checkRollout" (list . $hash) -}}

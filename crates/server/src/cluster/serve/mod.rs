@@ -116,7 +116,7 @@ pub(crate) fn run(serve: Serve) -> Outcome {
     let peers = serve.peers()?;
     let is_first_stage = std::env::var_os(CONTINUED).is_none();
     if is_first_stage {
-        pause::claim(&home).map_err(|error| format!("CHATTY_DIR: {error}"))?;
+        pause::claim(&home, &serve.address).map_err(|error| format!("CHATTY_DIR: {error}"))?;
         make_private(&home);
     }
     // Otherwise `remove` would not last.

@@ -7,6 +7,8 @@ impl Search<'_> {
     pub(super) fn backups(&mut self, host: &Host) {
         let me = self.me;
         let status = &host.backups;
+        // Reports about the same server are merged.
+        let first = self.server.peers.iter().map(|peer| &peer.name).fold(me, Ord::min);
         if status.is_overdue {
             let action = "Its log has the reason. Check that the folder in `backup.folder` exists there, is writable and has space.";
             self.add(
@@ -33,12 +35,13 @@ impl Search<'_> {
         if !status.orphans.is_empty() {
             let names =
                 Vec::from_iter(status.orphans.iter().map(|prefix| format!("{prefix}*"))).join(", ");
-            let action = "They are from a former server, from before a recovery, or from a restored copy. Stop any such copy, and delete them when you no longer need them.";
+            let action = "They are from a former server, from before a recovery, or from a restored copy. Stop any such copy. Once there are no problems, delete those that you no longer need.";
             self.add(
                 Code::BackupsNotRotated,
-                format!("Nobody rotates these backups in the folder of {me}: {names}"),
+                format!("Nobody rotates these backups in the `backup.folder` of {me}: {names}"),
                 action,
-            );
+            )
+            .about(first);
         }
         if host.lacks_backup_folder && self.server.peers.is_empty() {
             let action = "Run `chatty-server config set backup.folder FOLDER`, or add a server.";
@@ -52,7 +55,7 @@ impl Search<'_> {
         if self.server.may_be_away {
             return;
         }
-        let first = self.server.peers.iter().map(|peer| &peer.name).fold(me, Ord::min);
+
         if host.lacks_offsite_copy {
             let action = if host.lacks_backup_folder {
                 "Run `chatty-server config set backup.folder FOLDER`. Only scheduled backups are copied."
