@@ -699,6 +699,8 @@ sends_missed: boolean,
 includes_text: boolean,
 /** The language of the emails, such as `de`. It may be empty. */
 language: string,
+/** The addresses to which the user's invitations or confirmations could not be sent. */
+refused?: Array<string>,
 };
 
 export type EntryId = number;

@@ -24,6 +24,7 @@ pub mod init;
 pub mod identity;
 pub mod control;
 pub mod backup;
+mod backup_status;
 pub mod runtime;
 #[doc(hidden)]
 pub mod enrolment;

@@ -27,6 +27,13 @@ pub struct Recovery {
     pub has_new_keys: bool,
 }
 
+impl Recovery {
+    /// Whether a server of the chat itself got new keys. A restore, in contrast, may be only practice.
+    pub(crate) const fn is_after_theft(&self) -> bool {
+        self.has_new_keys && self.from_ms == self.at_ms
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct SecretHash {
     salt: u64,

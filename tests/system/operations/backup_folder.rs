@@ -131,3 +131,42 @@ fn joining_after_a_theft_keeps_the_backup_command() {
         .unwrap();
     assert!(fs::read_to_string(other.config()).unwrap().contains("copy-it"));
 }
+
+#[test]
+fn backup_of_a_server_that_was_cut_off_is_taken_again() {
+    let cluster = TestCluster::up(2);
+    let folder = cluster.folder().join("backups").display().to_string();
+    fs::create_dir(&folder).unwrap();
+    cluster.ok(&["kill", "s2"]);
+    wait_for_health(&cluster, 503, "no_quorum");
+    run(&cluster, &["config", "set", "backup.folder", &folder]).unwrap();
+    wait_for_drill(&cluster, &folder, "from s1");
+    cluster.ok(&["start", "s2"]);
+    cluster.wait_converged();
+    run(&cluster, &["config", "set", "backup.keep", "3"]).unwrap();
+    eventually("s1 saves again", LONG, || {
+        let log = cluster.log_of("s1");
+        (log.matches(&format!(" in {folder}")).count() == 2).then_some(()).ok_or(log)
+    });
+}
+
+#[test]
+fn server_with_replaced_keys_takes_no_backup() {
+    let cluster = TestCluster::up(2);
+    let folder = cluster.folder().join("backups").display().to_string();
+    fs::create_dir(&folder).unwrap();
+    run(&cluster, &["config", "set", "backup.folder", &folder]).unwrap();
+    cluster.wait_converged();
+    cluster.ok(&["stop", "s2"]);
+    cluster.ok(&["stop", "s1"]);
+    fs::remove_dir_all(&folder).unwrap();
+    fs::create_dir(&folder).unwrap();
+    run(&cluster, &["recover", "--new-keys"]).unwrap();
+    wait_for_drill(&cluster, &folder, "from s1");
+    system::succeed(&mut cluster.server("s2").command(&["start"])).unwrap();
+    eventually("s2 notices", LONG, || {
+        let (_, body) = http_get(cluster.base_port() + 1, "/health", &[])?;
+        body.contains("old_keys").then_some(()).ok_or(body)
+    });
+    assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
+}

@@ -86,7 +86,7 @@ impl ChosenBackup {
             if let Some(recovery) =
                 other.lineage.since(&setup.lineage).iter().find(|recovery| recovery.has_new_keys)
             {
-                return Err(format!("the keys in this backup were replaced on {}, as {} shows; add --new-keys. If that was only practice, move its backups away", utc_minute(recovery.at_ms), other.file.display()).into());
+                return Err(format!("the keys in this backup were replaced on {}, as {} shows; use a newer backup, or restore the main site with --new-keys. If that was only practice, move its backups away", utc_minute(recovery.at_ms), other.file.file_name().unwrap_or_default().display()).into());
             }
         }
         Ok(())

@@ -42,6 +42,8 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
         .into());
     }
     let keys = check_keys(&chosen)?;
+    let restored_site =
+        chosen.summary.setup.as_ref().and_then(|setup| setup.site_of(chosen.summary.source.server));
     let unavailable = chosen.unavailable_files().unwrap_or(0);
     let restored = chosen.restore(folder.path())?;
     let (read, messages) = backup::read_back(folder.path(), &restored)?;
@@ -63,6 +65,9 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
     }
     if read.missing_files > unavailable {
         return Err("a restore would lack files; put the other servers' backups in the same folder, or take a new one".into());
+    }
+    if read.missing_files > 0 && restored_site.is_some() && !recover.site {
+        return Err("this backup is from a site, which has only the files that were opened there; use one of the main site, or add --site".into());
     }
     Ok(print_out("The backup can be restored. Nothing was changed.")?)
 }

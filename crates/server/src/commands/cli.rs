@@ -180,7 +180,7 @@ enum Command {
     },
     /// Go on after a majority of the servers is permanently lost, with --from if all are, or with --new-keys after a theft.
     ///
-    /// Start all surviving servers, and run it on one of them. It is refused while a majority is running and healthy;
+    /// Start all surviving servers, and run it on one of them. Without --new-keys, it is refused while a majority is running and healthy;
     /// use `remove` then.
     Recover {
         #[command(flatten)]

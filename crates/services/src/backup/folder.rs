@@ -66,12 +66,13 @@ pub fn histories(backups: &[FoundBackup]) -> Vec<Vec<&FoundBackup>> {
 fn supersedes(later: &FoundBackup, last: &FoundBackup) -> bool {
     later.lineage.since(&last.lineage).first().is_some_and(|recovery| {
         // After a theft, the other servers go on with the old keys until they join.
-        let is_after_theft = recovery.has_new_keys && recovery.from_ms == recovery.at_ms;
-        recovery.from_ms >= last.taken_ms || (is_after_theft && later.taken_ms > last.taken_ms)
+
+        recovery.from_ms >= last.taken_ms
+            || (recovery.is_after_theft() && later.taken_ms > last.taken_ms)
     })
 }
 
-fn read_head(file: PathBuf) -> Option<FoundBackup> {
+pub(super) fn read_head(file: PathBuf) -> Option<FoundBackup> {
     let (mut opened, mut magic) = (File::open(&file).ok()?, [0; MAGIC.len()]);
     opened
         .read_exact(&mut magic)

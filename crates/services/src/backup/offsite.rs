@@ -13,7 +13,8 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::schedule::{BackupStatus, POLL_INTERVAL, RETRY_INTERVAL};
+use super::schedule::{POLL_INTERVAL, RETRY_INTERVAL};
+use crate::backup_status::BackupStatus;
 use crate::config::{BackupCommand, Config};
 
 const STATE_FILE: &str = "offsite-copy.json";
@@ -77,7 +78,7 @@ pub(crate) async fn run(config: Config, status: watch::Sender<BackupStatus>) {
         };
         let job = Job {
             file: saved.file,
-            saved_ms: saved.modified_ms,
+            saved_ms: saved.taken_ms,
             command_hash: blake3::hash(command.words.join("\0").as_bytes()).to_string(),
         };
         if copied.as_ref() == Some(&job) {
@@ -126,7 +127,11 @@ impl Running {
     fn start(command: &BackupCommand, backup: &Path, interval: Duration) -> io::Result<Self> {
         let (program, arguments) =
             command.words.split_first().ok_or(io::ErrorKind::InvalidInput)?;
-        super::verify(backup).map_err(io::Error::other)?;
+        super::verify(backup).map_err(|error| {
+            io::Error::other(format!(
+                "its input is missing or damaged, and will be replaced ({error})"
+            ))
+        })?;
         let input = File::open(backup)?;
         let length = input.metadata()?.len();
         let (mut errors, error_writer) = io::pipe()?;

@@ -1,6 +1,5 @@
 //! Scheduled backups. Each server saves its own in `backup.folder`, and keeps the last few.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -19,13 +18,16 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::folder::backups_in;
-use super::series::{PARTIAL_MAX, Saved, Series};
+use super::folder::read_head;
+use super::series::{PARTIAL_MAX, Series};
 use super::setup::Coverage;
 use super::verify;
 use super::{BackupError, Destination, Source, backup};
+use crate::backup_status::{BackupStatus, Saved};
 use crate::config::Config;
 use crate::identity::new_keys;
 use crate::lineage::Lineage;
+use crate::lineage::Recovery;
 
 /// How often the settings are checked.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -35,20 +37,6 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 pub(super) const RETRY_INTERVAL: Duration = Duration::from_mins(5);
 /// How long a server that has just linked needs to learn which files its peers have.
 const FILE_LIST_DELAY: Duration = Duration::from_secs(2);
-
-/// The state of a server's backups.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct BackupStatus {
-    pub(crate) interval: Duration,
-    pub(crate) is_overdue: bool,
-    pub(crate) lacks_files: bool,
-    pub(crate) withholds_keys: bool,
-    pub(crate) last_complete: Option<Saved>,
-    /// See [`Series::orphans`].
-    pub(crate) orphans: BTreeSet<String>,
-    pub(crate) has_recent_copy: bool,
-    pub(crate) has_copy_failed: bool,
-}
 
 /// Whenever this changes, the folder is checked at once.
 #[derive(Clone, PartialEq)]
@@ -154,13 +142,19 @@ impl Schedule {
         status: &watch::Sender<BackupStatus>,
     ) -> Result<(), BackupError> {
         let orphans = self.series.orphans(&self.servers)?;
+        let successors = if orphans.is_empty() { Vec::new() } else { self.successors() };
+        if successors.iter().any(Recovery::is_after_theft) {
+            // A new backup or copy would look like the latest, and bring the stolen keys back.
+            status.send_replace(BackupStatus { has_old_keys: true, ..BackupStatus::default() });
+            return Ok(());
+        }
         let verified = status.borrow().last_complete.clone();
         let is_intact = |saved: &Saved| {
             Some(saved) == verified.as_ref()
                 || verify(&saved.file).inspect_err(|error| tracing::error!("{error}")).is_ok()
         };
         let is_damaged = self.latest_complete()?.is_some_and(|latest| !is_intact(&latest));
-        let saved = if is_damaged || self.is_due(inbox, !orphans.is_empty())? {
+        let saved = if is_damaged || self.is_due(inbox, &successors)? {
             self.save(config, inbox)
         } else {
             Ok(())
@@ -169,6 +163,7 @@ impl Schedule {
         let own = self.series.own()?;
         status.send_modify(|status| {
             status.orphans = orphans;
+            status.has_old_keys = false;
             status.lacks_files = own.first().is_some_and(|newest| newest.is_partial);
             status.last_complete = last_complete;
         });
@@ -181,35 +176,43 @@ impl Schedule {
         own.retain(|saved| !saved.is_partial && saved.has_keys == self.with_keys);
         // The clock may have been ahead when an older one was saved.
         Ok(own.into_iter().max_by_key(|saved| {
-            (
-                Duration::from_millis(now_ms.abs_diff(saved.modified_ms)) < self.interval,
-                saved.modified_ms,
-            )
+            (Duration::from_millis(now_ms.abs_diff(saved.taken_ms)) < self.interval, saved.taken_ms)
         }))
     }
 
-    fn is_due(&self, inbox: &InboxSender, has_orphans: bool) -> Result<bool, FileError> {
+    /// The recoveries by which other backups in the folder descend from this server's history.
+    fn successors(&self) -> Vec<Recovery> {
+        let mut others = backups_in(&self.series.folder);
+        others.retain(|other| other.source.cluster == self.series.cluster);
+        others
+            .iter()
+            .filter_map(|other| other.lineage.since(&self.series.lineage).first().copied())
+            .collect()
+    }
+
+    fn is_due(&self, inbox: &InboxSender, successors: &[Recovery]) -> Result<bool, FileError> {
         let now_ms = unix_ms(SystemTime::now());
         // A copy that was restored for practice looks like this chat's successor, until this chat has a later backup.
-        let others = if has_orphans { backups_in(&self.series.folder) } else { Vec::new() };
-        let others = others.iter().filter(|other| other.source.cluster == self.series.cluster);
-        let copies = others.filter_map(|other| other.lineage.since(&self.series.lineage).first());
-        let copied_ms = copies.map(|recovery| recovery.at_ms).filter(|at_ms| *at_ms < now_ms).max();
+        let copied_ms =
+            successors.iter().map(|recovery| recovery.at_ms).filter(|at_ms| *at_ms < now_ms).max();
         let mut recent = self.series.own()?;
-        // The clock of a network drive may be ahead.
+
         recent.retain(|saved| {
             saved.has_keys == self.with_keys
-                && Duration::from_millis(now_ms.abs_diff(saved.modified_ms)) < self.interval
-                && Some(saved.modified_ms) > copied_ms
+                && Duration::from_millis(now_ms.abs_diff(saved.taken_ms)) < self.interval
+                && Some(saved.taken_ms) > copied_ms
         });
         let Some(newest) = recent.first() else { return Ok(true) };
-        let has_all_files = |replica: &mut Replica, now: Now| {
+        // A server that was cut off may have saved old data under a new date.
+        let was_cut_off = read_head(newest.file.clone())
+            .and_then(|head| head.coverage)
+            .is_some_and(|coverage| coverage.is_cut_off);
+        let has_caught_up = |replica: &mut Replica, now: Now| {
             let server = replica.observe(now);
-            server.has_quorum && server.files.to_fetch == 0
+            server.has_quorum && server.lag == 0 && server.files.to_fetch == 0
         };
-        Ok(newest.is_partial
-            && recent.len() < PARTIAL_MAX
-            && Handle::current().block_on(inbox.request(has_all_files)) == Some(true))
+        Ok((was_cut_off || (newest.is_partial && recent.len() < PARTIAL_MAX))
+            && Handle::current().block_on(inbox.request(has_caught_up)) == Some(true))
     }
 
     /// A backup is named as partial until it is known to be complete. Older ones are deleted only afterwards.

@@ -9,24 +9,13 @@ use chatty_core::types::strings::calendar::utc_minute;
 use chatty_runtime::system::files::{self, FileError};
 use chatty_runtime::system::wall_clock::unix_ms;
 
+use crate::backup_status::Saved;
 use crate::lineage::Lineage;
 
 /// The shape of the time in a file's name.
 const TIME_PATTERN: &str = "0000-00-00-000000";
 /// How many backups that lack files are kept, and taken in one interval.
 pub(super) const PARTIAL_MAX: usize = 3;
-
-/// A file with the name of a scheduled backup.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Saved {
-    pub(crate) file: PathBuf,
-    pub(crate) modified_ms: u64,
-    pub(super) has_keys: bool,
-    /// Whether it lacks files that its server should have had.
-    pub(super) is_partial: bool,
-    prefix: String,
-    is_unfinished: bool,
-}
 
 impl Saved {
     fn parse(file: PathBuf) -> Option<Self> {
@@ -40,10 +29,13 @@ impl Saved {
         if !is_backup || time.replace(|c: char| c.is_ascii_digit(), "0") != TIME_PATTERN {
             return None;
         }
+        let taken = jiff::Timestamp::strptime("%Y-%m-%d-%H%M%S%z", format!("{time}+0000")).ok()?;
+        let taken_ms = taken.as_millisecond().try_into().ok()?;
         let modified_ms = unix_ms(file.metadata().ok()?.modified().ok()?);
         Some(Self {
             prefix: prefix.to_owned(),
             file,
+            taken_ms,
             modified_ms,
             has_keys,
             is_partial,

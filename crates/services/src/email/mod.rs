@@ -28,15 +28,39 @@ const FAILURE_MEMORY: Duration = Duration::from_hours(2);
 
 /// The outcome of this server's last attempt, if that failed.
 #[derive(Clone, Default)]
-pub(crate) struct LastFailure(watch::Sender<Option<(EmailOutcome, Instant)>>);
+pub(crate) struct LastFailure(watch::Sender<Option<Failure>>);
+
+#[derive(Clone, Copy)]
+struct Failure {
+    outcome: EmailOutcome,
+    at: Instant,
+    recipient: blake3::Hash,
+}
 
 impl LastFailure {
-    pub(crate) fn record(&self, outcome: EmailOutcome) {
-        self.0.send_replace((outcome != EmailOutcome::Accepted).then(|| (outcome, Instant::now())));
+    pub(crate) fn clear(&self) {
+        self.0.send_replace(None);
+    }
+
+    fn record(&self, outcome: EmailOutcome, address: &str) {
+        let recipient = blake3::hash(address.as_bytes());
+        // The refusal of one address doesn't show that an email to another would get through.
+        let is_another_waiting = self.recent().is_some_and(|last| {
+            last.outcome != EmailOutcome::Rejected && last.recipient != recipient
+        });
+        match outcome {
+            EmailOutcome::Accepted => self.clear(),
+            EmailOutcome::Rejected if is_another_waiting => {}
+            _ => _ = self.0.send_replace(Some(Failure { outcome, at: Instant::now(), recipient })),
+        }
+    }
+
+    fn recent(&self) -> Option<Failure> {
+        self.0.borrow().filter(|failure| failure.at.elapsed() < FAILURE_MEMORY)
     }
 
     pub(crate) fn get(&self) -> Option<EmailOutcome> {
-        self.0.borrow().filter(|(_, at)| at.elapsed() < FAILURE_MEMORY).map(|(outcome, _)| outcome)
+        self.recent().map(|failure| failure.outcome)
     }
 }
 
@@ -54,7 +78,7 @@ impl Mailer {
     pub(crate) fn send_pending(&self, replica: &mut Replica) {
         if self.last_failure.get().is_some() && replica.settings().stored.get(EMAIL_HOST).is_none()
         {
-            self.last_failure.0.send_replace(None);
+            self.last_failure.clear();
         }
         while let Some(email) = replica.poll_email() {
             let smtp = Smtp::read(&replica.settings().stored, &self.token_key);
@@ -76,10 +100,25 @@ impl Mailer {
                     },
                     |()| EmailOutcome::Accepted,
                 );
-                mailer.last_failure.record(outcome);
+                mailer.last_failure.record(outcome, &email.to);
                 let outcome = if may_have_arrived { EmailOutcome::Accepted } else { outcome };
                 mailer.inbox.submit(move |replica, now| replica.on_email_sent(now, id, outcome));
             });
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn mistyped_address_does_not_hide_that_email_fails() {
+        let last = LastFailure::default();
+        last.record(EmailOutcome::Failed, "ann@example.org");
+        last.record(EmailOutcome::Rejected, "bob@example.org");
+        assert_eq!(last.get(), Some(EmailOutcome::Failed));
+        last.record(EmailOutcome::Rejected, "ann@example.org");
+        assert_eq!(last.get(), Some(EmailOutcome::Rejected));
     }
 }

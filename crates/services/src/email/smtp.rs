@@ -73,7 +73,7 @@ pub(crate) enum SmtpError {
         "the SMTP server's certificate is not trusted; check --host, or give its root certificate with --ca-file ({0})"
     )]
     Certificate(io::Error),
-    #[error("the SMTP server refused the login; check --user and the password ({0})")]
+    #[error("the SMTP server refused the login; {advice} ({0})", advice = if .0.is_transient() { "try again later" } else { "check --user and the password" })]
     Login(Error),
     #[error(
         "the provider has turned off password logins for SMTP; send through a relay, as docs/operate/email.md describes ({0})"
@@ -83,10 +83,15 @@ pub(crate) enum SmtpError {
     Unconfirmed,
     #[error("the SMTP server refused the sender; check --from and --user ({0})")]
     Sender(Error),
-    #[error("the SMTP server refused the recipient ({0})")]
+    #[error("the SMTP server refused {what} ({0})", what = if blames_setup(.0) { "to relay for this sender; check --from and --user" } else { "the recipient" })]
     Recipient(Error),
     #[error("the SMTP server refused the email ({0})")]
     Content(Error),
+}
+
+fn blames_setup(error: &Error) -> bool {
+    let reply = error.to_string().to_lowercase();
+    SETUP_SIGNS.iter().any(|sign| reply.contains(sign))
 }
 
 impl SmtpError {
@@ -127,12 +132,7 @@ impl SmtpError {
                 EmailOutcome::AccountRefused
             }
             Self::Recipient(error) | Self::Content(error) if error.is_permanent() => {
-                let reply = error.to_string().to_lowercase();
-                if SETUP_SIGNS.iter().any(|sign| reply.contains(sign)) {
-                    EmailOutcome::Failed
-                } else {
-                    EmailOutcome::Rejected
-                }
+                if blames_setup(error) { EmailOutcome::Failed } else { EmailOutcome::Rejected }
             }
             Self::Unwritable(_) => EmailOutcome::Rejected,
             _ => EmailOutcome::Failed,

@@ -11,7 +11,7 @@ use chatty_core::node::membership::Rival;
 use chatty_core::node::settings::Settings;
 use rustix::process::{Resource, getrlimit};
 
-use crate::backup::schedule::BackupStatus;
+use crate::backup_status::BackupStatus;
 
 /// This many free inodes are enough on a volume of any size.
 const INODES_AMPLE: u64 = 100_000;

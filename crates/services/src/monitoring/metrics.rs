@@ -231,7 +231,7 @@ impl Metrics {
             let help = "Free space below which messages are rejected";
             self.gauge("disk_reserve_bytes", help, disk.reserve);
         }
-        let saved_ms = host.backups.last_complete.as_ref().map_or(0, |saved| saved.modified_ms);
+        let saved_ms = host.backups.last_complete.as_ref().map_or(0, |saved| saved.taken_ms);
         let help =
             "Age of this server's last complete scheduled backup. Without one, it counts from 1970";
         self.gauge("backup_age_seconds", help, server.time_ms.saturating_sub(saved_ms) / 1000);

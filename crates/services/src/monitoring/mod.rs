@@ -27,7 +27,7 @@ use chatty_runtime::measurements::{Measurements, Probe, PushCounts};
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::watch;
 
-use crate::backup::schedule::BackupStatus;
+use crate::backup_status::BackupStatus;
 use crate::config::Config;
 use crate::email::LastFailure;
 use crate::local_state::FormerServers;

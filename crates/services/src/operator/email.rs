@@ -1,6 +1,5 @@
 //! The server's side of `chatty-server email`.
 
-use chatty_core::chat::email::EmailOutcome;
 use chatty_core::node::setting_table::{
     EMAIL_CA, EMAIL_FROM, EMAIL_HOST, EMAIL_PASSWORD, EMAIL_SECURITY, EMAIL_USER, Setting,
     SettingValues,
@@ -36,7 +35,7 @@ pub(super) async fn execute(
                 smtp.send(Some(&test_message(&smtp.from, &to, id)?)).await
             };
             attempt.await.map_err(|error| error.to_string())?;
-            context.mailer.last_failure.record(EmailOutcome::Accepted);
+            context.mailer.last_failure.clear();
             context.inbox.request(|replica, _| replica.resume_email()).await;
             return Ok(format!("The SMTP server accepted an email to {to}."));
         }

@@ -69,8 +69,8 @@ use deleted_accounts::Heirs;
 use imported::IdentityIndex;
 use masks::MaskIndex;
 pub use naming::NameResolution;
-pub(crate) use naming::Naming;
 use naming::RoomNames;
+pub(crate) use naming::{Naming, SECRET_DIGITS};
 use profiles::ProfileIndex;
 use visitors::Visitor;
 

@@ -30,7 +30,7 @@ use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key};
 
 pub use history::NameResolution;
-pub(crate) use private::Naming;
+pub(crate) use private::{Naming, SECRET_DIGITS};
 
 /// A time later than all known events, standing for the present.
 const NOW: u64 = u64::MAX;

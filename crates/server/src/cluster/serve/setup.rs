@@ -93,10 +93,10 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
             },
             Decision::Wait(_)
                 if let Some(refusal) = answers.iter().find_map(|(address, answer)| {
-                    let reason = answer
-                        .as_ref()
-                        .err()
-                        .filter(|reason| reason.ends_with(HOW_TO_REPLACE_SECRET))?;
+                    let reason = answer.as_ref().err().filter(|reason| {
+                        reason.ends_with(HOW_TO_REPLACE_SECRET)
+                            || (backups.is_some() && reason.contains("another CHATTY_SECRET"))
+                    })?;
                     Some(format!("{address}: {}", reason.trim_end_matches('.')))
                 }) =>
             {

@@ -60,11 +60,11 @@ impl Search<'_> {
             let action = if host.lacks_backup_folder {
                 "Run `chatty-server config set backup.folder FOLDER`. Only scheduled backups are copied."
             } else {
-                "Set `[backup] command` in a server's server.toml, or CHATTY_BACKUP_COMMAND. If it is set, read that server's log."
+                "Set `[backup] command` in the server.toml of a server at the main site, or CHATTY_BACKUP_COMMAND. If it is set, read that server's log."
             };
             self.add(
                 Code::OffsiteOverdue,
-                "There is no recent off-site copy of a backup.".into(),
+                format!("Neither {first} nor another server has made a recent off-site copy of a backup."),
                 action,
             )
             .about(first)
@@ -74,7 +74,9 @@ impl Search<'_> {
             let action = "Once the stolen machine can't read the backups or their copies, run `chatty-server config set backup.with_keys yes`.";
             self.add(
                 Code::BackupKeysWithheld,
-                "Scheduled backups lack the new keys.".into(),
+                format!(
+                    "The scheduled backups of {first} and any other servers lack the new keys."
+                ),
                 action,
             )
             .about(first);
@@ -88,6 +90,16 @@ impl Search<'_> {
                 "The CHATTY_SECRET of {me} is from before the new keys, so no server can join with it."
             );
             self.add(Code::SecretRetired, summary, HOW_TO_REPLACE_SECRET);
+        }
+        if host.backups.has_old_keys {
+            let summary = format!(
+                "The backup folder shows that the keys of {me} were replaced, so it takes no backups."
+            );
+            let action = format!(
+                "If that was only practice on a copy, move its backups away. Otherwise {}",
+                how_to_join(me)
+            );
+            self.add(Code::OldKeys, summary, action);
         }
         for name in &host.with_old_keys {
             let summary = format!(

@@ -13,6 +13,7 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::chat::gate::ChatRank;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::{self, CONVERSATION};
+use crate::chat::rooms::SECRET_DIGITS;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
@@ -21,8 +22,6 @@ use crate::wire::session::Why;
 
 /// How much of its members' nicknames its name has, in characters.
 const NICKS_CHARS_MAX: usize = 40;
-/// The number at the end of its name starts with this many secret digits. Those of version 0.4.0 have no others.
-pub(crate) const SECRET_DIGITS: usize = 10;
 
 impl FeatureHandler for OpenGroupConversation {
     const ACCESS: Access<Self> =

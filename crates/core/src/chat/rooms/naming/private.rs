@@ -14,7 +14,6 @@ use chatty_protocol::features::room::policy::{Door, RoomRules};
 
 use super::{Claim, ClaimState, NOW, room_suffix};
 use crate::bugs::bug;
-use crate::chat::features::room::conversation::SECRET_DIGITS;
 use crate::chat::registers;
 use crate::chat::rooms::rules::name_subkey;
 use crate::chat::rooms::{Refusal, Rooms, bans};
@@ -24,6 +23,9 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::Key;
 use crate::wire::session::Why;
+
+/// The number at the end of a group conversation's name starts with this many secret digits. Those of version 0.4.0 have no others.
+pub(crate) const SECRET_DIGITS: usize = 10;
 
 /// How a room is about to get its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
