@@ -1,6 +1,7 @@
 //! Restoring from a folder, drills, and the backup command.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt;
 
 use chatty_tests::{LONG, TestCluster, eventually, http_get, system};
 
@@ -169,4 +170,56 @@ fn server_with_replaced_keys_takes_no_backup() {
         body.contains("old_keys").then_some(()).ok_or(body)
     });
     assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
+}
+
+#[test]
+fn file_that_every_server_has_lost_keeps_its_last_backup() {
+    let (cluster, folder) = with_folder();
+    let server = cluster.server("s1");
+    cluster.user("ann").ok(&["upload", "lobby", server.config().to_str().unwrap()]);
+    run(&cluster, &["config", "set", "backup.keep", "1"]).unwrap();
+    run(&cluster, &["config", "set", "backup.folder", &folder]).unwrap();
+    cluster.wait_for_log("s1", "the backup", |line| line.contains("and 1 file in"));
+    cluster.ok(&["stop", "s1"]);
+    fs::remove_dir_all(server.data().join("files")).unwrap();
+    cluster.ok(&["start", "s1"]);
+    run(&cluster, &["config", "set", "backup.with_keys", "yes"]).unwrap();
+    wait_for_health(&cluster, 503, "backup_incomplete");
+    wait_for_drill(&cluster, &folder, "Files: 1\nMissing files: 0");
+}
+
+#[test]
+fn edited_backup_script_copies_again() {
+    let (cluster, folder) = with_folder();
+    run(&cluster, &["config", "set", "backup.folder", &folder]).unwrap();
+    let script = cluster.folder().join("copy.sh");
+    let config = cluster.server("s1").config();
+    let text = fs::read_to_string(&config).unwrap();
+    fs::write(&config, format!("{text}\n[backup]\ncommand = ['{}']\n", script.display())).unwrap();
+    for bucket in ["first", "second"] {
+        let copy = cluster.folder().join(bucket).display().to_string();
+        let new = script.with_extension("new");
+        fs::write(&new, format!("#!/bin/sh\ncat >{copy}\n")).unwrap();
+        fs::set_permissions(&new, fs::Permissions::from_mode(0o755)).unwrap();
+        fs::rename(&new, &script).unwrap();
+        wait_for_drill(&cluster, &copy, "Messages: 1\n");
+    }
+}
+
+#[test]
+fn backup_is_taken_again_when_a_server_returns() {
+    let cluster = TestCluster::up(3);
+    let folder = cluster.folder().join("backups").display().to_string();
+    fs::create_dir(&folder).unwrap();
+    cluster.ok(&["stop", "s3"]);
+    run(&cluster, &["config", "set", "backup.folder", &folder]).unwrap();
+    let saved = format!(" in {folder}");
+    cluster.wait_for_log("s1", "the backup", |line| line.contains(&saved));
+    cluster.ok(&["start", "s3"]);
+    cluster.wait_converged();
+    run(&cluster, &["config", "set", "backup.keep", "3"]).unwrap();
+    eventually("s1 saves again", LONG, || {
+        let log = cluster.log_of("s1");
+        (log.matches(&saved).count() == 2).then_some(()).ok_or(log)
+    });
 }

@@ -124,7 +124,11 @@ fn candidates(folder: &Path, is_for_site: bool) -> Outcome<Vec<FoundBackup>> {
     std::fs::read_dir(folder).map_err(FileError::new(folder, "reading"))?;
     let mut found = backups_in(folder);
     if found.windows(2).any(|pair| pair[0].source.cluster != pair[1].source.cluster) {
-        return Err(format!("{name} has backups of several clusters; name one file").into());
+        return Err(format!(
+            "{name} has backups of several clusters; name one file, such as the newest: {}",
+            found[0].file.display()
+        )
+        .into());
     }
     let has_any = !found.is_empty();
     found.retain(|backup| backup.site.is_some() == is_for_site);
@@ -178,6 +182,8 @@ fn open(from: &Path, scratch: &Path) -> io::Result<File> {
         false => Box::new(File::open(from)?),
     };
     let mut copy = tempfile::tempfile_in(scratch)?;
-    io::copy(&mut stream, &mut copy)?;
+    if io::copy(&mut stream, &mut copy)? == 0 {
+        return Err(io::Error::other("the input is empty; check the program that should write it"));
+    }
     copy.rewind().map(|()| copy)
 }

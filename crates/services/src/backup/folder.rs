@@ -145,7 +145,7 @@ mod tests {
     #[test]
     fn backup_of_a_cut_off_server_wins_only_with_more_events() {
         let with = |taken_ms, events, is_cut_off| FoundBackup {
-            coverage: Some(Coverage { events, is_cut_off, unavailable_files: 0 }),
+            coverage: Some(Coverage { events, is_cut_off, unavailable_files: 0, links: 0 }),
             ..backup(taken_ms, &[])
         };
         assert_eq!(best(&[with(2, 10, true), with(1, 20, false)]), [1]);

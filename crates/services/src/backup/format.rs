@@ -133,6 +133,30 @@ pub fn verify_from(file: &Path, from: impl Read) -> Result<Summary, BackupError>
     scan_records(RecordReader::new(file, from)?, |_| Ok(()))
 }
 
+/// The names of the files that are missing in one backup, and whole in an earlier one.
+pub(super) fn lost_files(new: &Path, earlier: &Path) -> Result<Vec<String>, BackupError> {
+    let open = |file| File::open(file).map_err(FileError::new(file, "opening"));
+    let mut missing = BTreeSet::new();
+    scan(new, open(new)?, |content| {
+        if let Content::MissingFile(message, _) = content {
+            missing.insert(message);
+        }
+        Ok(())
+    })?;
+    let mut lost = Vec::new();
+    // A damaged backup still has what precedes the damage.
+    _ = scan(earlier, open(earlier)?, |content| {
+        if let Content::FilePart(part) = content
+            && part.is_last()
+            && missing.contains(part.message)
+        {
+            lost.push(part.attachment.name.clone());
+        }
+        Ok(())
+    });
+    Ok(lost)
+}
+
 /// Reads a backup; `take` is given its contents as they are verified.
 pub(super) fn scan(
     file: &Path,

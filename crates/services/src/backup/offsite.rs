@@ -28,6 +28,8 @@ struct Job {
     saved_ms: u64,
     /// Its arguments may contain a password.
     command_hash: String,
+    /// An edited script may copy to another place.
+    program_modified: Option<SystemTime>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -47,12 +49,15 @@ pub(crate) async fn run(config: Config, status: watch::Sender<BackupStatus>) {
     let (mut state_file, mut copied) = StateFile::open::<Job>(&config.data, STATE_FILE);
     let mut attempted: Option<(Job, BackupCommand, Instant)> = None;
     let mut running: Option<Running> = None;
+    // The environment may name another destination than before the restart.
+    let mut has_copied_since_start = false;
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         if let Some(outcome) = running.as_mut().and_then(|running| running.poll().transpose()) {
             running = None;
             report(&outcome, &status);
             if outcome.is_ok() {
+                has_copied_since_start = true;
                 copied = attempted.take().map(|(job, ..)| job);
                 state_file.save(&copied).await;
             }
@@ -80,8 +85,15 @@ pub(crate) async fn run(config: Config, status: watch::Sender<BackupStatus>) {
             file: saved.file,
             saved_ms: saved.taken_ms,
             command_hash: blake3::hash(command.words.join("\0").as_bytes()).to_string(),
+            program_modified: command
+                .words
+                .first()
+                .and_then(|program| Path::new(program).metadata().ok()?.modified().ok()),
         };
-        if copied.as_ref() == Some(&job) {
+        copied.take_if(|last| {
+            last.command_hash != job.command_hash || last.program_modified != job.program_modified
+        });
+        if has_copied_since_start && copied.as_ref() == Some(&job) {
             status.send_modify(|status| status.has_copy_failed = false);
             continue;
         }
@@ -143,7 +155,8 @@ impl Running {
             .stdout(Stdio::null())
             .stderr(error_writer)
             .process_group(0)
-            .spawn()?;
+            .spawn()
+            .map_err(|error| io::Error::other(format!("{program}: {error}")))?;
         let (tail, output) = watch::channel(Vec::new());
         std::thread::spawn(move || {
             let mut buffer = [0; OUTPUT_BYTES_MAX];

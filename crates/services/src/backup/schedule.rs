@@ -1,6 +1,7 @@
 //! Scheduled backups. Each server saves its own in `backup.folder`, and keeps the last few.
 
 use std::fs;
+use std::path::Path;
 use std::time::{Duration, Instant, SystemTime};
 
 use chatty_core::id::Slot;
@@ -9,6 +10,7 @@ use chatty_core::node::setting_table::{
 };
 use chatty_core::replica::Replica;
 use chatty_core::session::ServerState;
+
 use chatty_core::types::time::Now;
 use chatty_runtime::inbox::InboxSender;
 use chatty_runtime::system::files::{self, FileError};
@@ -19,6 +21,7 @@ use tokio::time::timeout;
 
 use super::folder::backups_in;
 use super::folder::read_head;
+use super::format::lost_files;
 use super::series::{PARTIAL_MAX, Series};
 use super::setup::Coverage;
 use super::verify;
@@ -203,16 +206,34 @@ impl Schedule {
                 && Some(saved.taken_ms) > copied_ms
         });
         let Some(newest) = recent.first() else { return Ok(true) };
-        // A server that was cut off may have saved old data under a new date.
-        let was_cut_off = read_head(newest.file.clone())
-            .and_then(|head| head.coverage)
-            .is_some_and(|coverage| coverage.is_cut_off);
-        let has_caught_up = |replica: &mut Replica, now: Now| {
+        let lacks_files = newest.is_partial && recent.len() < PARTIAL_MAX;
+        let before = read_head(newest.file.clone()).and_then(|head| head.coverage);
+        let can_do_better = move |replica: &mut Replica, now: Now| {
+            // A server that has joined or returned may have brought messages of any age.
+            let links = Coverage::of(replica, now).links;
+            let lacks_messages =
+                before.is_some_and(|before| before.is_cut_off || before.links < links);
             let server = replica.observe(now);
-            server.has_quorum && server.lag == 0 && server.files.to_fetch == 0
+            let has_caught_up = server.has_quorum && server.lag == 0 && server.files.to_fetch == 0;
+            (lacks_files || lacks_messages) && has_caught_up
         };
-        Ok((was_cut_off || (newest.is_partial && recent.len() < PARTIAL_MAX))
-            && Handle::current().block_on(inbox.request(has_caught_up)) == Some(true))
+        Ok(Handle::current().block_on(inbox.request(can_do_better)) == Some(true))
+    }
+
+    /// To the servers, a file that they have all lost looks like an unfinished upload. Only an earlier backup shows otherwise.
+    fn has_lost_files(&self, new: &Path) -> Result<bool, BackupError> {
+        // A site drops files that it can fetch again.
+        let is_at_site = read_head(new.to_owned()).is_some_and(|head| head.site.is_some());
+        let earlier = self.series.own()?.into_iter().find(|saved| !saved.is_partial);
+        let Some(earlier) = earlier.filter(|_| !is_at_site) else { return Ok(false) };
+        let lost = lost_files(new, &earlier.file)?;
+        for name in &lost {
+            tracing::error!(
+                "no server has the file {name:?}, but {} has it",
+                earlier.file.display()
+            );
+        }
+        Ok(!lost.is_empty())
     }
 
     /// A backup is named as partial until it is known to be complete. Older ones are deleted only afterwards.
@@ -224,6 +245,7 @@ impl Schedule {
             std::thread::sleep(FILE_LIST_DELAY);
             let coverage = Handle::current().block_on(inbox.request(Coverage::of));
             coverage.is_none_or(|coverage| summary.missing_files > coverage.unavailable_files)
+                || self.has_lost_files(&partial)?
         };
         let new = self.series.path(now_ms, is_partial, self.with_keys);
         fs::rename(&partial, &new)

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use chatty_core::id::{ServerId, Slot};
 use chatty_core::replica::Replica;
+use chatty_core::session::LinkState;
 use chatty_core::session::ServerAddr;
 use chatty_core::types::roster::ClusterView;
 use chatty_core::types::secret::Secret;
@@ -50,6 +51,9 @@ pub struct Coverage {
     pub is_cut_off: bool,
     /// The files that it was not expected to have: unfinished uploads, and those of other sites.
     pub unavailable_files: u64,
+    /// How many other servers it was linked to.
+    #[serde(default)]
+    pub links: usize,
 }
 
 impl Coverage {
@@ -59,6 +63,7 @@ impl Coverage {
         Self {
             events: replica.durable().iter().map(|(_, upto)| upto).sum(),
             is_cut_off,
+            links: server.peers.iter().filter(|peer| peer.link == LinkState::Up).count(),
             // It can't know what the unreachable servers have.
             unavailable_files: if is_cut_off {
                 0

@@ -29,6 +29,9 @@ pub(super) async fn execute(
     let (mut new, mut notes) = (SettingValues::default(), Vec::new());
     match command {
         EmailCommand::Test { to } => {
+            if !to.contains('@') {
+                return Err(format!("{to:?} is not an email address"));
+            }
             let id = random::bits128().map_err(|error| error.to_string())?;
             let attempt = async {
                 let smtp = Smtp::read(&old, key)?;

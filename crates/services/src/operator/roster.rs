@@ -286,6 +286,9 @@ pub(super) fn summary(view: &ClusterView) -> String {
             "Chat goes on if one fails, but new messages are then on one disk until it returns."
                 .to_owned()
         }
+        0 if names.len() > 1 => {
+            "Add a second at the main site to keep chatting there when one fails.".to_owned()
+        }
         0 => "Add a second to keep chatting when one fails.".to_owned(),
         spare => format!("It survives the loss of {spare}."),
     };

@@ -73,7 +73,7 @@ pub(super) async fn execute(
             {
                 return Err(format!(
                     "{key}: the server cannot write to {folder} ({}); create that folder for its user on every server",
-                    error.kind()
+                    if error.kind() == std::io::ErrorKind::NotFound { "it does not exist".to_owned() } else { error.kind().to_string() }
                 ));
             }
         }

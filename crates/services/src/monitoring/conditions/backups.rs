@@ -18,7 +18,7 @@ impl Search<'_> {
             );
         }
         if status.lacks_files {
-            let action = "Check that it has free space, and run `chatty verify`. If this lasts, delete its partial backups, and it takes a new one.";
+            let action = "Check that it has free space, and run `chatty verify`. If its log says that no server has a file, see docs/operate/backups.md. Then delete its partial backups, and it takes a new one.";
             self.add(
                 Code::BackupIncomplete,
                 format!("The last backup of {me} lacks files."),

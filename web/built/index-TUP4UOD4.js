@@ -1,1 +1,0 @@
-import"./part-chunk-S7DAL2SH.js";import"./part-chunk-QZEO35N6.js";
