@@ -159,12 +159,12 @@ async function build_page(name, constants) {
 }
 
 /**
- * Builds the service worker with its cache lists: the app's files except pictures and the help, the files of `/live`, and
+ * Builds the service worker with its cache lists: the app's files except pictures, the files of `/live`, and
  * those that are only downloaded on demand.
  */
 async function build_worker(on_demand, chat) {
   const files = readdirSync(to)
-    .filter((file) => !file.endsWith(".png") && !file.startsWith("help."))
+    .filter((file) => !file.endsWith(".png"))
     .sort();
   const all = createHash("sha256");
   for (const file of files) all.update(file).update(readFileSync(join(to, file)));
@@ -232,5 +232,11 @@ const { colouring, chat } = await build_page("index", {
 });
 write("help.html", help_page(write_hashed));
 await build_page("live", { ENGLISH: english("time-") });
-await build_worker([...Object.values(emoji), ...Object.values(translations), ...colouring], chat);
+const pictures = readdirSync(to)
+  .filter((file) => file.startsWith("guide-"))
+  .map((file) => `/${file}`);
+await build_worker(
+  [...pictures, ...Object.values(emoji), ...Object.values(translations), ...colouring],
+  chat,
+);
 compress();

@@ -14,7 +14,15 @@ export function help_page(write_picture) {
     if (token.type === "image")
       token.href = write_picture(basename(token.href), readFileSync(new URL(token.href, GUIDE)));
   };
-  const body = marked.parse(readFileSync(GUIDE, "utf8"), { walkTokens });
+  let contents = "";
+  const body = marked
+    .parse(readFileSync(GUIDE, "utf8"), { walkTokens })
+    .replace(/<h2>(.*)<\/h2>/g, (_, title) => {
+      const id = title.toLowerCase().replace(/\W+/g, "-");
+      contents += `<li><a href="#${id}">${title}</a></li>`;
+      return `<h2 id="${id}">${title}</h2>`;
+    })
+    .replace("</p>", () => `</p><nav id="contents" aria-label="Contents"><ul>${contents}</ul></nav>`);
   const page = readFileSync(new URL("static/help.html", import.meta.url), "utf8");
   return page.replace("<!-- guide -->", () => body);
 }

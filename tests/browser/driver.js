@@ -51,6 +51,10 @@ const commands = {
   /** Opens a tab and returns its number. */
   async open(user, address) {
     const tab = await (await profile_of(user)).newPage();
+    // The description of a screen includes the members.
+    await tab.addInitScript(() => {
+      if (location.protocol.startsWith("http")) window.localStorage.setItem("chatty.members", "yes");
+    });
     await tab.goto(address);
     return tabs.push(tab) - 1;
   },
@@ -78,6 +82,8 @@ const commands = {
   reloads: (tab) => tabs[tab].reload().then(() => null),
   closes: (tab) => tabs[tab].close().then(() => null),
   types: (tab, text) => tabs[tab].keyboard.type(text),
+  /** Sends the draft. On a touch screen, Enter alone starts a new line. */
+  submits: (tab) => tabs[tab].keyboard.press(device.hasTouch ? "Control+Enter" : "Enter"),
   /** Presses a key, named as in the help: `Alt-A`. */
   presses: (tab, key) => tabs[tab].keyboard.press(key.replace("-", "+")),
   clicks: (tab, button) => tabs[tab].getByRole("button", { name: button, exact: true }).click(),
@@ -253,7 +259,7 @@ function look({ before, wait_ms }) {
     return row(
       text("bdi", button),
       button.querySelector(".private") && "◇",
-      mentions ? `@${mentions}` : count("subtle"),
+      mentions ? `@${mentions}` : count("visually-hidden"),
     );
   };
   const line = (line) => {
@@ -278,7 +284,7 @@ function look({ before, wait_ms }) {
       [row(text(".sidebar .me bdi"), ...dots.sort()), ...all(".sidebar .rooms li button").map(entry)],
       [
         row(text(".conversation-header h1"), document.querySelector(".conversation-header .private") && "◇"),
-        ...all(".banner, .log .unread-marker, .log .entry").map(line),
+        ...all(".banner, .log .unread-marker, .log .entry, .failure").map(line),
         ...(box ? [`▏${box.value || box.placeholder}`] : []),
       ],
       all("aside section").flatMap(users),

@@ -97,7 +97,8 @@ async function forward() {
   await ann.open("general");
   await bob.open("support");
   await use_menu("Three customers", "forward-action");
-  await bob.top.getByRole("combobox").selectOption({ label: "general" });
+  await bob.top.getByRole("combobox").fill("gener");
+  await bob.page.keyboard.press("Enter");
   await bob.find("dialog [role=alert]", "support");
   await bob.fill(t("forward-comment"), "Is this the release?");
   await bob.check("forward");

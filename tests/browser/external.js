@@ -78,6 +78,7 @@ async function join_one_room() {
   await ann.read(/Bob Okafor External.*Hello from outside/);
   await bob.find(".message .tag", t("external-tag"));
   await check("room");
+  await ann.click(/^Members/);
   await ann.find(".member-list li", "Bob Okafor External");
   await ann.open_profile(bob);
   await ann.find(".profile h2", "External");

@@ -225,11 +225,10 @@ impl Page<'_> {
         self.command("presses", &[key]);
     }
 
-    /// Types a text and presses Enter.
+    /// Types a text and sends it.
     #[track_caller]
     pub fn send(&self, text: &str) {
-        self.type_text(text);
-        self.press("Enter");
+        self.type_text(text); self.command("submits", &[]);
     }
 
     /// Clicks the button with this label.

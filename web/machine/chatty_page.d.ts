@@ -6,7 +6,7 @@ export type Step =
 | ["dial", number, string]
 | ["send", number, Uint8Array<ArrayBuffer>]
 | ["hang_up", number]
-| ["keep_drafts", Uint8Array<ArrayBuffer>]
+| ["keep_drafts", Uint8Array<ArrayBuffer>, [string, Uint8Array<ArrayBuffer>][]]
 | ["keep_outbox", number, Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>]
 | ["cache_put", string, Uint8Array<ArrayBuffer>, number]
 | ["cache_retain", string[]]
@@ -31,6 +31,10 @@ export class Machine {
      * The JSON is not a valid action.
      */
     act(now_ms: number, json: string): void;
+    /**
+     * Takes over what a closed tab has left. Returns what remains of its state, if that has changed.
+     */
+    adopt_state(state: Uint8Array | number[]): Uint8Array | undefined;
     /**
      * Returns the user's `AccountState` as JSON.
      *
@@ -66,6 +70,10 @@ export class Machine {
      * Reports that the outbox is saved up to this version.
      */
     kept(now_ms: number, batch: number): void;
+    /**
+     * Takes all of the account's stored drafts.
+     */
+    merge_drafts(records: Uint8Array[]): void;
     /**
      * See [`Config`]. Without `left`, nothing is saved. `visitor` is a `Visitor` as JSON.
      *
@@ -140,6 +148,7 @@ export interface InitOutput {
     readonly hash_file: (a: number, b: number) => [number, number];
     readonly hash_piece: (a: number, b: number, c: number, d: number) => [number, number];
     readonly machine_act: (a: number, b: number, c: number, d: number) => [number, number];
+    readonly machine_adopt_state: (a: number, b: number, c: number) => [number, number];
     readonly machine_affairs: (a: number) => [number, number, number, number];
     readonly machine_bytes_in: (a: number, b: number, c: number, d: number, e: number) => void;
     readonly machine_complete: (a: number, b: number, c: number) => [number, number];
@@ -148,6 +157,7 @@ export interface InitOutput {
     readonly machine_ends: (a: number, b: number) => void;
     readonly machine_hidden: (a: number, b: number) => void;
     readonly machine_kept: (a: number, b: number, c: number) => void;
+    readonly machine_merge_drafts: (a: number, b: number, c: number) => void;
     readonly machine_new: (a: number, b: number, c: bigint, d: number, e: number, f: number, g: number, h: number, i: number, j: number, k: number, l: number, m: number, n: number, o: number) => [number, number, number];
     readonly machine_next_deadline: (a: number) => [number, number];
     readonly machine_people: (a: number) => [number, number];

@@ -32,6 +32,22 @@ export class Machine {
         }
     }
     /**
+     * Takes over what a closed tab has left. Returns what remains of its state, if that has changed.
+     * @param {Uint8Array | number[]} state
+     * @returns {Uint8Array | undefined}
+     */
+    adopt_state(state) {
+        const ptr0 = passArray8ToWasm0(state, wasm.__wbindgen_malloc);
+        const len0 = WASM_VECTOR_LEN;
+        const ret = wasm.machine_adopt_state(this.__wbg_ptr, ptr0, len0);
+        let v2;
+        if (ret[0] !== 0) {
+            v2 = getArrayU8FromWasm0(ret[0], ret[1]).slice();
+            wasm.__wbindgen_free(ret[0], ret[1] * 1, 1);
+        }
+        return v2;
+    }
+    /**
      * Returns the user's `AccountState` as JSON.
      *
      * # Errors
@@ -124,6 +140,15 @@ export class Machine {
      */
     kept(now_ms, batch) {
         wasm.machine_kept(this.__wbg_ptr, now_ms, batch);
+    }
+    /**
+     * Takes all of the account's stored drafts.
+     * @param {Uint8Array[]} records
+     */
+    merge_drafts(records) {
+        const ptr0 = passArrayJsValueToWasm0(records, wasm.__wbindgen_malloc);
+        const len0 = WASM_VECTOR_LEN;
+        wasm.machine_merge_drafts(this.__wbg_ptr, ptr0, len0);
     }
     /**
      * See [`Config`]. Without `left`, nothing is saved. `visitor` is a `Visitor` as JSON.
@@ -361,6 +386,10 @@ function __wbg_get_imports() {
         },
         __wbg_new_from_slice_b8daf545a41c6aa0: function(arg0, arg1) {
             const ret = new Uint8Array(getArrayU8FromWasm0(arg0, arg1));
+            return ret;
+        },
+        __wbg_of_e7ea0fcd535c1444: function(arg0, arg1) {
+            const ret = Array.of(arg0, arg1);
             return ret;
         },
         __wbg_prototypesetcall_13162965d1fe7aa3: function(arg0, arg1, arg2) {

@@ -176,7 +176,8 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "link": LinkAction }
   | { "user_groups": UserGroupAction }
   | { "call": CallAction }
-  | { "rooms": RoomAction };
+  | { "rooms": RoomAction }
+  | { "prompt": PromptAction };
 
 export type ActiveConversation = {
 /** The conversation's id. */
@@ -255,6 +256,8 @@ added_by: Author | null,
 add_offer: Array<Author>,
 /** The open panel of pins or files. */
 panel: RoomPanel | null,
+/** One of its external members, and how many it has. */
+external_members: [Author, number] | null,
 };
 
 export type ActivityFilter = "all" | "unread" | "mentions" | "threads" | "saved";
@@ -394,7 +397,8 @@ export type AttentionAction = { "shown": Array<EntryId> }
   | { "set_weekend_quiet_hours": [number, number] | null }
   | { "set_requires_at": boolean }
   | { "set_silences_urgent": boolean }
-  | { "set_time_zone": [string, Array<[number, number]>] };
+  | { "set_time_zone": [string, Array<[number, number]>] }
+  | { "preview_unread": Array<ConversationId> } | "refresh_unread";
 
 export type AuditItem = {
 /** Its ID. */
@@ -595,6 +599,8 @@ group: Array<Author> | null,
 can_add_people: boolean,
 /** Whether it has only old, imported messages. Leave it out of the sidebar, but let the user find it. These are last. */
 is_dormant: boolean,
+/** The name of its section, which may be empty. */
+section: string,
 };
 
 export type CredentialList = {
@@ -710,6 +716,17 @@ export type EntryKind = "message" | "emote" | "notice" | "event" | "info" | "err
 export type ExternalTerms = {
 /** When the account is suspended, in Unix milliseconds. */
 ends_ms: number | null,
+};
+
+export type FailedAction = {
+/** It grows with each failure. */
+id: number,
+/** Names the action. It is empty if the reason does. */
+title: string,
+/** Why it failed. */
+reason: string,
+/** Whether to offer [`PromptAction::Retry`]. */
+can_retry: boolean,
 };
 
 export type FileMessage = {
@@ -951,7 +968,7 @@ can_remove: boolean,
 
 export type PanelTab = "pins" | "files";
 
-export type PendingChange = "reaction" | "edit" | "deletion";
+export type PendingChange = "reaction" | "edit" | "deletion" | "vote" | "reminder";
 
 export type PeopleAction = { "show": {
 /** Their account IDs. Invalid ones are ignored. */
@@ -1039,6 +1056,8 @@ count: number,
 is_mine: boolean,
 /** The first ten of them, or more after [`PollAction::ListVoters`]. */
 voters: Array<Author>,
+/** Its text with links and mentions. */
+spans: Array<TextSpan>,
 };
 
 export type PollSummary = {
@@ -1119,6 +1138,19 @@ emoji: string,
 text: string,
 /** When it ends, in Unix milliseconds. */
 expires_ms: number | null,
+};
+
+export type PromptAction = "confirm" | "cancel"
+  | { "retry": number }
+  | { "dismiss": number };
+
+export type PromptsState = {
+/** The latest failures, oldest first. */
+failures: Array<FailedAction>,
+/** What the user must confirm before the draft is submitted. */
+question: string | null,
+/** Whether the connection was lost during an action that a restart would forget. */
+has_unconfirmed: boolean,
 };
 
 export type ProviderAccount = "existing" | "current" | "create" | "link_guest";
@@ -1321,7 +1353,8 @@ export type RoomAction = { "add_people": [string, Array<string>] } | "accept_add
   | { "set_default": [string, boolean] }
   | { "open_panel": PanelTab } | "load_more_files" | "close_panel"
   | { "unpin": string }
-  | { "preview": [string, string] };
+  | { "preview": [string, string] }
+  | { "set_section": string };
 
 export type RoomPanel = {
 /** What it lists. */
@@ -1535,6 +1568,12 @@ reports: ReportsState | null,
 email: EmailState | null,
 /** The user groups. */
 user_groups: UserGroupsState,
+/** Failed actions, and the open question. */
+prompts: PromptsState,
+/** The latest unread messages of each [previewed](super::AttentionAction::PreviewUnread) conversation that is loaded. */
+unread: Array<[ConversationId, Array<TimelineEntry>]>,
+/** Whether the chat's settings admit nobody without an invitation. */
+requires_invitation: boolean,
 };
 
 export type TextSpan = { "text": string }

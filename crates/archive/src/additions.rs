@@ -16,6 +16,9 @@ pub struct Additions {
     /// Whether a user is an external member.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub external: bool,
+    /// A room's section.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub section: String,
     /// What a message is, unless it is ordinary text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content: Option<ExportedContent>,

@@ -184,7 +184,7 @@ impl Writer {
     ) -> io::Result<()> {
         let members = self.user_ids(members);
         let name = room.name.clone().filter(|_| !details.is_direct);
-        let mut additions = Additions::default();
+        let mut additions = Additions { section: details.section, ..Additions::default() };
         let (has_writers, has_restricted_users) = details.restrictions;
         additions.left_out.extend(has_writers.then(|| "who can post".into()));
         additions

@@ -441,6 +441,11 @@ impl Replica {
         LinkPreview::of(&self.chat, &self.node.config, self.time_ms(now), secret)
     }
 
+    /// The full name of a valid invitation's creator, unless it could be taken for someone else's.
+    pub fn inviter_name(&self, now: Now, secret: &Secret) -> Option<String> {
+        self.preview_link(now, secret).creator_name(&self.chat, &self.node.config, secret)
+    }
+
     /// The cluster time by which links expire, in unix milliseconds.
     pub fn time_ms(&self, now: Now) -> u64 {
         self.node.clock.client_time_ms(self.node.cluster_time(now))

@@ -168,6 +168,8 @@ impl Machine {
         let offline = OfflineData::new(cache, left.is_some().then_some(changes));
         let mut view = View::new(view::Config { client, seed, landing, kept: drafts })
             .with_all_except(&[])
+            .with_prompts()
+            .completing_markup()
             .with_offline_data(&offline);
         if !visitor.device.is_empty() {
             view = view.on_device(visitor.device);
@@ -252,6 +254,21 @@ impl Machine {
             return None;
         }
         serde_json::to_string(&self.view.people()).ok()
+    }
+
+    /// See [`View::merge_drafts`].
+    pub fn merge_drafts(&mut self, records: &[Vec<u8>]) {
+        self.view.merge_drafts(records);
+    }
+
+    /// See [`View::poll_draft_write`]. These must be stored no later than the [`HostCommand::KeepDrafts`] that they come with.
+    pub fn poll_draft_write(&mut self) -> Option<(String, Vec<u8>)> {
+        self.view.poll_draft_write()
+    }
+
+    /// See [`View::adopt_state`].
+    pub fn adopt_state(&mut self, state: &[u8]) -> Option<Vec<u8>> {
+        self.view.adopt_state(state)
     }
 
     /// The completions for the word before the cursor.

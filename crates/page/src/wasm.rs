@@ -22,7 +22,7 @@ export type Step =
     | ["dial", number, string]
     | ["send", number, Uint8Array<ArrayBuffer>]
     | ["hang_up", number]
-    | ["keep_drafts", Uint8Array<ArrayBuffer>]
+    | ["keep_drafts", Uint8Array<ArrayBuffer>, [string, Uint8Array<ArrayBuffer>][]]
     | ["keep_outbox", number, Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>]
     | ["cache_put", string, Uint8Array<ArrayBuffer>, number]
     | ["cache_retain", string[]]
@@ -146,6 +146,16 @@ impl Machine {
         self.0.changed_people()
     }
 
+    /// Takes all of the account's stored drafts.
+    pub fn merge_drafts(&mut self, records: Vec<Uint8Array>) {
+        self.0.merge_drafts(&Vec::from_iter(records.into_iter().map(|record| record.to_vec())));
+    }
+
+    /// Takes over what a closed tab has left. Returns what remains of its state, if that has changed.
+    pub fn adopt_state(&mut self, state: &[u8]) -> Option<Vec<u8>> {
+        self.0.adopt_state(state)
+    }
+
     /// The completions for the word before the cursor.
     pub fn complete(&self, before: &str) -> Vec<String> {
         self.0.complete(before)
@@ -213,7 +223,11 @@ impl Machine {
             HostCommand::Dial(conn, page) => ("dial", vec![conn.into(), page.into()]),
             HostCommand::Send(conn, message) => ("send", vec![conn.into(), bytes(message)]),
             HostCommand::HangUp(conn) => ("hang_up", vec![conn.into()]),
-            HostCommand::KeepDrafts(drafts) => ("keep_drafts", vec![bytes(drafts)]),
+            HostCommand::KeepDrafts(state) => {
+                let drafts = std::iter::from_fn(|| self.0.poll_draft_write())
+                    .map(|(key, record)| Array::of2(&key.into(), &bytes(record)));
+                ("keep_drafts", vec![bytes(state), Array::from_iter(drafts).into()])
+            }
             HostCommand::KeepOutbox(batch, messages, changes) => {
                 ("keep_outbox", vec![batch.into(), bytes(messages), bytes(changes)])
             }

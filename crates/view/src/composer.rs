@@ -1,5 +1,6 @@
 //! Drafts, which belong to their conversations and survive a restart.
 
+pub(crate) mod markup;
 pub(crate) mod modes;
 pub(crate) mod thread_drafts;
 pub(crate) mod type_ahead;
@@ -87,13 +88,13 @@ impl Composer {
         self.save_at.get_or_insert(session.now() + SAVE_DELAY);
     }
 
-    /// Encodes the state for the next run, and stops the timer.
+    /// Returns the state for the next run, and stops the timer.
     pub(crate) fn save(
         &mut self,
         flags: Vec<(RoomId, FlagChange)>,
         conversations: &Conversations,
         session: &Session,
-    ) -> Vec<u8> {
+    ) -> SavedState {
         self.save_at = None;
         let name = |conv: &ConversationId| conversations.get(conv).map(|c| c.name.clone());
         let active = conversations.active_id().and_then(|active| Some((active, name(&active)?)));
@@ -134,7 +135,7 @@ impl Composer {
             })
         });
         let replies = replies.collect();
-        let saved = SavedState {
+        SavedState {
             active,
             drafts,
             names,
@@ -143,8 +144,7 @@ impl Composer {
             replies,
             closed_groups,
             flags,
-        };
-        saved.write()
+        }
     }
 }
 

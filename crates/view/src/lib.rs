@@ -24,6 +24,7 @@ mod navigation;
 mod reading;
 mod composer;
 mod saved_state;
+mod shared_drafts;
 mod preferences;
 pub mod account;
 mod messages;
@@ -41,6 +42,8 @@ mod apps;
 mod calls;
 mod polls;
 mod plans;
+mod prompts;
+mod unread;
 pub mod offline;
 pub mod commands;
 

@@ -27,6 +27,7 @@ mod message;
 mod people;
 mod plans;
 mod poll;
+mod prompts;
 mod quotation;
 mod user_groups;
 mod push;
@@ -78,6 +79,7 @@ pub use people::{
 };
 pub use plans::{DraftItem, PlanAction, PlansState, ReminderItem, ScheduledItem};
 pub use poll::{PollAction, PollOption, PollSummary};
+pub use prompts::{FailedAction, PromptAction, PromptsState};
 pub use push::PushState;
 pub use quotation::{LinkAction, PagePreviewCard, Quotation};
 pub use reports::{ReportAction, ReportRecipients, ReportSummary, ReportedMessage, ReportsState};

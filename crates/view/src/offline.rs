@@ -7,6 +7,7 @@ pub(crate) mod cache;
 pub(crate) mod changes;
 mod pages;
 mod records;
+pub(crate) mod table;
 
 /// What earlier runs have stored. Anything unreadable in it is ignored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

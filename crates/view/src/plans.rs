@@ -15,6 +15,7 @@ use chatty_protocol::time::Time;
 
 use crate::conversations::Conversations;
 use crate::messages::Messages;
+use crate::messages::actions::Change;
 use crate::preferences::Preferences;
 use crate::session::Session;
 
@@ -76,6 +77,16 @@ fn conversation_of(scheduled: &Scheduled) -> ConversationId {
         .map_or(ConversationId::Room(scheduled.message.room), ConversationId::Person)
 }
 
+/// The time that the user has given a reminder, if no server has confirmed that.
+fn queued_reminder(message: Identity, session: &Session) -> Option<Option<u64>> {
+    let changes = session.changes.as_ref()?.of(message);
+    changes
+        .filter_map(
+            |change| if let Change::Remind { at_ms } = change { Some(*at_ms) } else { None },
+        )
+        .last()
+}
+
 impl Plans {
     pub(crate) fn deadline(&self) -> Option<Time> {
         let repeat_at = self.cancellation.as_ref().and_then(|pending| pending.repeat_at);
@@ -86,8 +97,10 @@ impl Plans {
         *self = Self { is_wanted: self.is_wanted, ..Self::default() };
     }
 
-    pub(crate) fn reminder_ms(&self, message: Identity) -> Option<u64> {
-        self.reminders.iter().find(|(held, _)| *held == message).map(|(_, item)| item.at_ms)
+    pub(crate) fn reminder_ms(&self, message: Identity, session: &Session) -> Option<u64> {
+        queued_reminder(message, session).unwrap_or_else(|| {
+            self.reminders.iter().find(|(held, _)| *held == message).map(|(_, item)| item.at_ms)
+        })
     }
 
     pub(crate) fn take_notifications(&mut self) -> Vec<Notification> {
@@ -273,19 +286,34 @@ impl Plans {
         &self,
         messages: &Messages,
         conversations: &Conversations,
-    ) -> impl Iterator<Item = &ReminderItem> {
+        session: &Session,
+    ) -> impl Iterator<Item = ReminderItem> {
         let kept = self.reminders.iter().filter(|(message, item)| {
             !messages.deleted().contains(message)
                 && conversations.removal_reason(item.conversation).is_none()
         });
-        kept.map(|(_, item)| item)
+        kept.filter_map(|(message, item)| {
+            Some(match queued_reminder(*message, session) {
+                Some(at_ms) => ReminderItem { at_ms: at_ms?, is_due: false, ..item.clone() },
+                None => item.clone(),
+            })
+        })
     }
 
     /// How many plans need the user's attention.
-    pub(crate) fn count_due(&self, messages: &Messages, conversations: &Conversations) -> u32 {
+    pub(crate) fn count_due(
+        &self,
+        messages: &Messages,
+        conversations: &Conversations,
+        session: &Session,
+    ) -> u32 {
         let failed = self.scheduled.iter().flatten().filter(|it| it.failure.is_some()).count();
         u32::try_from(
-            failed + self.reminders(messages, conversations).filter(|item| item.is_due).count(),
+            failed
+                + self
+                    .reminders(messages, conversations, session)
+                    .filter(|item| item.is_due)
+                    .count(),
         )
         .unwrap_or(0)
     }
@@ -336,10 +364,28 @@ impl Plans {
             ));
             return;
         }
-        let request = CancelScheduled::new(old.message, old.content.site);
-        self.change(conv, PlanRequest::Cancel(next), &request, session);
+        match next {
+            // The original stays until its replacement has been accepted.
+            Some(next) if next.at_ms != 0 => {
+                self.change(conv, PlanRequest::Replace(link.to_owned()), &*next, session)
+            }
+            next => _ = self.send_cancellation(link, PlanRequest::Cancel(next), session),
+        }
+    }
+
+    /// Returns whether the message is still listed.
+    pub(crate) fn send_cancellation(
+        &mut self,
+        link: &str,
+        purpose: PlanRequest,
+        session: &mut Session,
+    ) -> bool {
+        let Some(old) = self.find(link) else { return false };
+        let request = CancelScheduled::new(old.message, old.content.site.clone());
+        self.change(conversation_of(old), purpose, &request, session);
         self.cancellation =
             Some(PendingCancellation { request, wait_ms: CONFIRM_WAIT_MS, repeat_at: None });
+        true
     }
 
     pub(crate) fn render(
@@ -348,17 +394,21 @@ impl Plans {
         conversations: &Conversations,
         session: &Session,
     ) -> Option<PlansState> {
-        let scheduled = self.scheduled.as_ref()?.iter().map(|it| ScheduledItem {
-            at_ms: it.message.mid.unix_ms(),
-            link: link::format(it.message),
-            conversation: conversation_of(it),
-            name: it.name.clone(),
-            text: it.content.text.clone(),
-            failure: it.failure.map(|reason| translate(&reason.text())),
-            warning: self
-                .access_end
-                .and_then(|end| end.warning(it.message.mid.unix_ms()))
-                .map(|warning| translate(&warning)),
+        // Drafts, polls and reminders also work without a server.
+        let is_offline = self.is_wanted && session.is_offline();
+        let scheduled = self.scheduled.as_deref().or(is_offline.then_some(&[]))?.iter().map(|it| {
+            ScheduledItem {
+                at_ms: it.message.mid.unix_ms(),
+                link: link::format(it.message),
+                conversation: conversation_of(it),
+                name: it.name.clone(),
+                text: it.content.text.clone(),
+                failure: it.failure.map(|reason| translate(&reason.text())),
+                warning: self
+                    .access_end
+                    .and_then(|end| end.warning(it.message.mid.unix_ms()))
+                    .map(|warning| translate(&warning)),
+            }
         });
         let drafts = conversations.iter().flat_map(|(conv, conversation)| {
             let threads = conversation
@@ -376,7 +426,7 @@ impl Plans {
             )
         });
         Some(PlansState {
-            reminders: self.reminders(messages, conversations).cloned().collect(),
+            reminders: self.reminders(messages, conversations, session).collect(),
             scheduled: scheduled.collect(),
             drafts: drafts.collect(),
             status: self.status.clone(),

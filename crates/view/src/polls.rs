@@ -1,10 +1,7 @@
 //! Shows polls, and votes in them.
 
-use std::collections::BTreeMap;
-
-use chatty_protocol::event::Identity;
 use chatty_protocol::features::Tell;
-use chatty_protocol::features::timeline::polls::{ClosePoll, ListVoters, Poll, Vote, Voters};
+use chatty_protocol::features::timeline::polls::{ClosePoll, ListVoters, Poll, Voters};
 use chatty_protocol::session::Fact;
 use chatty_protocol::types::content::Content;
 use chatty_protocol::types::markup::{Markup, Tables};
@@ -14,6 +11,7 @@ use chatty_protocol::types::text::{MentionMatcher, spans};
 use crate::commands::messages::choose;
 use crate::conversations::Conversations;
 use crate::conversations::timeline::RawEntry;
+use crate::messages::actions::{Change, change, pending_changes};
 use crate::model::{Author, ConversationId, PollAction, PollOption, PollSummary, TimelineEntry};
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
@@ -22,8 +20,6 @@ use crate::tr;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Polls {
-    /// The user's votes that no server has answered yet.
-    pending: BTreeMap<Identity, u16>,
     /// The list that was requested last.
     voters: Option<Voters>,
 }
@@ -32,26 +28,26 @@ fn poll_of(entry: &RawEntry) -> Option<Poll<'_>> {
     if let Content::Poll(poll) = entry.content() { Some(poll) } else { None }
 }
 
+/// The options that the user has chosen, including a vote that no server has confirmed.
+fn own_choices(conv: ConversationId, entry: &RawEntry, session: &Session) -> u16 {
+    let changes = entry.message().into_iter().flat_map(|poll| pending_changes(conv, poll, session));
+    let votes = changes.filter_map(|change| {
+        if let Change::Vote { choices } = change { Some(*choices) } else { None }
+    });
+    votes.last().unwrap_or_else(|| {
+        entry
+            .notes
+            .votes
+            .iter()
+            .rev()
+            .fold(0, |all, option| all << 1 | u16::from(option.includes(session.me())))
+    })
+}
+
 impl Polls {
     /// Handles an update if it is about polls, and returns whether it was.
     pub(crate) fn on_update(&mut self, update: &Fact) -> bool {
         Voters::read(update).map(|voters| self.voters = Some(voters)).is_some()
-    }
-
-    pub(crate) fn on_answered(&mut self, poll: Identity, choices: u16) {
-        self.pending.retain(|held, latest| (*held, *latest) != (poll, choices));
-    }
-
-    fn own_choices(&self, poll: Option<Identity>, entry: &RawEntry, session: &Session) -> u16 {
-        let stored = || {
-            entry
-                .notes
-                .votes
-                .iter()
-                .rev()
-                .fold(0, |all, option| all << 1 | u16::from(option.includes(session.me())))
-        };
-        poll.and_then(|poll| self.pending.get(&poll).copied()).unwrap_or_else(stored)
     }
 
     pub(crate) fn render(
@@ -65,7 +61,7 @@ impl Polls {
         let Some(poll) = poll_of(entry) else { return };
         let (message, notes) = (entry.message().map(|it| session.identity(conv, it)), &entry.notes);
         let (choices, listed) = (
-            self.own_choices(message, entry, session),
+            own_choices(conv, entry, session),
             self.voters.as_ref().filter(|it| Some(it.message) == message),
         );
         let option = |(nth, text): (usize, &&str)| {
@@ -84,6 +80,7 @@ impl Polls {
                 .flat_map(|it| &it.users);
             PollOption {
                 text: (*text).to_owned(),
+                spans: spans(text, names).into_iter().map(Into::into).collect(),
                 count: u32::try_from(current.map_or(0, Reaction::count)).unwrap_or(u32::MAX),
                 is_mine: choices >> nth & 1 == 1,
                 voters: users
@@ -105,65 +102,45 @@ impl Polls {
             can_close: shown.can_delete && message.is_some() && !notes.is_closed,
         });
     }
+}
 
-    fn vote(&mut self, conv: ConversationId, poll: Identity, choices: u16, session: &mut Session) {
-        self.pending.insert(poll, choices);
-        session.request_feature(
-            conv,
-            RequestPurpose::Vote(poll, choices),
-            &Vote::new(poll, choices),
-        );
-    }
+pub(crate) fn vote_in_last(
+    conv: ConversationId,
+    choices: u16,
+    preferences: &Preferences,
+    conversations: &mut Conversations,
+    session: &mut Session,
+) -> Result<(), String> {
+    let is_open = |_, entry: &RawEntry| poll_of(entry).is_some() && !entry.notes.is_closed;
+    let found = choose("", is_open, preferences, conversations, session).ok();
+    let (_, message, _) = found
+        .and_then(|id| conversations.target(id))
+        .ok_or_else(|| tr!("view-no-open-poll", "There is no open poll here."))?;
+    change(conv, message, Change::Vote { choices }, conversations, session);
+    Ok(())
+}
 
-    pub(crate) fn vote_in_last(
-        &mut self,
-        conv: ConversationId,
-        choices: u16,
-        preferences: &Preferences,
-        conversations: &Conversations,
-        session: &mut Session,
-    ) -> Result<(), String> {
-        let is_open = |_, entry: &RawEntry| poll_of(entry).is_some() && !entry.notes.is_closed;
-        let found = choose("", is_open, preferences, conversations, session).ok();
-        let (_, message, _) = found
-            .and_then(|id| conversations.target(id))
-            .ok_or_else(|| tr!("view-no-open-poll", "There is no open poll here."))?;
-        self.vote(conv, session.identity(conv, message), choices, session);
-        Ok(())
-    }
-
-    pub(crate) fn act(
-        &mut self,
-        action: PollAction,
-        conversations: &Conversations,
-        session: &mut Session,
-    ) {
-        let (PollAction::Toggle(id, _) | PollAction::Close(id) | PollAction::ListVoters(id)) =
-            action
-        else {
-            return;
-        };
-        let Some((conv, message, entry)) = conversations.target(id) else { return };
-        let (message, Some(poll)) = (session.identity(conv, message), poll_of(entry)) else {
-            return;
-        };
-        match action {
-            PollAction::Toggle(_, nth) if usize::from(nth) < poll.options.len() => {
-                let kept = if poll.is_multiple { u16::MAX } else { 1 << nth };
-                self.vote(
-                    conv,
-                    message,
-                    (self.own_choices(Some(message), entry, session) ^ 1 << nth) & kept,
-                    session,
-                );
-            }
-            PollAction::Close(_) => {
-                session.request_feature(conv, RequestPurpose::Quiet, &ClosePoll::new(message))
-            }
-            PollAction::ListVoters(_) => {
-                session.request_feature(conv, RequestPurpose::Background, &ListVoters::new(message))
-            }
-            _ => {}
+pub(crate) fn act(action: PollAction, conversations: &mut Conversations, session: &mut Session) {
+    let (PollAction::Toggle(id, _) | PollAction::Close(id) | PollAction::ListVoters(id)) = action
+    else {
+        return;
+    };
+    let Some((conv, message, entry)) = conversations.target(id) else { return };
+    let (message, Some(poll)) = (session.identity(conv, message), poll_of(entry)) else {
+        return;
+    };
+    match action {
+        PollAction::Toggle(_, nth) if usize::from(nth) < poll.options.len() => {
+            let kept = if poll.is_multiple { u16::MAX } else { 1 << nth };
+            let choices = (own_choices(conv, entry, session) ^ 1 << nth) & kept;
+            change(conv, message.into(), Change::Vote { choices }, conversations, session);
         }
+        PollAction::Close(_) => {
+            session.request_feature(conv, RequestPurpose::Quiet, &ClosePoll::new(message))
+        }
+        PollAction::ListVoters(_) => {
+            session.request_feature(conv, RequestPurpose::Background, &ListVoters::new(message))
+        }
+        _ => {}
     }
 }

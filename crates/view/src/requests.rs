@@ -113,8 +113,8 @@ pub(crate) enum RequestPurpose {
     Plan(PlanRequest),
     /// About reports.
     Report(ReportRequest),
-    /// A vote in this poll.
-    Vote(Identity, u16),
+    /// To load unread messages for their page.
+    Unread,
     /// To read the message of a quotation.
     Quotation(Identity),
     /// A change to a user group.
@@ -125,6 +125,27 @@ pub(crate) enum RequestPurpose {
     ChangeApp,
     /// To organise rooms, or for the panel of pins and files.
     Organise(RoomRequest),
+}
+
+impl RequestPurpose {
+    /// Whether it is what the user asked for, and is not repeated once it has failed.
+    pub(crate) const fn is_single_attempt(&self) -> bool {
+        match self {
+            Self::Attention(request) => matches!(request, AttentionRequest::Preferences),
+            Self::Follow
+            | Self::Open
+            | Self::Page(_)
+            | Self::Person(_)
+            | Self::RoomExists
+            | Self::TopicAuthor
+            | Self::Background
+            | Self::Owner
+            | Self::Messages(_)
+            | Self::Plan(PlanRequest::List)
+            | Self::Report(ReportRequest::List) => false,
+            _ => true,
+        }
+    }
 }
 
 /// Why a request about reports was sent.
@@ -142,9 +163,13 @@ pub(crate) enum ReportRequest {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum PlanRequest {
     List,
-    Remind,
+
     /// To schedule this text, which becomes a draft if that fails.
     Schedule(String),
-    /// To cancel a message. Another may take its place, at once if its time is 0.
+    /// To schedule a new version of a message, and then cancel the one with this link.
+    Replace(String),
+    /// To cancel a message whose new version is scheduled.
+    CancelReplaced,
+    /// To cancel a message. Another may then be sent at once.
     Cancel(Option<Box<ScheduleMessage>>),
 }

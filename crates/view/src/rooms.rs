@@ -7,11 +7,13 @@ use std::collections::BTreeMap;
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::favourites::{Favourites, SetFavourite};
+use chatty_protocol::features::admin::external::{ExternalMembers, GuestSetting};
 use chatty_protocol::features::room::add::AddedBy;
 use chatty_protocol::features::room::defaults::{DefaultRooms, SetDefaultRoom};
 use chatty_protocol::features::room::flags::ArchiveStatus;
 use chatty_protocol::features::room::group::GroupMembers;
 use chatty_protocol::features::room::imported_direct::ImportedDirect;
+use chatty_protocol::features::room::section::RoomSection;
 use chatty_protocol::features::{Feature, Tell};
 use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::Fact;
@@ -49,6 +51,7 @@ pub(crate) struct Rooms {
     /// The status of the latest form, and its refusals so far.
     status: RequestStatus,
     refusals: Vec<String>,
+    pub(crate) requires_invitation: bool,
     pub(crate) offer: Offer,
     pub(crate) panel: Panel,
 }
@@ -58,6 +61,8 @@ struct Details {
     is_archived: bool,
     group: Option<Vec<Author>>,
     added_by: Option<Author>,
+    section: String,
+    external_members: Option<(Author, u32)>,
 }
 
 /// A list that servers report, and that shows the user's changes at once.
@@ -88,6 +93,8 @@ impl RoomList {
 /// The room whose details an update has, if any.
 pub(crate) fn described_by(update: &Fact) -> Option<RoomId> {
     (ArchiveStatus::read(update).map(|it| it.room))
+        .or_else(|| RoomSection::read(update).map(|section| section.room))
+        .or_else(|| ExternalMembers::read(update).map(|members| members.room))
         .or_else(|| GroupMembers::read(update).map(|it| it.room))
         .or_else(|| ImportedDirect::read(update).map(|it| it.room))
         .or_else(|| AddedBy::read(update).map(|it| it.room))
@@ -109,6 +116,15 @@ impl Rooms {
         } else if let Some(group) = GroupMembers::read(update) {
             self.details_mut(group.room, conversations).group = (!group.others.is_empty())
                 .then(|| group.others.into_iter().map(other_user).collect());
+        } else if let Some(RoomSection { room, section, .. }) = RoomSection::read(update) {
+            self.details_mut(room, conversations).section = section;
+        } else if let Some(ExternalMembers { room, count, first, .. }) =
+            ExternalMembers::read(update)
+        {
+            self.details_mut(room, conversations).external_members =
+                first.map(|user| (other_user(user), count));
+        } else if let Some(setting) = GuestSetting::read(update) {
+            self.requires_invitation = setting.requires_invitation;
         } else if let Some(added) = AddedBy::read(update) {
             self.details_mut(added.room, conversations).added_by = added.user.map(other_user);
         } else {
@@ -134,6 +150,14 @@ impl Rooms {
             return None;
         }
         self.details.get(&conv)?.group.clone()
+    }
+
+    pub(crate) fn section(&self, conv: ConversationId) -> String {
+        self.details.get(&conv).map(|details| details.section.clone()).unwrap_or_default()
+    }
+
+    pub(crate) fn external_members(&self, conv: ConversationId) -> Option<(Author, u32)> {
+        self.details.get(&conv)?.external_members.clone()
     }
 
     pub(crate) fn added_by(&self, conv: ConversationId) -> Option<Author> {

@@ -37,6 +37,8 @@ pub(crate) struct Session {
     now: Time,
     last_ticket: u64,
     requests: BTreeMap<Ticket, (ConversationId, RequestPurpose)>,
+    /// While this is set, requests with a single attempt don't reach the client, and the view fails them.
+    pub(crate) withholds_requests: bool,
     connection: ConnectionTracker,
     server: Option<ServerSession>,
     servers: Vec<ServerReachability>,
@@ -71,6 +73,7 @@ impl Session {
             now: Time::default(),
             last_ticket: FIRST_TICKET,
             requests: BTreeMap::new(),
+            withholds_requests: false,
             connection: ConnectionTracker::default(),
             server: None,
             servers: Vec::new(),
@@ -214,9 +217,25 @@ impl Session {
         change: &impl Feature,
         id: Option<Mid>,
     ) {
-        let ticket = self.ticket();
-        self.requests.insert(ticket, (conv, purpose));
+        let Some(ticket) = self.register(conv, purpose) else { return };
         self.client.ask_with_id(self.now, ticket, change, id);
+    }
+
+    /// Records a request, and returns its ticket if it is to be sent.
+    fn register(&mut self, conv: ConversationId, purpose: RequestPurpose) -> Option<Ticket> {
+        let ticket = self.ticket();
+        let is_withheld = self.withholds_requests && purpose.is_single_attempt();
+        self.requests.insert(ticket, (conv, purpose));
+        (!is_withheld).then_some(ticket)
+    }
+
+    /// The pending requests from this ticket on that have a single attempt.
+    pub(crate) fn single_attempts_from(&self, first: Ticket) -> Vec<Ticket> {
+        self.requests
+            .range(first..)
+            .filter(|(_, (_, purpose))| purpose.is_single_attempt())
+            .map(|(ticket, _)| *ticket)
+            .collect()
     }
 
     pub(crate) const fn was_attached(&self) -> bool {
@@ -371,8 +390,7 @@ impl Session {
         purpose: RequestPurpose,
         request: client::Ask,
     ) {
-        let ticket = self.ticket();
-        self.requests.insert(ticket, (conv, purpose));
+        let Some(ticket) = self.register(conv, purpose) else { return };
         self.client.handle(self.now, client::Input::Command(Command::Ask { ticket, ask: request }));
     }
 

@@ -16,6 +16,9 @@ mod pages;
 mod people;
 mod plans;
 mod capabilities;
+mod prompts;
+mod unread;
+mod drafts;
 mod outgoing;
 mod user_groups;
 mod offline;
@@ -53,6 +56,7 @@ use crate::people::{People, PeopleRequest};
 use crate::plans::Plans;
 use crate::polls::Polls;
 use crate::preferences::Preferences;
+use crate::prompts::Prompts;
 use crate::push::Push;
 use crate::quotations::Quotations;
 use crate::reading::Reading;
@@ -63,8 +67,10 @@ use crate::rooms::Rooms;
 use crate::saved_state::SavedState;
 use crate::search::Searcher;
 use crate::session::Session;
+use crate::shared_drafts::{SharedDrafts, take_drafts};
 use crate::translation::translate_event;
 use crate::typing::Typists;
+use crate::unread::UnreadPage;
 pub use capabilities::Capability;
 
 /// The number of entries per history page.
@@ -133,6 +139,10 @@ pub struct View {
     apps: Apps,
     plans: Plans,
     polls: Polls,
+    prompts: Prompts,
+    unread: UnreadPage,
+    /// `None` unless several views share their drafts.
+    shared_drafts: Option<SharedDrafts>,
     reports: Reports,
     quotations: Quotations,
     user_groups: UserGroupsState,
@@ -141,6 +151,8 @@ pub struct View {
     cache: Option<Cache>,
     /// See [`Capability::Shortcodes`].
     converts_shortcodes: bool,
+    /// See [`Self::completing_markup`].
+    completes_markup: bool,
     /// Whether the snapshot has changed, besides what [`Conversations`] has noticed.
     changed: bool,
 }
@@ -171,12 +183,16 @@ impl View {
             apps: Apps::default(),
             plans: Plans::default(),
             polls: Polls::default(),
+            prompts: Prompts::default(),
+            unread: UnreadPage::default(),
+            shared_drafts: None,
             reports: Reports::default(),
             quotations: Quotations::default(),
             user_groups: UserGroupsState::default(),
             outputs: VecDeque::new(),
             cache: None,
             converts_shortcodes: false,
+            completes_markup: false,
             changed: true,
         };
         view.restore_state(saved, &journal.unwrap_or_default());
@@ -261,7 +277,7 @@ impl View {
                         | Action::People(PeopleAction::Show { .. } | PeopleAction::Search(_))
                         | Action::Attention(AttentionAction::Shown(_))
                 );
-                self.act(action);
+                self.attempt(action);
             }
             Input::Visibility(visibility) => {
                 self.on_visibility_changing(visibility);
@@ -363,12 +379,15 @@ impl View {
 
     /// Saves all drafts immediately, for a program that is exiting.
     pub fn keep(&mut self) {
-        let bytes = self.composer.save(
+        let mut saved = self.composer.save(
             self.attention.items.flags.unaccepted(),
             &self.conversations,
             &self.session,
         );
-        self.outputs.push_back(Output::Keep(bytes));
+        if let Some(shared) = &mut self.shared_drafts {
+            shared.save(take_drafts(&mut saved));
+        }
+        self.outputs.push_back(Output::Keep(saved.write()));
     }
 
     /// The user's unfinished uploads, oldest first.
@@ -440,6 +459,7 @@ impl View {
         self.files.advance_uploads(&self.messages, &mut self.conversations, &mut self.session);
         self.files.refresh_tickets(self.quotations.files(), &self.conversations, &mut self.session);
         self.changed |= self.people.advance(&self.conversations, &mut self.session);
+        self.advance_unread();
         self.advance_offline();
         self.process_client_outputs();
         self.reading.refresh_read_position(

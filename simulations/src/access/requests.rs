@@ -19,6 +19,7 @@ use chatty_core::chat::features::members::{
 use chatty_core::chat::features::moderation::{
     admit::*, ban::*, quiet::*, reports::*, transfer::*,
 };
+use chatty_core::chat::features::room::section::SetSection;
 use chatty_core::chat::features::room::{
     add::*, conversation::*, defaults::*, directory::*, entry::*, export::*, export_details::*,
     flags::*, group::*, imported_direct::*, leave::*, modes::*, naming::*, policy::*, webhooks::*,
@@ -335,6 +336,7 @@ generators! { d;
     };
     Chat Moderator SetRoomMode => Self { room: d.name(), mode: d.mode() };
     Chat Moderator SetRoomMentions => Self::new(RoomMentionRule::new(d.room, d.flip()));
+    Chat Moderator SetSection => Self::new(d.room, if d.flip() { "Clients" } else { "" }.into());
     Chat Moderator SetArchived => Self::new(d.room, d.one_in(3));
     Chat Moderator RenameRoom => Self { room: d.room, name: d.new_name("name") };
     Chat RoomRole Keep => {

@@ -10,6 +10,9 @@ const { CHATTY_SCREENSHOTS: screenshots } = process.env;
 /** A cluster, a guest, a server's name or address, or a slash command. */
 const JARGON = /cluster|\bguests?\b|\bs[123]\b|127\.0\.0\.1|(^|\s)\/[a-z]+/i;
 
+/** The checklist gives this to the owner, who has started the servers. */
+const TRIAL_COMMAND = /^scripts\/cluster (kill|start) s\d$/;
+
 export class Checker {
   problems = [];
   #prefix;
@@ -32,7 +35,7 @@ export class Checker {
     this.report(
       screen,
       "not plain words",
-      texts.filter((text) => this.#jargon.test(text)),
+      texts.filter((text) => this.#jargon.test(text) && !TRIAL_COMMAND.test(text)),
     );
     if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
     this.report(screen, "axe", await page.evaluate(axe_violations));

@@ -17,8 +17,8 @@ export async function set_up_the_chat(team, { checks = true } = {}) {
   await ann.click("Become the owner");
   await ann.fill("Chat name", "Marigold");
   await ann.submit("Save name");
-  await ann.find(".room-intro");
-  await ann.lose("button", "Give the chat a name");
+  await ann.find(".checklist");
+  await ann.find(".checklist h2", "Welcome to Marigold, Ann");
   if (checks) await ann.check("first-run");
   for (const name of ["random", "general"]) await create_room(ann, name);
   await ann.click("Choose rooms for newcomers");

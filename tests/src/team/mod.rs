@@ -36,6 +36,8 @@ const FIRST_NAMES: [&str; 6] = ["Amara", "Jonas", "Léa", "Mateo", "Priya", "Yuk
 const LAST_NAMES: [&str; 5] = ["Haddad", "Kowalski", "Müller", "Silva", "Tanaka"];
 const DEPARTMENTS: [&str; 9] =
     ["design", "engine", "finance", "galley", "harbour", "ops", "safety", "sales", "support"];
+/// Each has three of the departments.
+const SECTIONS: [&str; 3] = ["Company", "Operations", "Clients"];
 const SUBJECTS: [&str; 6] = ["alerts", "help", "planning", "reviews", "social", "updates"];
 const REMARKS: [&str; 4] = [
     "The rota for next week is ready.",
@@ -183,6 +185,9 @@ async fn add_crowd(site: &Site, size: usize, reader: &Chat) -> Outcome {
         for (turn, remark) in REMARKS.iter().enumerate() {
             let author = &crowd[(nth + turn) % crowd.len()];
             author.join(&room, 0).await?;
+            if turn == 0 {
+                author.set_section(&room, SECTIONS[nth % DEPARTMENTS.len() / 3]).await?;
+            }
             author.send(&room, remark).await?;
             // What follows is unread.
             if turn == nth % REMARKS.len() {

@@ -4,6 +4,7 @@ mod copies;
 mod offsite;
 mod programs;
 mod screens;
+mod sixty_rooms;
 
 use std::cell::RefCell;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -99,3 +99,4 @@ audit-app-tokens-replaced = { $actor } hat die Token der App { $target } ersetzt
 audit-app-removed = { $actor } hat die App { $target } entfernt
 audit-poll-closed = { $actor } hat in { $room } eine Umfrage von { $target } beendet
 audit-provider-refused = Der Anmeldeanbieter hat den Zugang von { $target } beendet
+audit-room-section-changed = { $actor } hat den Abschnitt von { $room } geändert

@@ -67,3 +67,6 @@ email-unsubscribe = Abbestellen
 email-unsubscribe-done = Du erhältst diese E-Mails nicht mehr. Unter „Mein Konto“ kannst du sie wieder einschalten.
 email-open-chat = Chat öffnen
 external-use-add-people = Für bestehende externe Mitglieder gibt es „Personen hinzufügen“. Auf einem neuen Gerät würde dieser Link sie zu Vollmitgliedern machen.
+external-in-room = { $name }, ein externes Mitglied, ist in diesem Raum.
+external-in-conversation = { $name }, ein externes Mitglied, ist in dieser Unterhaltung.
+external-several-here = Hier sind { $count } externe Mitglieder, darunter { $name }.

@@ -491,3 +491,5 @@ external-has-no-role = ein externes Mitglied kann weder eine Rolle noch ein Rede
 app-person-restricted = { $nick } ist für diese App verantwortlich und wurde aus dem Raum entfernt oder darf nur lesen; hebe das auf oder ersetze die App
 external-inviters-only = nur Administratoren und Einladende können externe Mitglieder einladen
 conversation-unknown = dieser Server hat diese Gruppenunterhaltung nicht; beginne sie neu, indem du ihre Mitglieder auswählst
+name-has-space = der Name darf keine Leerzeichen enthalten; Bindestriche sind erlaubt
+section-invalid = der Name eines Abschnitts darf bis zu { $max } sichtbare Zeichen haben

@@ -48,7 +48,7 @@ shell-server-down = Antwortet nicht
 shell-disconnected = Du hast die Verbindung getrennt.
 shell-disconnected-because = Verbindung getrennt: { $reason }
 shell-reconnect = Neu verbinden
-shell-offline = Du bist offline. Änderungen werden später gesendet.
+shell-offline = Du bist offline. Nachrichten, Reaktionen, Stimmen und Erinnerungen werden später gesendet.
 shell-reconnecting = Wird neu verbunden… Seit { $duration } antwortet kein Server.
 shell-site-away = { $site }: keine Verbindung seit { $time }. Nachrichten werden ausgetauscht, sobald sie wieder steht.
 shell-health = Die Server sollten überprüft werden.
@@ -174,3 +174,37 @@ shell-older-files = Ältere Dateien anzeigen
 shell-show-message = In Unterhaltung anzeigen
 shell-unpin = Pin entfernen
 shell-retry = Erneut versuchen
+unread-title = Ungelesen
+unread-more = Weitere ungelesene
+unread-more-mentions =
+    { $count ->
+        [one] { $count } weitere Erwähnung
+       *[other] { $count } weitere Erwähnungen
+    }
+unread-conversations =
+    { $count ->
+        [one] { $count } Unterhaltung
+       *[other] { $count } Unterhaltungen
+    }
+unread-none = Du hast alles gelesen.
+unread-open = Unterhaltung öffnen ({ $shown } ungelesen)
+section-rooms =
+    { $count ->
+        [one] { $count } Raum
+       *[other] { $count } Räume
+    }
+section-label = Abschnitt in der Seitenleiste aller Mitglieder
+section-save = Abschnitt speichern
+offline-page = Du bist offline. Hier fehlt vielleicht etwas, und manche Schaltflächen brauchen eine Verbindung.
+welcome-title = Willkommen bei { $chat }, { $name }
+welcome-trial = Dieser Test-Chat gehört dir. Fang mit diesen drei Dingen an.
+welcome-owner = Dieser Chat gehört dir. Fang mit diesen zwei Dingen an.
+welcome-close = Diese Schritte ausblenden
+welcome-done = (erledigt)
+welcome-invite = Schick deinem Team einen Link zum Beitreten.
+welcome-password = Bis dahin kann dich nur dieser Browser anmelden.
+welcome-failure = Einen Ausfall ausprobieren
+welcome-stop = Dieser Chat läuft auf { $count } Servern. Stoppe einen im Terminal und sende dann eine Nachricht: Der Chat läuft weiter.
+welcome-start = Ein Server ist ausgefallen. Starte ihn wieder, und er holt alles nach.
+welcome-watch = Die Server beobachten
+welcome-watch-where = Das geht auf dem Rechner eines Servers und aus den Netzen, die ihn überwachen dürfen.

@@ -99,3 +99,4 @@ audit-app-tokens-replaced = { $actor } replaced the tokens of the app { $target 
 audit-app-removed = { $actor } removed the app { $target }
 audit-poll-closed = { $actor } closed a poll by { $target } in { $room }
 audit-provider-refused = The sign-on provider ended the access of { $target }
+audit-room-section-changed = { $actor } changed the section of { $room }

@@ -67,3 +67,6 @@ email-unsubscribe = Unsubscribe
 email-unsubscribe-done = You won't get these emails any more. You can turn them on again in My account.
 email-open-chat = Open the chat
 external-use-add-people = For someone who is already an external member, use “Add people” instead. On a new device, this link would make them a full member.
+external-in-room = { $name }, an external member, is in this room.
+external-in-conversation = { $name }, an external member, is in this conversation.
+external-several-here = { $count } external members are here, including { $name }.

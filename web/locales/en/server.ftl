@@ -540,3 +540,5 @@ external-has-no-role = an external member can't have a role or a voice
 app-person-restricted = { $nick } is responsible for this app, and was removed from the room or made read-only; undo that, or replace the app
 external-inviters-only = only administrators and inviters can invite external members
 conversation-unknown = this server doesn't have that group conversation; start it again by choosing its members
+name-has-space = that name can't contain spaces; use hyphens instead
+section-invalid = a section's name can have up to { $max } characters, which must be visible

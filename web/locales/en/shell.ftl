@@ -59,7 +59,7 @@ shell-server-down = Not responding
 shell-disconnected = You disconnected.
 shell-disconnected-because = Disconnected: { $reason }
 shell-reconnect = Reconnect
-shell-offline = You're offline. Changes will be sent later.
+shell-offline = You're offline. Messages, reactions, votes and reminders will be sent later.
 shell-reconnecting = Reconnecting… No server has responded for { $duration }.
 # $site is a location, such as a branch office or a ship.
 shell-site-away = No connection to { $site } since { $time }. Messages will be exchanged when it returns.
@@ -199,3 +199,37 @@ shell-older-files = Show older files
 shell-show-message = Show in conversation
 shell-unpin = Unpin
 shell-retry = Try again
+unread-title = Unread
+unread-more = More unread
+unread-more-mentions =
+    { $count ->
+        [one] { $count } more mention
+       *[other] { $count } more mentions
+    }
+unread-conversations =
+    { $count ->
+        [one] { $count } conversation
+       *[other] { $count } conversations
+    }
+unread-none = You've read everything.
+unread-open = Open the conversation ({ $shown } unread)
+section-rooms =
+    { $count ->
+        [one] { $count } room
+       *[other] { $count } rooms
+    }
+section-label = Section in everyone's sidebar
+section-save = Save section
+offline-page = You're offline. This may be incomplete, and some buttons need a connection.
+welcome-title = Welcome to { $chat }, { $name }
+welcome-trial = You own this trial chat. Here are three things to do first.
+welcome-owner = You own this chat. Here are two things to do first.
+welcome-close = Hide these steps
+welcome-done = (done)
+welcome-invite = Send your team a link to join.
+welcome-password = Until you do, only this browser can sign you in.
+welcome-failure = See it survive a failure
+welcome-stop = This chat runs on { $count } servers. Stop one from your terminal, then send a message: the chat carries on.
+welcome-start = One server is down. Start it again, and it catches up.
+welcome-watch = Watch the servers
+welcome-watch-where = This works on a server's own machine, and from the networks that may monitor it.

@@ -99,3 +99,4 @@ audit-app-tokens-replaced = { $actor } reemplazó los tokens de la app { $target
 audit-app-removed = { $actor } eliminó la app { $target }
 audit-poll-closed = { $actor } cerró una encuesta de { $target } en { $room }
 audit-provider-refused = El proveedor de inicio de sesión puso fin al acceso de { $target }
+audit-room-section-changed = { $actor } cambió la sección de { $room }

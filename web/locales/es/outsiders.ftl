@@ -67,3 +67,6 @@ email-unsubscribe = Darme de baja
 email-unsubscribe-done = Ya no recibirás estos correos. Puedes volver a activarlos en Mi cuenta.
 email-open-chat = Abrir el chat
 external-use-add-people = Para quien ya es miembro externo, usa «Añadir personas». En un dispositivo nuevo, este enlace lo convertiría en miembro pleno.
+external-in-room = { $name }, miembro externo, está en esta sala.
+external-in-conversation = { $name }, miembro externo, está en esta conversación.
+external-several-here = Aquí hay { $count } miembros externos, entre ellos { $name }.

@@ -515,3 +515,5 @@ external-has-no-role = un miembro externo no puede tener un rol ni voz
 app-person-restricted = { $nick } es responsable de esta aplicación y se le expulsó de la sala o solo puede leer; deshazlo o sustituye la aplicación
 external-inviters-only = solo los administradores y los invitadores pueden invitar a miembros externos
 conversation-unknown = este servidor no tiene esa conversación de grupo; vuelve a iniciarla eligiendo a sus miembros
+name-has-space = ese nombre no puede contener espacios; usa guiones
+section-invalid = el nombre de una sección puede tener hasta { $max } caracteres visibles

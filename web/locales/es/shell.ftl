@@ -50,7 +50,7 @@ shell-server-down = No responde
 shell-disconnected = Te desconectaste.
 shell-disconnected-because = Sin conexión: { $reason }
 shell-reconnect = Reconectar
-shell-offline = No tienes conexión. Los cambios se enviarán más tarde.
+shell-offline = No tienes conexión. Los mensajes, reacciones, votos y recordatorios se enviarán más tarde.
 shell-reconnecting = Reconectando… Ningún servidor responde desde hace { $duration }.
 shell-site-away = Sin conexión con { $site } desde el { $time }. Los mensajes se intercambiarán cuando se recupere.
 shell-health = Los servidores requieren atención.
@@ -177,3 +177,37 @@ shell-older-files = Ver archivos anteriores
 shell-show-message = Ver en la conversación
 shell-unpin = Desfijar
 shell-retry = Reintentar
+unread-title = Sin leer
+unread-more = Más sin leer
+unread-more-mentions =
+    { $count ->
+        [one] { $count } mención más
+       *[other] { $count } menciones más
+    }
+unread-conversations =
+    { $count ->
+        [one] { $count } conversación
+       *[other] { $count } conversaciones
+    }
+unread-none = Lo has leído todo.
+unread-open = Abrir la conversación ({ $shown } sin leer)
+section-rooms =
+    { $count ->
+        [one] { $count } sala
+       *[other] { $count } salas
+    }
+section-label = Sección en la barra lateral de todos
+section-save = Guardar sección
+offline-page = No tienes conexión. Puede faltar contenido, y algunos botones necesitan conexión.
+welcome-title = Te damos la bienvenida a { $chat }, { $name }
+welcome-trial = Este chat de prueba es tuyo. Empieza por estas tres cosas.
+welcome-owner = Este chat es tuyo. Empieza por estas dos cosas.
+welcome-close = Ocultar estos pasos
+welcome-done = (hecho)
+welcome-invite = Envía a tu equipo un enlace para unirse.
+welcome-password = Hasta entonces, solo puedes entrar con este navegador.
+welcome-failure = Mira cómo resiste un fallo
+welcome-stop = Este chat funciona en { $count } servidores. Detén uno desde tu terminal y envía un mensaje: el chat sigue funcionando.
+welcome-start = Un servidor está caído. Inícialo de nuevo y se pondrá al día.
+welcome-watch = Observar los servidores
+welcome-watch-where = Funciona en la máquina de un servidor y desde las redes que pueden supervisarlo.

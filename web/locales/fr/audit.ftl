@@ -99,3 +99,4 @@ audit-app-tokens-replaced = { $actor } a remplacé les jetons de l’application
 audit-app-removed = { $actor } a supprimé l’application { $target }
 audit-poll-closed = { $actor } a clos un sondage de { $target } dans { $room }
 audit-provider-refused = Le fournisseur d’identité a mis fin à l’accès de { $target }
+audit-room-section-changed = { $actor } a changé la section de { $room }

@@ -67,3 +67,6 @@ email-unsubscribe = Se désabonner
 email-unsubscribe-done = Vous ne recevrez plus ces e-mails. Vous pouvez les réactiver dans Mon compte.
 email-open-chat = Ouvrir le chat
 external-use-add-people = Pour un membre externe existant, utilisez « Ajouter des personnes ». Sur un nouvel appareil, ce lien en ferait un membre à part entière.
+external-in-room = { $name }, membre externe, est dans ce salon.
+external-in-conversation = { $name }, membre externe, est dans cette conversation.
+external-several-here = { $count } membres externes sont ici, dont { $name }.

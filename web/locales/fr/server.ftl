@@ -495,3 +495,5 @@ external-has-no-role = un membre externe ne peut avoir ni rôle ni droit de paro
 app-person-restricted = { $nick } est responsable de cette application et n’a plus accès au salon ou est en lecture seule ; annulez cela ou remplacez l’application
 external-inviters-only = seuls les administrateurs et les personnes autorisées à inviter peuvent inviter des membres externes
 conversation-unknown = ce serveur n’a pas cette conversation de groupe ; recommencez-la en choisissant ses membres
+name-has-space = ce nom ne peut pas contenir d’espaces ; utilisez des tirets
+section-invalid = le nom d’une section peut avoir jusqu’à { $max } caractères visibles

@@ -48,7 +48,7 @@ shell-server-down = Ne répond pas
 shell-disconnected = Vous avez fermé la connexion.
 shell-disconnected-because = Connexion fermée : { $reason }
 shell-reconnect = Se reconnecter
-shell-offline = Vous êtes hors ligne. Les modifications seront envoyées plus tard.
+shell-offline = Vous êtes hors ligne. Les messages, réactions, votes et rappels seront envoyés plus tard.
 shell-reconnecting = Reconnexion… Aucun serveur ne répond depuis { $duration }.
 shell-site-away = Pas de connexion avec { $site } depuis { $time }. Les messages seront échangés dès son rétablissement.
 shell-health = Les serveurs demandent votre attention.
@@ -170,3 +170,37 @@ shell-older-files = Voir les fichiers précédents
 shell-show-message = Voir dans la conversation
 shell-unpin = Désépingler
 shell-retry = Réessayer
+unread-title = Non lus
+unread-more = Autres non lus
+unread-more-mentions =
+    { $count ->
+        [one] { $count } autre mention
+       *[other] { $count } autres mentions
+    }
+unread-conversations =
+    { $count ->
+        [one] { $count } conversation
+       *[other] { $count } conversations
+    }
+unread-none = Vous avez tout lu.
+unread-open = Ouvrir la conversation (non lus : { $shown })
+section-rooms =
+    { $count ->
+        [one] { $count } salon
+       *[other] { $count } salons
+    }
+section-label = Section dans la barre latérale de tous
+section-save = Enregistrer la section
+offline-page = Vous êtes hors ligne. Ceci peut être incomplet, et certains boutons nécessitent une connexion.
+welcome-title = Bienvenue sur { $chat }, { $name }
+welcome-trial = Ce chat d’essai vous appartient. Voici trois choses à faire d’abord.
+welcome-owner = Ce chat vous appartient. Voici deux choses à faire d’abord.
+welcome-close = Masquer ces étapes
+welcome-done = (fait)
+welcome-invite = Envoyez à votre équipe un lien pour vous rejoindre.
+welcome-password = D’ici là, seul ce navigateur peut vous connecter.
+welcome-failure = Le voir survivre à une panne
+welcome-stop = Ce chat tourne sur { $count } serveurs. Arrêtez-en un depuis votre terminal, puis envoyez un message : le chat continue.
+welcome-start = Un serveur est arrêté. Redémarrez-le, et il rattrapera son retard.
+welcome-watch = Observer les serveurs
+welcome-watch-where = Cela fonctionne sur la machine d’un serveur et depuis les réseaux autorisés à le surveiller.

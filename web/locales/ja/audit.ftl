@@ -99,3 +99,4 @@ audit-app-tokens-replaced = { $actor }がアプリ{ $target }のトークンを�
 audit-app-removed = { $actor }がアプリ{ $target }を削除しました
 audit-poll-closed = { $actor }が{ $room }で{ $target }の投票を締め切りました
 audit-provider-refused = サインオンプロバイダーが{ $target }のアクセスを終了しました
+audit-room-section-changed = { $actor } が { $room } のセクションを変更しました

@@ -55,3 +55,6 @@ email-unsubscribe = 配信を停止
 email-unsubscribe-done = このメールは今後届きません。マイアカウントで再びオンにできます。
 email-open-chat = チャットを開く
 external-use-add-people = 既存の外部メンバーには「ユーザーを追加」を使ってください。新しいデバイスでこのリンクを開くと、通常のメンバーになります。
+external-in-room = 外部メンバーの { $name } がこのルームにいます。
+external-in-conversation = 外部メンバーの { $name } がこの会話にいます。
+external-several-here = { $name } を含む { $count } 人の外部メンバーがいます。

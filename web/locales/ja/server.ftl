@@ -503,3 +503,5 @@ external-has-no-role = 外部メンバーには役割や発言権を付与でき
 app-person-restricted = このアプリの担当者 { $nick } はルームから削除されたか、閲覧のみに制限されています。制限を解除するか、アプリを置き換えてください
 external-inviters-only = 外部メンバーを招待できるのは管理者と招待者のみです
 conversation-unknown = このサーバーにはそのグループ会話がありません。メンバーを選んでもう一度開始してください
+name-has-space = 名前にスペースは使えません。ハイフンを使ってください
+section-invalid = セクション名は表示可能な文字で { $max } 文字までです

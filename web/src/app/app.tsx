@@ -4,13 +4,19 @@
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef } from "preact/hooks";
 import type { Action, ActiveConversation } from "../types";
 import { CallsContext, OwnCallBar, useCalls } from "./calls/calls";
+import { Failures, FailuresContext } from "./components/failures";
+import { IsConnected } from "./components/offline";
+import { Question } from "./composer/question";
+import { rememberConversation } from "./dialogs/quick-switcher-search";
+import { groupConversations, rowsOf } from "./layout/sections";
+import { Checklist } from "./rooms/checklist";
 import { deepEqual } from "./util/deep-equal";
 import { useEmailLanguage } from "./email/email-settings";
 import { t } from "../i18n";
 import { NavigationContext } from "./navigation";
 import { openProfile } from "./people/store";
 import { usePeople, usePeopleSession } from "./people/use-people";
-import { isAdminPage } from "./routing/route";
+import { isAdminPage, isPage } from "./routing/route";
 import { useLayout } from "./routing/use-layout";
 import { Composer, withThreadDraft } from "./composer/composer";
 import { showMentionCount } from "./notifications";
@@ -19,16 +25,17 @@ import { MemberPanel } from "./layout/member-list";
 import { ConversationHeader } from "./layout/conversation-header";
 import {
   useAfterRender,
-  useOnScreenKeyboard,
-  useShortcuts,
   useMedia,
+  useOnScreenKeyboard,
   useOutage,
+  useShortcuts,
   useTick,
+  useUnloadWarning,
 } from "./util/hooks";
 import type { Shortcut } from "./input/shortcuts";
-import { Sidebar, inSidebarOrder } from "./layout/sidebar";
+import { Sidebar } from "./layout/sidebar";
 import { Timeline } from "./timeline/timeline";
-import { totalMentions } from "./util/unread-counts";
+import { waitingCount } from "./util/unread-counts";
 import { ActivePanel } from "./layout/active-panel";
 import { Places, Tabs } from "./layout/places";
 import { ClaimDialog } from "./auth/claim-dialog";
@@ -36,11 +43,11 @@ import { Banners, Offers } from "./layout/banners";
 import { ActiveDialog } from "./dialogs/active-dialog";
 import { localSettings } from "./local-settings";
 import { MessageWindow } from "./timeline/message-window";
-import { TypingIndicator } from "./composer/composer-bars";
+import { ExternalMembersNote, TypingIndicator } from "./composer/composer-bars";
 import { editedEntry, isInThread } from "./messages/message-actions";
 import { focusLastVisible } from "./messages/message-focus";
 import { useMessageActions } from "./messages/use-message-actions";
-import { IsConnected } from "./messages/linked";
+
 import { ScheduledNote } from "./plans/scheduled";
 import { AddOffer, AddPeopleButton } from "./rooms/add-people";
 import { ArchivedNotice } from "./rooms/archived-notice";
@@ -51,7 +58,7 @@ import { clickedMessage } from "./util/links";
 import { watchShortcodes } from "./emoji/emoji";
 import { FileLayer } from "./files/file-layer";
 import { Files, FilesContext } from "./files/files";
-import type { ChatSession } from "./chat-session";
+import { type ChatSession, conversationKey } from "./chat-session";
 
 interface Props {
   session: ChatSession;
@@ -77,8 +84,8 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const snapshot = messageWindow.update(timeline.current?.anchor() ?? null);
   // After a reload, show the stored nickname until a server reports the current one.
   snapshot.me ||= localSettings.name;
-  const { active: conversation, me, connection: connectionState, activity } = snapshot;
-  const mentions = totalMentions(snapshot);
+  const { active: conversation, me, connection: connectionState, activity, prompts } = snapshot;
+  const mentions = waitingCount(snapshot);
   const files = useMemo(() => new Files(session), [session]);
   const outageMs = useOutage(connectionState);
   useTick(connectionState === "connected" ? 60_000 : 1000, draw);
@@ -159,7 +166,22 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   useEffect(() => {
     if (isNewOwner && isOwner && chatName === null) setOpen({ kind: "chat_name" });
   }, [isNewOwner, isOwner]);
+  const key = conversation && conversationKey(conversation.id);
+  useEffect(() => {
+    if (!isNewOwner || !isOwner || key === null) return;
+    localSettings.checklist = [key];
+    draw();
+  }, [isNewOwner, isOwner, key === null]);
+  useEffect(() => {
+    if (key !== null) rememberConversation(key);
+  }, [key]);
+  useUnloadWarning(prompts.has_unconfirmed);
   useEmailLanguage(session, snapshot.email);
+  const requiredInvitation = useRef(false);
+  useEffect(() => {
+    if (requiredInvitation.current !== snapshot.requires_invitation) session.refreshGuestPolicy();
+    requiredInvitation.current = snapshot.requires_invitation;
+  }, [snapshot.requires_invitation]);
   useEffect(() => watchShortcodes(session), [session]);
   const notifications = useNotifications(session, snapshot, go);
   const calls = useCalls(session, snapshot.calls, navigation);
@@ -176,9 +198,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   }, [isEditingInThread]);
   useShortcuts(runShortcut);
 
-  /** Switches conversations. The Saved page would hide that. */
+  /** Switches conversations. A page would hide that. */
   function switchBy(action: Action) {
-    if (panel?.kind === "saved") go(action);
+    if (isPage(panel)) go(action);
     else act(action);
   }
 
@@ -194,7 +216,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     else if (shortcut === "write") focusField(isCovered || isEditingInThread);
     else if ("scroll" in shortcut) timeline.current?.scroll(shortcut.scroll);
     else {
-      const list = inSidebarOrder(snapshot.conversations);
+      const list = rowsOf(groupConversations(snapshot.conversations));
       const to =
         "nth" in shortcut ? shortcut.nth - 1 : list.findIndex((entry) => entry.is_active) + shortcut.by;
       const conversationId = list[to]?.id;
@@ -237,6 +259,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       {snapshot.plans && handle === (isCovered ? threadComposer : composer) && (
         <ScheduledNote plans={snapshot.plans} conversation={conversation.id} now={snapshot.clock_ms} />
       )}
+      {handle === (isCovered ? threadComposer : composer) && (
+        <ExternalMembersNote conversation={conversation} />
+      )}
       <Composer
         {...{ handle, id, conversation, session, onMount }}
         isInThread={handle === threadComposer}
@@ -264,7 +289,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     <div class="app" onClick={followLink}>
       {hasSidebar && (
         <Sidebar snapshot={snapshot}>
-          <Places activity={activity} shown={panel?.kind} />
+          <Places snapshot={snapshot} shown={panel?.kind} />
         </Sidebar>
       )}
       {isHome && (
@@ -272,13 +297,19 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           <h1 class="visually-hidden">{t("shell-home")}</h1>
           {banners}
           <Sidebar snapshot={snapshot} />
+          <Failures />
         </div>
       )}
       {hasCallScreen && screens && (
         <screens.CallScreen call={ownCall} canAddPeople={conversation?.can_add_people ?? false} />
       )}
       <main inert={isCovered}>
-        {conversation && <ConversationHeader {...{ conversation, snapshot, hasMemberPanel }} />}
+        {conversation && (
+          <ConversationHeader
+            {...{ conversation, snapshot, hasMemberPanel }}
+            toggleMembers={layout.toggleMembers}
+          />
+        )}
         {!isHome && banners}
         {!hasSidebar && !isHome && !hasCallScreen && <OwnCallBar />}
         {calls.endReason && (
@@ -293,7 +324,13 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         {conversation && (
           <Timeline
             handle={timeline}
-            intro={<RoomIntro conversation={conversation} chat={snapshot.chat} />}
+            intro={
+              isOwner && localSettings.checklist[0] === key ? (
+                <Checklist {...{ session, snapshot }} redraw={draw} />
+              ) : (
+                <RoomIntro conversation={conversation} chat={snapshot.chat} />
+              )
+            }
             conversation={conversation}
             now={snapshot.clock_ms}
             messageWindow={messageWindow}
@@ -306,6 +343,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             label={people.conversationName(conversation)}
           />
         )}
+        {!isCovered && <Failures />}
         {conversation && (
           <div class="composer-slot" inert={isEditingInThread}>
             <AddOffer
@@ -352,7 +390,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           </div>
         </ThreadPanel>
       )}
-      {!hasSidebar && <Tabs activity={activity} shown={panel?.kind} isHome={isHome} />}
+      {!hasSidebar && <Tabs snapshot={snapshot} shown={panel?.kind} isHome={isHome} />}
       {conversation && (
         <FileLayer
           {...{ files, conversation, act }}
@@ -372,6 +410,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       <p class="toast" role="status">
         {toast}
       </p>
+      {prompts.question !== null && (
+        <Question key={prompts.question} text={prompts.question} onConfirmed={scrollToEnd} />
+      )}
       {snapshot.identity_offer && (
         <ClaimDialog session={session} offer={snapshot.identity_offer} me={snapshot.me} />
       )}
@@ -384,7 +425,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     <NavigationContext.Provider value={navigation}>
       <FilesContext.Provider value={files}>
         <CallsContext.Provider value={calls}>
-          <IsConnected.Provider value={connectionState === "connected"}>{app}</IsConnected.Provider>
+          <IsConnected.Provider value={connectionState === "connected"}>
+            <FailuresContext.Provider value={prompts.failures}>{app}</FailuresContext.Provider>
+          </IsConnected.Provider>
         </CallsContext.Provider>
       </FilesContext.Provider>
     </NavigationContext.Provider>

@@ -19,6 +19,9 @@ export interface ChatSession {
   people(): PeopleState;
   /** Whether people without an invitation can join at this address. False while that is unknown. */
   allowsGuests(): boolean;
+  refreshGuestPolicy(): void;
+  /** This tab's web address, or the connected server's if that one has failed. */
+  liveOrigin(): string;
   complete(before: string): string[];
   /** Whether one of this chat's servers has this web address. */
   hasOrigin(origin: string): boolean;

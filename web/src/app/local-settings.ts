@@ -125,6 +125,41 @@ export const localSettings = {
     // Notify `theme.js`. The browser only fires this event in other tabs.
     dispatchEvent(new Event("storage"));
   },
+  /** Whether a wide window lists the members beside a room. */
+  get showsMembers() {
+    return read("members") === "yes";
+  },
+  set showsMembers(isOn: boolean) {
+    write("members", isOn ? "yes" : "");
+  },
+  /** Whether Enter starts a new line, as it always does on a touch screen. */
+  get breaksLineOnEnter() {
+    return read("enter_breaks_line") === "yes";
+  },
+  set breaksLineOnEnter(isOn: boolean) {
+    write("enter_breaks_line", isOn ? "yes" : "");
+  },
+  /** The collapsed sections of the sidebar, in lower case. */
+  get collapsedSections() {
+    return read("collapsed_sections").split("\n").filter(Boolean);
+  },
+  set collapsedSections(all: string[]) {
+    write("collapsed_sections", all.join("\n"));
+  },
+  /** The keys of the conversations that were open last, newest first. */
+  get recentConversations() {
+    return read("recent_conversations").split("\n").filter(Boolean);
+  },
+  set recentConversations(all: string[]) {
+    write("recent_conversations", all.join("\n"));
+  },
+  /** The key of the conversation that has the owner's checklist, and then its finished steps. */
+  get checklist() {
+    return read("checklist").split("\n").filter(Boolean);
+  },
+  set checklist(all: string[]) {
+    write("checklist", all.join("\n"));
+  },
   /** The emoji that the user chose most recently, newest first. */
   get recentEmoji() {
     return read("recent_emoji").split(" ").filter(Boolean);

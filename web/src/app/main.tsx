@@ -4,7 +4,7 @@ import "./app.css";
 import { t } from "../i18n";
 import { register_service_worker } from "../service-worker/register";
 import { load_machine, prepare_connection } from "../session/browser-env";
-import { type OnEarly, type SignIn, Session } from "../session/session";
+import { type LoginReason, type OnEarly, Session, type SignIn } from "../session/session";
 import type { ConversationId } from "../types";
 import type { App } from "./app";
 import { EmailLinkScreen, emailLinkOf } from "./email/email-screens";
@@ -13,7 +13,7 @@ import { LoginScreen } from "./auth/login-screen";
 import { type Credentials, NameTaken } from "./auth/sign-in-form";
 import { startLanguage } from "./language";
 import { UNSTORED, redraw, showScreen } from "./screen";
-import { loadGuestPolicy } from "./auth/guest-policy";
+import { type GuestPolicy, loadGuestPolicy } from "./auth/guest-policy";
 import { InvitationScreen } from "./auth/invitation-screen";
 import { deepEqual } from "./util/deep-equal";
 import { type Link, isInvitation, linkOf } from "./util/links";
@@ -50,31 +50,38 @@ const providerReturn = takeReturn();
 const wasScanned = location.search === "?login=approval";
 if (wasScanned) history.replaceState(null, "", location.pathname + location.hash);
 
-/** The link from an email whose screen is shown. It needs no session. */
-const emailLink = emailLinkOf(location.hash);
+/** What is on screen. A step of a login and a reset link report their failures themselves. An email's link needs no session. */
+type Stage =
+  { kind: "starting" | "login" | "email_link" | "reset" | "chat" } | { kind: "step"; step: LoginStep };
 
-/** The chat's components. The login screens don't wait for them. */
-let chat: { App: typeof App } | undefined;
-let currentSession: Session | undefined;
-/** Whether the login or invitation screen is shown. */
-let isAtLogin = false;
-/** The step of a login that is shown. It reports failures itself. */
-let currentStep: LoginStep | null = null;
-/** Fetched when a login screen is first shown. */
-let provider: ProviderInfo | null = null;
-/** Whether guests need an invitation. Until the server has responded, they may try to join. */
-let isInviteOnly = false;
-let chatName: string | undefined;
-let hasEmail = false;
-/** Resolves when the login screen has waited long enough for that response. */
-let guestPolicyWait: Promise<void> | undefined;
-/** The reset link whose screen is shown. */
-let resetLink = resetLinkOf(location.hash);
-/** Whether the latest attempt to join ended because the name belongs to an account. */
-let isNameTaken = false;
+interface State {
+  stage: Stage;
+  session?: Session;
+  /** Why the latest attempt to join or log in ended. */
+  refusal?: LoginReason | undefined;
+}
+
+/** What is fetched once, when a screen first needs it. */
+interface Loaded {
+  /** The chat's components. The login screens don't wait for them. */
+  chat?: { App: typeof App };
+  provider: ProviderInfo | null;
+  /** Until the server has responded, guests may try to join. */
+  policy: GuestPolicy;
+  /** Resolves when the login screen has waited long enough for the policy. */
+  policyWait?: Promise<void>;
+}
+
+const state: State = { stage: { kind: "starting" } };
+const loaded: Loaded = {
+  provider: null,
+  policy: { isInviteOnly: false, chatName: undefined, hasEmail: false },
+};
+
+const isAt = (...kinds: Stage["kind"][]): boolean => kinds.includes(state.stage.kind);
 
 async function loadChat(): Promise<void> {
-  chat = await import("./app");
+  loaded.chat = await import("./app");
   // The first use of `Intl` is slow, and the session is still waiting for storage or the network.
   localTimeZone();
 }
@@ -92,36 +99,41 @@ async function begin(signInOptions: SignIn, onEarly?: OnEarly): Promise<Session>
     checks_name: true,
     servers: localSettings.servers,
   };
-  isNameTaken = false;
-  if (currentSession) {
-    await currentSession.signIn(options);
-    return currentSession;
+  state.refusal = undefined;
+  if (state.session) {
+    await state.session.signIn(options);
+    return state.session;
   }
-  currentSession = await Session.open(options, undefined, onEarly);
-  localSettings.servers = currentSession.origins();
-  if (currentStep) redraw();
-  currentSession.onLoginRequired((reason, code) => {
-    if (code === "deleted" && currentSession) {
+  state.session = await Session.open(options, undefined, onEarly);
+  localSettings.servers = state.session.origins();
+  if (isAt("step")) redraw();
+  state.session.onLoginRequired((reason, code) => {
+    if (code === "deleted" && state.session) {
       localSettings.logoutReason = `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`;
-      void leave(currentSession);
+      void leave(state.session);
       return;
     }
-    isNameTaken = code === "name_taken";
+    state.refusal = code;
     if (code === "locked") localSettings.logoutReason = reason;
-    if (resetLink || (currentStep && (currentStep.kind !== "expired" || code === "expired"))) return;
-    const name = currentSession?.accountState().security.status?.name;
+    const { stage } = state;
+    if (
+      stage.kind === "reset" ||
+      (stage.kind === "step" && (stage.step.kind !== "expired" || code === "expired"))
+    )
+      return;
+    const name = state.session?.accountState().security.status?.name;
     if (code === "expired") showStep({ kind: "expired" }, true);
     else if (code === "factor_required") showStep({ kind: "enrol", known: { name } }, true);
     else void showLogin(localSettings.logoutReason || reason);
   });
-  return currentSession;
+  return state.session;
 }
 
 /** Resumes the session of a returning user. */
 async function open(): Promise<void> {
   const early = { isShown: false };
   const session = await begin({ name: localSettings.name }, async (session) => {
-    currentSession = session;
+    state.session = session;
     await loadChat();
     early.isShown = leadsTo(session.show({ count: 0, last: null }).active?.id);
     if (early.isShown) show(session);
@@ -140,18 +152,19 @@ async function signIn({ fullName = "", ...signInOptions }: Credentials): Promise
   localSettings.pendingFullName = fullName;
   const session = await begin(signInOptions);
   const outcome = outcomeOf(session).catch((error: unknown) => {
-    if (!showFactorStep(error, signInOptions)) throw isNameTaken ? new NameTaken(reasonOf(error)) : error;
+    if (!showFactorStep(error, signInOptions))
+      throw state.refusal === "name_taken" ? new NameTaken(reasonOf(error)) : error;
   });
   await Promise.race([outcome, new Promise((resolve) => setTimeout(resolve, TIMEOUT_MS))]);
-  if (!currentStep) enter(session, signInOptions.name);
+  if (!isAt("step")) enter(session, signInOptions.name);
 }
 
 /** Logs in for as long as it takes, and shows the chat. */
 async function logIn(options: SignIn): Promise<void> {
-  const step = currentStep;
+  const { stage } = state;
   const session = await begin(options);
   await outcomeOf(session);
-  if (currentStep !== step) return;
+  if (state.stage !== stage) return;
   localSettings.pendingFullName = "";
   enter(session, session.show({ count: 0, last: null }).me);
 }
@@ -166,16 +179,15 @@ function showFactorStep(error: unknown, known: KnownLogin): boolean {
 
 /** `isRequired` means that the stored account can't be used without this step. */
 function showStep(step: LoginStep, isRequired = false): void {
-  currentStep = step;
-  isAtLogin = false;
+  state.stage = { kind: "step", step };
   loadProvider();
-  const session = currentSession;
+  const session = state.session;
   showScreen(() => (
     <LoginSteps
       key={step}
       step={step}
-      session={currentSession}
-      provider={provider?.name ?? t("signin-provider")}
+      session={state.session}
+      provider={loaded.provider?.name ?? t("signin-provider")}
       send={(login) => logIn({ login })}
       resume={() => logIn({})}
       cancel={() => location.reload()}
@@ -185,9 +197,9 @@ function showStep(step: LoginStep, isRequired = false): void {
 }
 
 function loadProvider(): void {
-  if (provider) return;
+  if (loaded.provider) return;
   void fetchProvider().then((info) => {
-    provider ??= info;
+    loaded.provider ??= info;
     if (info?.name) redraw();
   });
 }
@@ -231,6 +243,7 @@ function enter(session: Session, name: string): void {
 }
 
 function showReset({ secret, name }: ResetLink): void {
+  state.stage = { kind: "reset" };
   // It never gives up: another attempt would find the link already used.
   const reset = async (password: string, report: (reason: string) => void) => {
     const session = await begin({ name: name ?? "", password, reset: secret });
@@ -245,10 +258,10 @@ function showReset({ secret, name }: ResetLink): void {
     } finally {
       clearInterval(waiting);
     }
-    resetLink = null;
+
     localSettings.pendingFullName = "";
     takeLink();
-    if (!currentStep) enter(session, name ?? "");
+    if (!isAt("step")) enter(session, name ?? "");
   };
   showScreen(() => (
     <ResetScreen {...{ name, reset }} cancel={restartWithoutLink} current={localSettings.name} />
@@ -261,8 +274,7 @@ function restartWithoutLink(): void {
 }
 
 function show(session: Session): void {
-  isAtLogin = false;
-  currentStep = null;
+  state.stage = { kind: "chat" };
   const link = linkOf(location.hash);
   renderApp(session, link);
   // The session redeems invitations itself, because it may need one to connect. The link stays in the address bar until
@@ -276,9 +288,12 @@ function show(session: Session): void {
 
 function renderApp(session: Session, link: Link | null): void {
   const isNewOwner = link !== null && "own" in link;
-  if (!chat) loadChat().then(redraw, fail);
+  if (!loaded.chat) loadChat().then(redraw, fail);
   showScreen(
-    () => chat && <chat.App session={session} leave={() => void leave(session)} isNewOwner={isNewOwner} />,
+    () =>
+      loaded.chat && (
+        <loaded.chat.App session={session} leave={() => void leave(session)} isNewOwner={isNewOwner} />
+      ),
   );
 }
 
@@ -289,6 +304,9 @@ async function leave(session: Session): Promise<void> {
   localSettings.name = "";
   localSettings.pendingFullName = "";
   localSettings.passwordSnoozedAt = 0;
+  localSettings.collapsedSections = [];
+  localSettings.recentConversations = [];
+  localSettings.checklist = [];
   localSettings.loginHint = "";
   // This also clears the route.
   showScreen(() => null);
@@ -296,11 +314,10 @@ async function leave(session: Session): Promise<void> {
 }
 
 async function showLogin(reason = ""): Promise<void> {
-  isAtLogin = true;
-  currentStep = null;
+  state.stage = { kind: "login" };
   loadProvider();
-  await (guestPolicyWait ??= loadGuestPolicy((policy) => {
-    ({ isInviteOnly, chatName, hasEmail } = policy);
+  await (loaded.policyWait ??= loadGuestPolicy((policy) => {
+    loaded.policy = policy;
     redraw();
   }));
   drawLogin(reason);
@@ -308,23 +325,29 @@ async function showLogin(reason = ""): Promise<void> {
 
 function drawLogin(reason: string): void {
   // A later step may have taken over.
-  if (!isAtLogin) return;
+  if (!isAt("login")) return;
   const { hash } = location;
   const link = linkOf(hash);
   const form = {
     reason,
     signIn,
     awaitApproval: () => showStep({ kind: "approval" }),
-    requestReset: hasEmail ? () => showStep({ kind: "forgot" }) : undefined,
+    requestReset: loaded.policy.hasEmail ? () => showStep({ kind: "forgot" }) : undefined,
     name: localSettings.name,
     fullName: localSettings.name && localSettings.pendingFullName,
   };
   // The key resets the form when the link changes.
   showScreen(() =>
     isInvitation(link) ? (
-      <InvitationScreen key={hash} {...{ link, provider, isInviteOnly }} {...form} />
+      <InvitationScreen
+        key={hash}
+        link={link}
+        provider={loaded.provider}
+        isInviteOnly={loaded.policy.isInviteOnly}
+        {...form}
+      />
     ) : (
-      <LoginScreen key={hash} {...{ link, provider, isInviteOnly, chatName }} {...form} />
+      <LoginScreen key={hash} link={link} provider={loaded.provider} {...loaded.policy} {...form} />
     ),
   );
 }
@@ -367,12 +390,16 @@ if (isReturning) download();
 void startLanguage((isChosen) => {
   redraw();
   // The session has already put some texts into words.
-  if (isChosen && !isAtLogin && !currentStep && !resetLink && !document.querySelector(UNSTORED))
-    void currentSession?.reloadIfSafe();
+  if (isChosen && isAt("starting", "chat") && !document.querySelector(UNSTORED))
+    void state.session?.reloadIfSafe();
 }).then(() => {
+  const resetLink = resetLinkOf(location.hash);
+  const emailLink = emailLinkOf(location.hash);
   if (resetLink) showReset(resetLink);
-  else if (emailLink) showScreen(() => <EmailLinkScreen link={emailLink} close={restartWithoutLink} />);
-  else if (providerReturn) finishAtProvider(providerReturn).catch(onProviderFailure);
+  else if (emailLink) {
+    state.stage = { kind: "email_link" };
+    showScreen(() => <EmailLinkScreen link={emailLink} close={restartWithoutLink} />);
+  } else if (providerReturn) finishAtProvider(providerReturn).catch(onProviderFailure);
   else if (localSettings.name) open().catch(fail);
   else if (wasScanned) showStep({ kind: "approval" });
   else void showLogin(localSettings.logoutReason);
@@ -381,24 +408,24 @@ void startLanguage((isChosen) => {
 });
 // Connect while the user types their name or password.
 addEventListener("input", () => {
-  if (!currentSession) prepare_connection();
+  if (!state.session) prepare_connection();
 });
 onLogout(() => {
-  if (currentSession && !isAtLogin) void leave(currentSession);
+  if (state.session && !isAt("login")) void leave(state.session);
 });
 // Handle links that are opened in this tab.
 addEventListener("hashchange", () => {
-  if (resetLink || resetLinkOf(location.hash) || emailLink || emailLinkOf(location.hash)) {
+  if (isAt("reset", "email_link") || resetLinkOf(location.hash) || emailLinkOf(location.hash)) {
     location.reload();
     return;
   }
-  if (currentStep) return;
-  if (isAtLogin) {
+  if (isAt("step")) return;
+  if (isAt("login")) {
     void showLogin();
     return;
   }
-  const link = localSettings.name && currentSession ? takeLink() : null;
-  if (!link || !currentSession) return;
-  renderApp(currentSession, link);
-  void follow(currentSession, link);
+  const link = localSettings.name && state.session ? takeLink() : null;
+  if (!link || !state.session) return;
+  renderApp(state.session, link);
+  void follow(state.session, link);
 });

@@ -12,7 +12,7 @@ import { parseRoute } from "./routing/route";
 import { router } from "./routing/router";
 import { isInstalled } from "./util/home-screen";
 import { localTimeZone, offsetsOf } from "./util/time-zone";
-import { totalMentions } from "./util/unread-counts";
+import { waitingCount } from "./util/unread-counts";
 import { deepEqual } from "./util/deep-equal";
 
 /** How long the app shows a message's arrival, where the system doesn't. */
@@ -92,7 +92,7 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
   }, [JSON.stringify(active?.id)]);
 
   // On a phone the app is rarely open when a message arrives, so a waiting message counts as a reason too.
-  const isAddressed = totalMentions(snapshot) > 0 || (active !== null && "person" in active.id);
+  const isAddressed = waitingCount(snapshot) > 0 || (active !== null && "person" in active.id);
   const wouldPush = push.key !== null && (isInstalled() || (isAddressed && navigator.maxTouchPoints > 0));
   const isWanted = wouldPush || active?.notifies_all === true;
   useEffect(() => {

@@ -37,6 +37,7 @@ class Locks {
 export class Browser {
   readonly #database = new IDBFactory();
   readonly #locks = new Locks();
+  readonly #pages: Page[] = [];
   readonly #servers: FakeServers;
 
   constructor(servers: FakeServers) {
@@ -46,13 +47,18 @@ export class Browser {
   /** Opens a tab. If `before` is given, this is a reload of that tab. */
   open(origin: string, before?: Page): Page {
     before?.close();
-    return new Page(
+    const page = new Page(
       origin,
       this.#servers,
       this.#database,
       this.#locks,
       before?.memory ?? new Map<string, string>(),
     );
+    this.#pages.push(page);
+    page.announce_drafts = () => {
+      for (const other of this.#pages) if (other !== page) other.listener?.drafts_changed();
+    };
+    return page;
   }
 }
 
@@ -61,6 +67,7 @@ export class Page implements BrowserEnv {
   readonly locks: LockManager;
   listener: PageListener | undefined;
   close: () => void = () => undefined;
+  announce_drafts: () => void = () => undefined;
   /** The origins that the cached app may connect to. */
   allowed: string[] = [];
   reloads = 0;

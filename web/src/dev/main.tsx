@@ -54,6 +54,7 @@ const showStep = (step: LoginStep) =>
 stub.requireFactor = () => showStep({ kind: "enrol", known: { name: stub.state.me } });
 
 localSettings.language = parameters.get("language") ?? localSettings.language;
+localSettings.showsMembers = true;
 await startLanguage(redraw);
 const scene = parameters.get("scene");
 switch (scene) {

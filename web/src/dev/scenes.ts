@@ -79,6 +79,9 @@ function initialState(): State {
     plans: { reminders: [], scheduled: [], drafts: [], status: "idle", may_still_be_sent: false },
     reports: { queue: [], choices: ["both", "administrators"], filing: "idle" },
     email: null,
+    prompts: { failures: [], question: null, has_unconfirmed: false },
+    unread: [],
+    requires_invitation: false,
     user_groups: { names: [], groups: [], status: "idle" },
     account: initialAccount(),
     people: {

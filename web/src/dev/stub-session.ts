@@ -150,6 +150,9 @@ export class StubSession implements ChatSession {
       reports: rest.reports,
       email: rest.email,
       user_groups: rest.user_groups,
+      prompts: rest.prompts,
+      unread: rest.unread,
+      requires_invitation: rest.requires_invitation,
       conversations: Object.values(this.state.conversations).map((one) => {
         const { id, name, is_private, is_favourite, is_archived, group, can_add_people } = one;
         const shared = { id, name, is_private, is_favourite, is_archived, group, can_add_people };
@@ -192,6 +195,12 @@ export class StubSession implements ChatSession {
   complete(before: string): string[] {
     const word = before.split(/\s/).at(-1)?.toLowerCase();
     return word ? this.state.completions.filter((name) => name.startsWith(word)) : [];
+  }
+
+  refreshGuestPolicy: () => void = () => undefined;
+
+  liveOrigin(): string {
+    return location.origin;
   }
 
   hasOrigin(origin: string): boolean {

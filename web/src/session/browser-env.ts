@@ -18,6 +18,8 @@ export interface PageListener {
   woke(): void;
   /** The tab is about to be closed or frozen. */
   ends(): void;
+  /** Another tab has changed the stored drafts. */
+  drafts_changed(): void;
 }
 
 /** The environment of one browser tab. */
@@ -101,6 +103,7 @@ export async function browser(): Promise<BrowserEnv> {
     });
   }
   const network = prepare_connection();
+  const drafts = new BroadcastChannel("chatty drafts");
   return {
     origin: location.origin,
     build: MACHINE,
@@ -115,7 +118,9 @@ export async function browser(): Promise<BrowserEnv> {
     },
     ...network,
     seed: () => crypto.getRandomValues(new BigUint64Array(1))[0] ?? 0n,
+    announce_drafts: () => drafts.postMessage(null),
     watch(watch) {
+      drafts.onmessage = () => watch.drafts_changed();
       document.addEventListener("visibilitychange", () => {
         if (document.hidden) watch.hidden();
         else watch.seen();

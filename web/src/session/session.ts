@@ -11,7 +11,7 @@ import { Connections } from "./connections.js";
 import { Database, UPLOADS_DATABASE } from "./database.js";
 import { find_snapshot, is_needed, take_snapshot } from "./snapshot.js";
 import { StandIn, replay } from "./stand-in.js";
-import { SessionStore } from "./storage.js";
+import { account_of, SessionStore } from "./storage.js";
 import type {
   AccountAction,
   Action,
@@ -102,6 +102,7 @@ export class Session {
   #is_drawing = false;
   #has_failed_to_save = false;
   #allows_guests = false;
+  #is_origin_down = false;
   /** Whether the tab is hidden. A new state machine has to be told. */
   #is_hidden = false;
 
@@ -115,6 +116,8 @@ export class Session {
           clearTimeout(this.#reload_timer);
           this.#reload_timer = undefined;
           this.#page = page;
+          this.#is_origin_down = page !== tab.origin;
+          if (this.#is_origin_down) void this.#fetch_pages(tab.origin);
           this.#drive((machine, now) => {
             machine.connected(now, conn);
           });
@@ -214,6 +217,16 @@ export class Session {
     return this.#allows_guests;
   }
 
+  /** Asks again whether people without an invitation can join. */
+  refreshGuestPolicy(): void {
+    void this.#fetch_pages(this.liveOrigin());
+  }
+
+  /** This tab's web address, or the connected server's if that one has failed. */
+  liveOrigin(): string {
+    return this.#is_origin_down ? this.#page : this.#env.origin;
+  }
+
   /** Returns completions for the word before the cursor. */
   complete(before: string): string[] {
     return this.#stand_in ? [] : this.#machine.complete(before);
@@ -292,7 +305,10 @@ export class Session {
     if (this.#store) this.#keep_snapshot(this.#store);
     void fetched.then((pages) => this.#note_new_pages(pages));
     this.#env.watch({
+      drafts_changed: () => void this.#merge_drafts(),
       seen: () => {
+        // A frozen tab may have missed an announcement.
+        void this.#merge_drafts();
         this.#is_hidden = false;
         this.#drive((machine, now) => {
           machine.seen(now);
@@ -340,8 +356,15 @@ export class Session {
 
   /** Everything besides the cache that decides what a new state machine shows. */
   #snapshot_inputs(): string {
-    const { unsent = [], changes = [] } = this.#store ?? {};
-    return [this.#env.build, locale(), this.#store?.drafts_of(this.#token), ...unsent, ...changes].join(" ");
+    const { unsent = [], changes = [], shared_drafts = [] } = this.#store ?? {};
+    return [
+      this.#env.build,
+      locale(),
+      ...shared_drafts,
+      this.#store?.drafts_of(this.#token),
+      ...unsent,
+      ...changes,
+    ].join(" ");
   }
 
   #refresh_snapshot_soon(): void {
@@ -358,7 +381,39 @@ export class Session {
     const drafts = this.#store?.drafts_of(this.#token) ?? new Uint8Array();
     const { unsent, changes = [] } = this.#store ?? {};
     const visitor = to_json(this.#sign_in);
-    return new Machine(this.#pages, this.#env.seed(), this.#token, drafts, unsent, changes, cached, visitor);
+    const machine = new Machine(
+      this.#pages,
+      this.#env.seed(),
+      this.#token,
+      drafts,
+      unsent,
+      changes,
+      cached,
+      visitor,
+    );
+    machine.merge_drafts(this.#store?.shared_drafts ?? []);
+    return machine;
+  }
+
+  async #merge_drafts(): Promise<void> {
+    const store = this.#store;
+    if (!store || this.#token.length === 0) return;
+    try {
+      await store.read_shared_drafts();
+    } catch {
+      // Without storage, this tab keeps the drafts that it has.
+      return;
+    }
+    this.#drive((machine) => machine.merge_drafts(store.shared_drafts));
+    this.#adopt_closed_tabs();
+  }
+
+  #adopt_closed_tabs(): void {
+    this.#store?.hand_over_states((state) => {
+      let rest: Uint8Array | undefined;
+      this.#drive((machine) => (rest = machine.adopt_state(state)));
+      return rest;
+    });
   }
 
   #start_machine(cached: Uint8Array[] = []): void {
@@ -380,8 +435,9 @@ export class Session {
     });
     const saved = this.#store?.take_typed();
     const typed = stand_in?.typed ?? saved;
-    const is_draft_unchanged = !typed || replay(typed, this);
+    const is_draft_unchanged = replay(typed ?? [], this);
     for (const action of stand_in?.actions ?? []) this.act(action);
+    this.#adopt_closed_tabs();
     // Before the next frame, a keystroke would overwrite the new draft.
     if (!is_draft_unchanged) for (const callback of this.#change_listeners) callback();
   }
@@ -423,7 +479,9 @@ export class Session {
       } = (await response.json()) as { pages: string[]; direct?: string[]; guests?: string };
       const pages = [...origins, ...direct];
       this.#shares_name ||= direct.length > 0;
-      if (from === this.#env.origin) this.#allows_guests = guests !== "no";
+      if (from === this.#env.origin) this.#is_origin_down = false;
+      if (from === this.liveOrigin()) this.#allows_guests = guests !== "no";
+      this.#change();
       this.#store?.save_pages(pages);
       return pages;
     } catch {
@@ -497,7 +555,7 @@ export class Session {
         this.#connections.hang_up(step[1]);
         break;
       case "keep_drafts":
-        this.#store?.save_drafts(step[1]);
+        this.#store?.save_drafts(step[1], step[2]);
         this.#refresh_snapshot_soon();
         break;
       case "keep_outbox":
@@ -512,11 +570,13 @@ export class Session {
         break;
       case "keep_token": {
         const is_new = this.#token.length === 0;
+        const is_other = account_of(this.#token) !== account_of(step[1]);
         this.#token = step[1];
         this.#store?.save_token(step[1]);
         // A user who had to log in again may have stored drafts. Only the token shows that they are theirs.
         if (is_new && this.#store?.drafts_of(step[1]).length) void this.#restart();
         else this.#sign_in.link = "";
+        if (is_other) void this.#merge_drafts();
         break;
       }
       case "changed":

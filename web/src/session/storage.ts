@@ -1,8 +1,9 @@
 /**
  * Persistent session state in IndexedDB: the account, drafts, unconfirmed messages and the servers' addresses.
  *
- * All tabs share the account. Drafts and the outbox belong to a numbered slot, which a tab holds with a lock until it
- * closes. A reloaded tab takes the same slot again. A new tab also takes over the outboxes of free slots.
+ * All tabs share the account and its drafts, which are under `draft ACCOUNT CONVERSATION`. The outbox and the rest of a
+ * tab's state belong to a numbered slot, which it holds with a lock until it closes. That state is under `drafts N`, where
+ * versions up to 0.4.0 also kept the drafts. A reloaded tab takes the same slot again. A new tab also takes over the outboxes of free slots.
  *
  * An outbox has two keys, which are written together: `outbox N` for messages, and `changes N` for edits, deletions and
  * reactions. Version 0.2.0 knows only the first, and leaves the second for a newer app.
@@ -23,6 +24,8 @@ export interface StorageEnv {
   locks: LockManager;
   /** Per-tab storage that survives a reload. */
   page: Pick<Storage, "getItem" | "setItem">;
+  /** Tells the other tabs that the stored drafts have changed. */
+  announce_drafts(): void;
 }
 
 /** Is told whether the outbox was written. */
@@ -32,7 +35,7 @@ export interface OutboxListener {
 }
 
 type Bytes = Uint8Array<ArrayBuffer>;
-type Value = Bytes | string[] | Drafts | [string, Typed];
+type Value = Bytes | string[] | Drafts | [string, ...Typed[]];
 /** The account that wrote the drafts, and the drafts. */
 type Drafts = [string, Bytes];
 
@@ -55,6 +58,12 @@ export class SessionStore {
   /** The servers' last known web addresses. */
   pages: string[] = [];
   readonly cache: OfflineCache;
+  /** The account's drafts by their keys, as this tab last read or wrote them. */
+  #shared = new Map<string, Bytes>();
+  #draft_writes = 0;
+  /** The states of closed tabs, by their keys. */
+  #left = new Map<string, Drafts>();
+  readonly #env: StorageEnv;
 
   readonly #database: Database;
   readonly #locks: LockManager;
@@ -63,7 +72,7 @@ export class SessionStore {
   /** The drafts that were last read or saved. */
   #drafts: Drafts = ["", NONE];
   /** The account that typed before the state machine had started, and the text. */
-  #typed: [string, Typed] | undefined;
+  #typed: [string, ...Typed[]] | undefined;
   /** The newest token of this tab's account. */
   #token = NONE;
   /** The newest value of each key that this tab has set. `undefined` deletes. */
@@ -81,6 +90,7 @@ export class SessionStore {
   private constructor(database: Database, env: StorageEnv, callbacks: OutboxListener, slot: number) {
     this.#database = database;
     this.#locks = env.locks;
+    this.#env = env;
     this.cache = new OfflineCache(env, () => {
       this.write();
       return this.#get<Bytes>("token");
@@ -95,8 +105,9 @@ export class SessionStore {
     const stored = new SessionStore(await Database.open(env.database), env, callbacks, slot);
     [stored.pages = [], stored.#typed] = await Promise.all([
       stored.#get<string[]>("pages"),
-      slot === 0 ? stored.#get<[string, Typed]>("typed") : undefined,
+      slot === 0 ? stored.#get<[string, ...Typed[]]>("typed") : undefined,
       stored.read(),
+      stored.read_shared_drafts(),
     ]);
     await stored.#take_over();
     return stored;
@@ -194,10 +205,51 @@ export class SessionStore {
   }
 
   /** Saves the drafts. Without a token, an account's stored drafts are kept, since its user may be about to log in. */
-  save_drafts(drafts: Bytes): void {
+  save_drafts(drafts: Bytes, changed: [string, Bytes][] = []): void {
     if (this.#token.length === 0 && this.#drafts[0] !== "") return;
+    for (const [name, record] of this.#token.length > 0 ? changed : []) {
+      const key = draft_prefix(this.#token) + name;
+      if (record.length > 0) this.#shared.set(key, record);
+      else this.#shared.delete(key);
+      this.#stage(key, this.#shared.get(key));
+      this.#draft_writes += 1;
+    }
     this.#drafts = [account_of(this.#token), drafts];
     this.#put(`drafts ${String(this.#slot)}`, this.#drafts);
+  }
+
+  /** The account's drafts, in the order of their keys. */
+  get shared_drafts(): Bytes[] {
+    const keys = [...this.#shared.keys()].filter((key) => key.startsWith(draft_prefix(this.#token)));
+    return keys.sort().map((key) => this.#shared.get(key) ?? NONE);
+  }
+
+  /** Reads what all tabs have stored. */
+  async read_shared_drafts(): Promise<void> {
+    const writes = this.#draft_writes;
+    this.write();
+    const found = new Map<string, Bytes>();
+    await this.#database.transact_or_retry("readonly", (store) => {
+      const keys = store.getAllKeys();
+      const values = store.getAll() as IDBRequest<Bytes[]>;
+      values.onsuccess = () => {
+        for (const [at, key] of keys.result.entries())
+          if (is_draft_key(key)) found.set(key, values.result[at] ?? NONE);
+      };
+    });
+    // The result would undo what this tab has written meanwhile.
+    if (writes !== this.#draft_writes) return this.read_shared_drafts();
+    this.#shared = found;
+  }
+
+  /** Passes on the account's states of closed tabs. `adopt` saves what it takes, and returns the rest. */
+  hand_over_states(adopt: (state: Bytes) => Uint8Array | undefined): void {
+    for (const [key, [who, state]] of this.#left) {
+      if (who !== account_of(this.#token)) continue;
+      this.#left.delete(key);
+      const rest = adopt(state);
+      if (rest) this.#put(key, [who, new Uint8Array(rest)]);
+    }
   }
 
   save_outbox(batch: number, outbox: Bytes, changes = NONE): void {
@@ -212,16 +264,16 @@ export class SessionStore {
     return this.#slot === 0 && this.#typed === undefined;
   }
 
-  save_typed(typed: Typed): void {
-    this.#typed = [account_of(this.#token), typed];
+  save_typed(typed: Typed[]): void {
+    this.#typed = [account_of(this.#token), ...typed];
     this.#stage("typed", this.#typed);
     this.write();
   }
 
   /** Returns this account's typed text. The write that puts its messages into the outbox deletes it. */
-  take_typed(): Typed | undefined {
+  take_typed(): Typed[] | undefined {
     if (this.#typed === undefined) return undefined;
-    const [who, typed] = this.#typed;
+    const [who, ...typed] = this.#typed;
     // Its user may be about to log in again.
     if (this.#token.length === 0) return undefined;
     this.#typed = undefined;
@@ -278,6 +330,7 @@ export class SessionStore {
       for (const { release } of taken_over) release();
       if (batch !== undefined) this.#listener.saved(batch);
       if (has_token) this.#release_account?.();
+      if (keys.some(is_draft_key)) this.#env.announce_drafts();
       this.write();
     }, fail);
   }
@@ -315,22 +368,38 @@ export class SessionStore {
   }
 
   async #take_over(): Promise<void> {
+    const releases = new Map<string, () => void>();
     const keys = await this.#database.transact_or_retry("readonly", (store) => store.getAllKeys());
+    for (const key of keys.result) {
+      if (typeof key !== "string" || !key.startsWith("drafts ")) continue;
+      const release = await acquire_lock(this.#locks, lock_of(key.slice("drafts ".length)), {
+        ifAvailable: true,
+      });
+      if (release === undefined) continue;
+      releases.set(key.slice("drafts ".length), release);
+      this.#left.set(key, (await this.#get<Drafts>(key)) ?? ["", NONE]);
+    }
     for (const key of keys.result) {
       const slot = typeof key === "string" && /^(?:outbox|changes) (\d+)$/.exec(key)?.[1];
       if (!slot || Number(slot) === this.#slot) continue;
       // For a slot's second key, this fails because this tab has the lock.
-      const release = await acquire_lock(this.#locks, lock_of(slot), { ifAvailable: true });
+      const release =
+        releases.get(slot) ?? (await acquire_lock(this.#locks, lock_of(slot), { ifAvailable: true }));
+      releases.delete(slot);
       if (release === undefined) continue;
       this.unsent.push((await this.#get<Bytes>(`outbox ${slot}`)) ?? NONE);
       this.changes.push((await this.#get<Bytes>(`changes ${slot}`)) ?? NONE);
       this.#taken_over.push({ slot, release });
     }
+    for (const release of releases.values()) release();
   }
 }
 
 /** Identifies a token's account. In every server version, a token starts with a 16-byte cluster ID and account ID. */
-const account_of = (token: Bytes) => String(token.subarray(0, 32));
+export const account_of = (token: Bytes) => String(token.subarray(0, 32));
+
+const draft_prefix = (token: Bytes) => `draft ${account_of(token)} `;
+const is_draft_key = (key: unknown): key is string => typeof key === "string" && key.startsWith("draft ");
 
 function delete_outbox(store: IDBObjectStore, slot: string): void {
   store.delete(`outbox ${slot}`);

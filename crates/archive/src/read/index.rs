@@ -58,6 +58,8 @@ pub(super) struct Index {
     replied_to: BTreeSet<Fingerprint>,
     /// The IDs of the external members.
     pub(super) external: BTreeSet<String>,
+    /// The section of each room that has one.
+    pub(super) sections: std::collections::BTreeMap<String, String>,
 }
 
 impl Index {

@@ -177,6 +177,11 @@ impl Archive {
         &self.catalog
     }
 
+    /// The section of the room with this ID.
+    pub fn section(&self, room: &str) -> Option<&str> {
+        self.index.sections.get(room).map(String::as_str)
+    }
+
     /// Whether a user was a guest, who could see only the rooms that they were added to.
     pub fn is_guest(&self, user: &str) -> bool {
         self.input.reader.is_guest(user) || self.index.external.contains(user)

@@ -128,7 +128,14 @@ impl<'a> Scan<'a> {
                     }
                     catalog.add_user(user);
                 }
-                Ok(Record::Room(room)) => catalog.add_room(room),
+                Ok(Record::Room(room)) => {
+                    if !parsed.additions.section.is_empty() {
+                        self.index
+                            .sections
+                            .insert(room.id.clone(), parsed.additions.section.clone());
+                    }
+                    catalog.add_room(room);
+                }
                 Ok(Record::Emoji(emoji)) => drop(catalog.emoji.insert(emoji.name.clone(), emoji)),
                 Ok(Record::Message(message)) => match self.check_message(&message) {
                     Ok(()) => {

@@ -12,6 +12,7 @@ use chatty_protocol::features::moderation::quiet::SetReadOnly;
 use chatty_protocol::features::moderation::transfer::TransferRoom;
 use chatty_protocol::features::room::group::CreateGroup;
 use chatty_protocol::features::room::policy::{Door, Listing, SetRoom, Writers};
+use chatty_protocol::features::room::section::SetSection;
 use chatty_protocol::features::user_ref::UserRef;
 
 use super::rooms_and_nicks::check_room_ref;
@@ -71,6 +72,24 @@ impl Chat {
     ) -> Result<(), Failure> {
         let room = self.room_id(room).await?;
         self.request_feature(SetRoom { room, door: join_policy, listing, writers }).await.map(drop)
+    }
+
+    /// Sets the section under which the web app lists a room. An empty name removes it.
+    ///
+    /// # Errors
+    /// See [`Failure`]. Only moderators can do this.
+    pub async fn set_section(&self, room: &str, section: &str) -> Result<(), Failure> {
+        let room = self.room_id(room).await?;
+        self.request_feature(SetSection::new(room, section.to_owned())).await.map(drop)
+    }
+
+    /// A room's section, if it has one.
+    ///
+    /// # Errors
+    /// See [`Failure`]. The user must be able to read the room.
+    pub async fn section(&self, room: &str) -> Result<Option<String>, Failure> {
+        let details = self.export_details(self.room_id(room).await?).await?;
+        Ok(Some(details.section).filter(|name| !name.is_empty()))
     }
 
     /// Allows a user to join a private room.

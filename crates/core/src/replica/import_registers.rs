@@ -9,6 +9,7 @@ use crate::chat::features::account::favourites::FAVOURITES_MAX;
 use crate::chat::features::profiles::emoji;
 use crate::chat::features::profiles::emoji::{EMOJI_MAX, emoji_named};
 use crate::chat::features::room::defaults::{DEFAULT_ROOMS_MAX, default_rooms};
+use crate::chat::features::room::section;
 use crate::chat::features::timeline::pins::{PINS_MAX, Place, pin_count};
 use crate::chat::notifications::activity;
 use crate::chat::registers;
@@ -38,6 +39,8 @@ pub enum ImportedState {
     Default(RoomId),
     /// This identity has this room as a favourite.
     Favourite(AccountId, RoomId),
+    /// This room is in the section with this name.
+    Section(RoomId, String),
 }
 
 /// What became of an [`ImportedState`].
@@ -52,7 +55,7 @@ pub enum StateOutcome {
     InUse,
     /// The limit of its kind is reached.
     Full,
-    /// The emoji's name or image is not valid.
+    /// Its name or image is not valid.
     Invalid,
     /// A server is too old for it.
     NeedsUpgrade,
@@ -69,6 +72,7 @@ impl ImportedState {
         match self {
             Self::Pin(message) => registers::pin(message.room, message.mid).key,
             Self::Archived(room) => registers::archived(*room).key,
+            Self::Section(room, _) => registers::section(*room).key,
             Self::Default(room) => registers::default_room(*room).key,
             Self::Favourite(user, room) => registers::favourite(*user, *room).key,
             Self::Emoji(name, _) => registers::emoji(emoji::subkey(name)).key,
@@ -92,6 +96,9 @@ impl Replica {
             ImportedState::Emoji(name, image)
                 if !is_emoji_name(name) || check_image(image).is_err() =>
             {
+                StateOutcome::Invalid
+            }
+            ImportedState::Section(_, name) if section::normalize(name).as_ref() != Some(name) => {
                 StateOutcome::Invalid
             }
             ImportedState::Emoji(..) if in_effect() + pending >= EMOJI_MAX => StateOutcome::Full,
@@ -139,6 +146,9 @@ impl Replica {
             ),
             ImportedState::Archived(room) => {
                 chat.write_change(node, now, by, registers::archived(*room), &true)
+            }
+            ImportedState::Section(room, name) => {
+                chat.write_change(node, now, by, registers::section(*room), &name.as_str())
             }
             ImportedState::Default(room) => {
                 chat.write_change(node, now, by, registers::default_room(*room), &true)

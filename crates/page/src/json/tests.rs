@@ -48,13 +48,45 @@ fn types() -> String {
     text.replace(", };", ",\n};").replace(" | { \"", "\n  | { \"")
 }
 
+/// The servers' limits that the web app's forms apply.
+fn limits() -> String {
+    use chatty_protocol::features::{
+        account, admin, invite, members, moderation, profiles, room, timeline,
+    };
+    use chatty_protocol::{session, types};
+    let limits = [
+        ("NICK_CHARS_MAX", session::NICK_CHARS_MAX),
+        ("TOPIC_BYTES_MAX", session::TOPIC_BYTES_MAX),
+        ("FULL_NAME_CHARS_MAX", profiles::update::NAME_CHARS_MAX),
+        ("CHAT_NAME_CHARS_MAX", admin::chat_name::CHAT_NAME_CHARS_MAX),
+        ("SECTION_CHARS_MAX", room::section::SECTION_CHARS_MAX),
+        ("GROUP_MAX", room::group::GROUP_MAX),
+        ("INVITED_MAX", invite::PEOPLE_MAX as usize),
+        ("MEMBERS_MAX", members::user_groups::MEMBERS_MAX),
+        ("EDITORS_MAX", members::user_groups::EDITORS_MAX),
+        ("REASON_BYTES_MAX", moderation::reports::REASON_BYTES_MAX),
+        ("OFFSETS_MAX", account::notifications::OFFSETS_MAX),
+        ("AHEAD_MAX_DAYS", timeline::plans::AHEAD_MAX_DAYS.try_into().unwrap()),
+        ("OPTIONS_MAX", types::poll::OPTIONS_MAX),
+        ("EMOJI_NAME_BYTES_MAX", types::annotation::EMOJI_NAME_BYTES_MAX),
+        ("IMAGE_BYTES_MAX", types::image::IMAGE_BYTES_MAX),
+        ("IMAGE_PIXELS_MAX", types::image::IMAGE_PIXELS_MAX),
+    ];
+    let lines = limits.map(|(name, value)| format!("export const {name} = {value};\n")).concat();
+    format!(
+        "// Generated from crates/protocol. To update:\n// CHATTY_TYPES=write cargo test -p chatty-page\n\n{lines}"
+    )
+}
+
 #[test]
 fn the_generated_typescript_is_current() {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../web/src/types.ts");
-    if std::env::var("CHATTY_TYPES").as_deref() == Ok("write") {
-        std::fs::write(&file, types()).unwrap();
+    for (name, text) in [("types.ts", types()), ("limits.ts", limits())] {
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../web/src").join(name);
+        if std::env::var("CHATTY_TYPES").as_deref() == Ok("write") {
+            std::fs::write(&file, &text).unwrap();
+        }
+        assert_eq!(std::fs::read_to_string(file).unwrap(), text, "see the first lines of {name}");
     }
-    assert_eq!(std::fs::read_to_string(file).unwrap(), types(), "see the file's first lines");
 }
 
 #[test]

@@ -220,7 +220,7 @@ impl<'a> ImportRun<'a> {
         rooms.into_iter().try_for_each(|room| self.send_room(room))?;
         let Self { server, summary, rooms, .. } = self;
         server.call(&Request::Sync)?;
-        StateSender { server, summary }.set_up_rooms(source)?;
+        StateSender { server, summary }.set_up_rooms(archive, source)?;
         StateSender { server, summary }.add_emoji(archive)?;
         let pins =
             MessageSender::new(archive, server, summary, mem::take(rooms)).send_all(source)?;

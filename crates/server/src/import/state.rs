@@ -32,7 +32,7 @@ pub(super) struct StateSender<'a, 'run> {
 }
 
 impl StateSender<'_, '_> {
-    pub(super) fn set_up_rooms(&mut self, source: &str) -> io::Result<()> {
+    pub(super) fn set_up_rooms(&mut self, archive: &Archive, source: &str) -> io::Result<()> {
         let mut all = Vec::new();
         for (room, outcome) in &self.summary.rooms {
             if matches!(outcome, RoomOutcome::Skipped(_)) {
@@ -41,6 +41,7 @@ impl StateSender<'_, '_> {
             let id = RoomId::imported(source, &room.id);
             let can_be_default = room.kind == record::RoomKind::Public && !room.archived;
             let flags = [
+                archive.section(&room.id).map(|name| ImportedState::Section(id, name.to_owned())),
                 room.archived.then_some(ImportedState::Archived(id)),
                 (room.default && can_be_default).then_some(ImportedState::Default(id)),
             ];
@@ -110,6 +111,10 @@ impl StateSender<'_, '_> {
 const fn note(state: &ImportedState, outcome: StateOutcome) -> &'static str {
     match (state, outcome) {
         (ImportedState::Pin(_), _) => TOO_MANY_PINS,
+        (ImportedState::Section(..), StateOutcome::Invalid) => {
+            "section left out: its name is not valid"
+        }
+        (ImportedState::Section(..), _) => "section left out: upgrade all servers and import again",
         (ImportedState::Archived(_), StateOutcome::InUse) => {
             "room not archived: people have posted in it since an earlier import"
         }

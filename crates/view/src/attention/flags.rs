@@ -97,10 +97,10 @@ impl Flags {
         });
     }
 
-    /// The changes that the user asked for, and that no server has accepted.
+    /// The changes that no server has accepted, except the one that could undo a later mark of another device.
     pub(crate) fn unaccepted(&self) -> Vec<(RoomId, FlagChange)> {
         let is_waiting = |held: &&HeldChange| {
-            !matches!(held.stage, Stage::Accepted(_)) && !is_automatic(held.change)
+            !matches!(held.stage, Stage::Accepted(_)) && held.change != FlagChange::ClearUnread
         };
         self.held.iter().filter(is_waiting).map(|held| (held.room, held.change)).collect()
     }

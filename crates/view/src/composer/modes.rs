@@ -48,6 +48,18 @@ impl Conversation {
         }
     }
 
+    /// Replaces the draft of a new message, without disturbing an edit.
+    pub(crate) fn set_lasting_draft(&mut self, text: String, reply: Option<Reply>) {
+        if let Some(Mode::Edit(editing)) = &mut self.composer_mode {
+            editing.draft = text;
+            editing.reply = reply;
+        } else {
+            self.draft = text;
+            self.composer_mode = reply.map(Mode::Reply);
+            self.is_confirming = false;
+        }
+    }
+
     /// What [`Self::lasting_draft`] replies to.
     pub(crate) fn lasting_reply(&self) -> Option<Reply> {
         match self.composer_mode.as_ref()? {

@@ -40,6 +40,8 @@ pub(crate) struct Conversations {
     pub(crate) outbox: Outbox,
     /// Notes held until the first conversation opens.
     early_notes: Vec<(EntryKind, String)>,
+    /// While this is set, it receives the errors that would become notes.
+    pub(crate) diverted_errors: Option<Vec<String>>,
     last_entry: u64,
     changed: bool,
 }

@@ -63,6 +63,11 @@ impl Conversations {
         text: String,
         session: &Session,
     ) {
+        if kind == EntryKind::Error
+            && let Some(errors) = &mut self.diverted_errors
+        {
+            return errors.push(text);
+        }
         // The answer to a link can arrive before the first conversation is chosen.
         if self.active.is_none() && !self.listed.contains_key(&conv) {
             return self.show_in_active(kind, text, session);

@@ -6,6 +6,8 @@
 use chatty_protocol::event::{Identity, Rank, TEXT_BYTES_MAX};
 use chatty_protocol::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use chatty_protocol::features::timeline::pins::{Pin, Place};
+use chatty_protocol::features::timeline::plans::SetReminder;
+use chatty_protocol::features::timeline::polls::Vote;
 use chatty_protocol::id::Mid;
 use chatty_protocol::types::annotation::check_reaction;
 use chatty_protocol::types::message::MessageRef;
@@ -21,6 +23,9 @@ use crate::requests::RequestPurpose;
 use crate::session::Session;
 use crate::tr;
 
+/// How long a reminder may take to reach a server.
+const REMINDER_LEAD_MS: u64 = 5000;
+
 /// A change to a message. Browsers store it, so add new variants last.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Change {
@@ -30,6 +35,14 @@ pub(crate) enum Change {
     React {
         emoji: String,
         add: bool,
+    },
+    /// The chosen options, one bit each.
+    Vote {
+        choices: u16,
+    },
+    /// `None` removes the reminder.
+    Remind {
+        at_ms: Option<u64>,
     },
 }
 
@@ -200,7 +213,7 @@ pub(crate) fn show_link(id: EntryId, conversations: &mut Conversations, session:
 }
 
 /// The unanswered changes to a message, oldest first.
-fn pending_changes(
+pub(crate) fn pending_changes(
     conv: ConversationId,
     message: MessageRef,
     session: &Session,
@@ -216,7 +229,7 @@ fn pending_changes(
 }
 
 /// Returns whether the change was accepted. If not, it shows an error.
-fn change(
+pub(crate) fn change(
     conv: ConversationId,
     message: MessageRef,
     change: Change,
@@ -261,6 +274,14 @@ pub(crate) fn send_change(
     match change {
         Change::Edit(text) => {
             session.request_with_id(conv, purpose, &EditMessage::new(identity, text), id);
+        }
+        Change::Vote { choices } => {
+            session.request_with_id(conv, purpose, &Vote::new(identity, choices), id)
+        }
+        Change::Remind { at_ms } => {
+            // A server would refuse a time that has passed while this was queued.
+            let at_ms = at_ms.map(|at_ms| at_ms.max(session.clock_ms() + REMINDER_LEAD_MS));
+            session.request_with_id(conv, purpose, &SetReminder::new(identity, at_ms), id);
         }
         Change::Delete => session.request_with_id(conv, purpose, &DeleteMessage::new(identity), id),
         Change::React { emoji, add } => {

@@ -156,6 +156,8 @@ pub enum Action {
     Call(super::CallAction),
     /// Organises rooms, or uses the panel of pins and files.
     Rooms(RoomAction),
+    /// Responds to a failure or a question.
+    Prompt(super::PromptAction),
 }
 
 /// The part of the active conversation's timeline that a snapshot includes.

@@ -62,6 +62,10 @@ pub enum AttentionAction {
     /// Describes this device's time zone. Send it at the start. It takes the IANA name, which may be empty, and the
     /// offsets for two years: from which unix millisecond the zone is how many minutes ahead of UTC, oldest first.
     SetTimeZone(String, Vec<(u64, i16)>),
+    /// Keeps the unread messages of these conversations in [`Snapshot::unread`](super::Snapshot::unread), without reading them.
+    PreviewUnread(Vec<ConversationId>),
+    /// Loads those again, because edits arrive only for open conversations.
+    RefreshUnread,
 }
 
 /// The user's mentions and followed threads.

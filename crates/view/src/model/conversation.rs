@@ -71,6 +71,8 @@ pub struct ConversationSummary {
     pub is_imported: bool,
     /// Whether it has only old, imported messages. Leave it out of the sidebar, but let the user find it. These are last.
     pub is_dormant: bool,
+    /// The name of its section, which may be empty.
+    pub section: String,
 }
 
 /// The conversation that the user has open.
@@ -157,6 +159,8 @@ pub struct ActiveConversation {
     pub add_offer: Vec<Author>,
     /// The open panel of pins or files.
     pub panel: Option<RoomPanel>,
+    /// One of its external members, and how many it has.
+    pub external_members: Option<(Author, u32)>,
 }
 
 /// What precedes the entries in the viewport.

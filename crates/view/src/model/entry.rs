@@ -187,7 +187,7 @@ pub enum DeliveryState {
     Unconfirmed(String),
 }
 
-/// A change to a message that waits to be sent. Of several, the last kind in this list is shown.
+/// A change to a message that waits to be sent. Of several, a deletion is shown first, then an edit, and then a reaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
@@ -199,4 +199,8 @@ pub enum PendingChange {
     Edit,
     /// It was deleted.
     Deletion,
+    /// The user's vote.
+    Vote,
+    /// The user's reminder.
+    Reminder,
 }

@@ -38,6 +38,8 @@ pub struct PollOption {
     pub is_mine: bool,
     /// The first ten of them, or more after [`PollAction::ListVoters`].
     pub voters: Vec<Author>,
+    /// Its text with links and mentions.
+    pub spans: Vec<TextSpan>,
 }
 
 /// Something to do with a poll.

@@ -34,6 +34,8 @@ pub enum RoomAction {
     Unpin(String),
     /// Opens the room with this ID and name without joining it.
     Preview(#[cfg_attr(feature = "ts", ts(type = "string"))] RoomId, String),
+    /// Sets the active room's section. An empty name removes it.
+    SetSection(String),
 }
 
 /// The state of [`RoomAction`]s that belongs to no conversation.

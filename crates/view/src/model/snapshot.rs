@@ -63,6 +63,12 @@ pub struct Snapshot {
     pub email: Option<super::EmailState>,
     /// The user groups.
     pub user_groups: super::UserGroupsState,
+    /// Failed actions, and the open question.
+    pub prompts: super::PromptsState,
+    /// The latest unread messages of each [previewed](super::AttentionAction::PreviewUnread) conversation that is loaded.
+    pub unread: Vec<(super::ConversationId, Vec<super::TimelineEntry>)>,
+    /// Whether the chat's settings admit nobody without an invitation.
+    pub requires_invitation: bool,
 }
 
 /// The state of the connection to the cluster.

@@ -1,4 +1,4 @@
-//! The queue of edits, deletions and reactions that no server has confirmed.
+//! The queue of edits, deletions, reactions, votes and reminders that no server has confirmed.
 //!
 //! Like a message, a change gets its ID from a server's clock, and is sent only once that ID is stored. It is sent again
 //! under the same ID until it is answered, so servers apply it once. The client sends it after all earlier messages.
@@ -85,7 +85,10 @@ impl ChangeQueue {
         change: Change,
     ) {
         let is_replaced = |earlier: &Change| match (earlier, &change) {
-            (_, Change::Delete) | (Change::Edit(_), Change::Edit(_)) => true,
+            (_, Change::Delete)
+            | (Change::Edit(_), Change::Edit(_))
+            | (Change::Vote { .. }, Change::Vote { .. })
+            | (Change::Remind { .. }, Change::Remind { .. }) => true,
             (Change::React { emoji, .. }, Change::React { emoji: other, .. }) => emoji == other,
             _ => false,
         };
@@ -160,6 +163,7 @@ impl Session {
         let (mut shown, mut pending) = (Cow::Borrowed(entry), None);
         let queue = self.changes.as_ref().filter(|queue| !queue.queued.is_empty());
         let Some((queue, message)) = queue.zip(entry.message()) else { return (shown, pending) };
+        let mut lesser = None;
         for change in queue.of(self.identity(conv, message)) {
             let kind = match change {
                 Change::Edit(text) => {
@@ -168,6 +172,14 @@ impl Session {
                     PendingChange::Edit
                 }
                 Change::Delete => PendingChange::Deletion,
+                Change::Vote { .. } => {
+                    lesser = Some(PendingChange::Vote);
+                    continue;
+                }
+                Change::Remind { .. } => {
+                    lesser = Some(PendingChange::Reminder);
+                    continue;
+                }
                 Change::React { emoji, add } => {
                     self.set_own_reaction(&mut shown.to_mut().reactions, emoji, *add);
                     PendingChange::Reaction
@@ -175,7 +187,7 @@ impl Session {
             };
             pending = pending.max(Some(kind));
         }
-        (shown, pending)
+        (shown, pending.or(lesser))
     }
 
     fn set_own_reaction(&self, reactions: &mut Vec<Reaction>, emoji: &str, is_added: bool) {

@@ -50,6 +50,13 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
             }
             "in" if value.starts_with('@') => search.within = Some(Target::Nick(bare)),
             "in" => search.within = Some(Target::Room(bare)),
+            "has" | "is" | "on" | "during" | "to" | "with" | "hasmy" if !value.is_empty() => {
+                return Err(tr!(
+                    "view-search-unknown-filter",
+                    "There is no filter {filter}:. Use in:, from:, before: or after:, or put the text in quotation marks.",
+                    filter = name
+                ));
+            }
             "from" => search.from = Some(bare),
             "after" => search.since_ms = midnight()?,
             "before" => search.until_ms = midnight()?,

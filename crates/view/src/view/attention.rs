@@ -22,7 +22,7 @@ use crate::attention::panel::Panel;
 use crate::attention::threads::position_thread;
 use crate::conversations::state::room_of;
 use crate::conversations::timeline::RawEntry;
-use crate::model::{ConversationId, EntryKind, Visibility};
+use crate::model::{ConversationId, Visibility};
 use crate::tr;
 use crate::view::{Output, View};
 
@@ -52,6 +52,7 @@ impl View {
 
     pub(super) fn attach_attention(&mut self, outage: Option<Duration>) {
         self.attention.items.on_attached(&mut self.session);
+        self.unread.refresh();
         self.attention.summaries.invalidate(|_| true);
         // Any number of messages may lie between cached entries and the newest page.
         let is_cached = self.conversations.active().is_some_and(|it| it.timeline.is_cached());
@@ -267,6 +268,8 @@ impl View {
             }
             AttentionRequest::Flags => {
                 is_refused = attention.items.flags.on_response(ticket, failure, self.session.now());
+                // The next run must not repeat what has been accepted.
+                self.composer.save_later(&self.session);
                 // An update lists only the newest items.
                 attention.panel.iter_mut().for_each(Panel::refresh);
             }
@@ -306,7 +309,7 @@ impl View {
             } else {
                 tr!("view-change-unsure", "Your change may not have been saved: {failure}", failure)
             };
-            self.show_in_active(EntryKind::Error, text);
+            self.report_failure(text);
         }
     }
 }

@@ -51,6 +51,21 @@ impl View {
         self
     }
 
+    /// Puts failures and questions in [prompts](crate::Snapshot::prompts) instead of the timeline. With
+    /// [offline data](Self::with_offline_data), an action that can't be queued also fails at once while there is no server.
+    #[must_use]
+    pub const fn with_prompts(mut self) -> Self {
+        self.prompts.is_wanted = true;
+        self
+    }
+
+    /// In outgoing text, closes an open code block and turns `~text~` into `~~text~~`.
+    #[must_use]
+    pub const fn completing_markup(mut self) -> Self {
+        self.completes_markup = true;
+        self
+    }
+
     /// Adds the commands of [apps](crate::Snapshot::apps).
     #[must_use]
     pub const fn with_apps(mut self) -> Self {

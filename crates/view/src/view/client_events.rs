@@ -74,8 +74,11 @@ impl View {
                 &mut self.messages,
                 &self.session,
             ),
-            ClientEvent::Answered { ticket, answer } => self.on_answer(ticket, answer),
-            ClientEvent::Failed { ticket, failure } => self.on_failed(ticket, &failure),
+            ClientEvent::Answered { ticket, answer } => {
+                self.prompts.take_attempt(ticket);
+                self.on_answer(ticket, answer);
+            }
+            ClientEvent::Failed { ticket, failure } => self.on_attempt_failed(ticket, &failure),
             ClientEvent::RoomClosed(closed) => {
                 self.attention.panel.iter_mut().for_each(|panel| panel.forget(closed.room));
                 self.conversations.on_closed(&closed, &self.session);
@@ -107,6 +110,9 @@ impl View {
         self.people.reset();
         self.messages.reset();
         self.plans.reset();
+        self.prompts.reset();
+        self.unread = Default::default();
+        self.shared_drafts.iter_mut().for_each(|drafts| *drafts = Default::default());
         self.reports.reset();
         self.quotations.reset();
         (self.polls, self.user_groups) = Default::default();

@@ -49,6 +49,7 @@ impl View {
     fn perform(&mut self, action: Action) {
         match action {
             Action::Attention(action) => self.act_on_attention(action),
+            Action::Prompt(action) => self.act_on_prompt(action),
             Action::Rooms(action) => self.act_on_rooms(action),
             Action::People(action) => self.people.act(action, &mut self.session),
             Action::SetDraft(text) => {
@@ -108,7 +109,9 @@ impl View {
             Action::Poll(PollAction::Create(question, options, is_multiple)) => {
                 self.send_poll(&question, &options, is_multiple)
             }
-            Action::Poll(action) => self.polls.act(action, &self.conversations, &mut self.session),
+            Action::Poll(action) => {
+                crate::polls::act(action, &mut self.conversations, &mut self.session)
+            }
             Action::Reports(action) => self.reports.act(action, &mut self.session),
             Action::Link(LinkAction::Load(link)) => quotations::load(&link, &mut self.session),
             Action::Link(LinkAction::Forward(conv, comment, url)) => {

@@ -121,7 +121,7 @@ impl View {
     }
 
     /// The entries for those of a conversation's cached messages that fit, and whether it has older messages.
-    fn cached_entries(
+    pub(super) fn cached_entries(
         &mut self,
         conv: ConversationId,
         fits: impl Fn(&Line) -> bool,

@@ -5,6 +5,7 @@ use chatty_protocol::types::poll::Poll;
 
 use super::View;
 use crate::attention::sending::SendOptions;
+use crate::composer::markup;
 use crate::emoji;
 use crate::messages::link;
 use crate::model::{ConversationId, EntryId, EntryKind};
@@ -20,6 +21,8 @@ pub(super) struct Prepared {
 impl View {
     /// Replaces shortcodes by their emoji, and full names by nicknames.
     pub(super) fn prepare(&self, conv: ConversationId, typed: &str) -> Prepared {
+        let completed = self.completes_markup.then(|| markup::complete(typed));
+        let typed = completed.as_deref().unwrap_or(typed);
         if self.converts_shortcodes {
             self.with_nicks(conv, &emoji::replace_shortcodes(typed))
         } else {
@@ -63,7 +66,7 @@ impl View {
     }
 
     pub(super) fn forward(&mut self, conv: ConversationId, comment: &str, url: &str) {
-        self.activate(conv);
+        self.go_to(conv);
         let text = forward_text(&self.prepare_and_warn(conv, comment), url);
         let kind = link::parse(url).map_or(Kind::Text, Kind::Forward);
         self.send_with(conv, &text, SendOptions { kind, ..SendOptions::default() });

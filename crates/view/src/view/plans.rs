@@ -1,13 +1,14 @@
 //! Moves texts between the composer and the scheduled messages.
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::timeline::plans::{ScheduleMessage, SetReminder};
+use chatty_protocol::features::timeline::plans::ScheduleMessage;
 
 use super::View;
 use crate::account::NO_CONVERSATION;
 use crate::attention::sending::SendOptions;
 use crate::commands::grammar::ParsedInput;
 use crate::composer::modes::Mode;
+use crate::messages::actions::{Change, change_in};
 use crate::messages::link;
 use crate::model::{ConversationId, EntryKind, PlanAction};
 use crate::plans::{marked, target_of};
@@ -23,12 +24,7 @@ impl View {
             PlanAction::Remind(link, at_ms) => {
                 let Some(message) = link::parse(&link) else { return };
                 let conv = self.conversations.active_id().unwrap_or(NO_CONVERSATION);
-                self.plans.change(
-                    conv,
-                    PlanRequest::Remind,
-                    &SetReminder::new(message, at_ms),
-                    &mut self.session,
-                );
+                change_in(conv, message, Change::Remind { at_ms }, &mut self.session);
             }
             PlanAction::SendLater(at_ms) => {
                 if let Some(Err(reason)) =
@@ -92,7 +88,7 @@ impl View {
     ) {
         self.plans.on_response(&request, failure, &mut self.session);
         match (request, failure) {
-            (PlanRequest::Cancel(Some(next)), None) if next.at_ms == 0 => {
+            (PlanRequest::Cancel(Some(next)), None) => {
                 let options = SendOptions {
                     reply: next.reply,
                     is_thread_only: next.is_thread_only,
@@ -102,12 +98,16 @@ impl View {
                     self.return_to_draft(conv, &next.text);
                 }
             }
-            (PlanRequest::Cancel(Some(next)), None) => self.plans.change(
-                conv,
-                PlanRequest::Schedule(next.text.clone()),
-                &*next,
-                &mut self.session,
-            ),
+            (PlanRequest::Replace(link), None)
+                if !self.plans.send_cancellation(
+                    &link,
+                    PlanRequest::CancelReplaced,
+                    &mut self.session,
+                ) =>
+            {
+                self.warn_of_both_versions()
+            }
+            (PlanRequest::CancelReplaced, Some(_)) => self.warn_of_both_versions(),
             (PlanRequest::Schedule(text), Some(failure)) => {
                 self.return_to_draft(conv, &text);
                 let text = tr!(
@@ -117,11 +117,15 @@ impl View {
                 );
                 self.show_note(conv, EntryKind::Error, text);
             }
-            (PlanRequest::Remind, Some(failure)) => {
+            (PlanRequest::Cancel(None), Some(failure)) => {
                 self.show_note(conv, EntryKind::Error, translate(failure))
             }
             _ => {}
         }
+    }
+
+    fn warn_of_both_versions(&mut self) {
+        self.report_failure(tr!("view-scheduled-twice", "The new version is scheduled, but the original could not be cancelled, and may have been sent. Check your scheduled messages."));
     }
 
     fn return_to_draft(&mut self, conv: ConversationId, text: &str) {

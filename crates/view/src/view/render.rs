@@ -59,6 +59,9 @@ impl View {
             upload_checks: self.files.uploads.checks().to_vec(),
             activity: self.render_activity(),
             rooms: self.rooms.render(),
+            prompts: self.prompts.render(self.conversations.active_id(), &self.session),
+            unread: if viewport.count == 0 { Vec::new() } else { self.render_unread() },
+            requires_invitation: self.rooms.requires_invitation,
         }
     }
 
@@ -140,7 +143,7 @@ impl View {
                 is_new: c.is_empty_group() && !is_opened && !is_imported,
                 is_muted: self.preferences.is_muted(*conv, &self.session),
                 is_active: self.conversations.active_id() == Some(*conv),
-                has_draft: !c.draft.is_empty(),
+                has_draft: !c.draft.is_empty() || !c.thread_drafts.is_empty(),
                 is_favourite,
                 is_archived,
                 group,
@@ -155,6 +158,7 @@ impl View {
                     &self.conversations,
                     &self.session,
                 ),
+                section: self.rooms.section(*conv),
                 is_imported,
                 is_dormant: dormant.contains(conv) && !is_used,
             }
@@ -249,12 +253,13 @@ impl View {
             can_archive: is_moderator,
             can_pin: is_moderator && !is_archived,
             added_by: self.rooms.added_by(conv),
+            external_members: self.rooms.external_members(conv),
             add_offer: self.rooms.offer.users_in(conv, &self.conversations),
             panel: self.render_panel(conv, c, &matcher),
         })
     }
 
-    fn render_entry(
+    pub(super) fn render_entry(
         &self,
         conv: ConversationId,
         entry: &timeline::RawEntry,
@@ -336,9 +341,9 @@ impl View {
                 session: &self.session,
             },
         );
-        shown.reminder_ms = entry
-            .message()
-            .and_then(|message| self.plans.reminder_ms(self.session.identity(conv, message)));
+        shown.reminder_ms = entry.message().and_then(|message| {
+            self.plans.reminder_ms(self.session.identity(conv, message), &self.session)
+        });
         shown
     }
 

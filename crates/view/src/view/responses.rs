@@ -119,6 +119,12 @@ impl View {
                     )
                 }
             }
+            Change::Vote { .. } => {
+                tr!("view-vote-failed", "Couldn't save your vote: {failure}", failure)
+            }
+            Change::Remind { .. } => {
+                tr!("view-reminder-failed", "Couldn't change your reminder: {failure}", failure)
+            }
             Change::React { .. } => {
                 if failure.is_certain() {
                     tr!("view-reaction-failed", "Your reaction was not saved: {failure}", failure)
@@ -131,7 +137,7 @@ impl View {
                 }
             }
         };
-        self.show_in_active(EntryKind::Error, text);
+        self.report_failure(text);
     }
 
     fn on_message_response(
@@ -247,7 +253,7 @@ impl View {
             (RequestPurpose::Report(request), _) => {
                 self.reports.on_response(request, None, &mut self.session)
             }
-            (RequestPurpose::Vote(poll, choices), _) => self.polls.on_answered(poll, choices),
+            (RequestPurpose::Unread, answer) => self.on_unread_page(ticket, conv, Some(answer)),
             (RequestPurpose::Quotation(message), answer) => {
                 self.quotations.on_read(message, Some(&answer), &self.session);
                 self.files.tickets.check();
@@ -545,10 +551,7 @@ impl View {
             RequestPurpose::Report(request) => {
                 return self.reports.on_response(request, Some(failure), &mut self.session);
             }
-            RequestPurpose::Vote(poll, choices) => {
-                self.polls.on_answered(poll, choices);
-                return self.show_note(conv, EntryKind::Error, translate(failure));
-            }
+            RequestPurpose::Unread => return self.on_unread_page(ticket, conv, None),
             RequestPurpose::Quotation(_) if is_temporary(failure) => return,
             RequestPurpose::Quotation(message) => {
                 return self.quotations.on_read(message, None, &self.session);

@@ -2,6 +2,7 @@
 
 use chatty_protocol::client::{Answer, Failure, Ticket};
 use chatty_protocol::features::room::flags::SetArchived;
+use chatty_protocol::features::room::section::SetSection;
 use chatty_protocol::features::timeline::conversations::{ConversationKind, ConversationsUpdate};
 use chatty_protocol::features::timeline::pins::{Pin, Place};
 use chatty_protocol::session::Why;
@@ -28,6 +29,11 @@ impl View {
             RoomAction::SetArchived(is_archived) => {
                 if let Some(ConversationId::Room(room)) = conversations.active_id() {
                     rooms.submit(room, &SetArchived::new(room, is_archived), session);
+                }
+            }
+            RoomAction::SetSection(name) => {
+                if let Some(ConversationId::Room(room)) = conversations.active_id() {
+                    rooms.submit(room, &SetSection::new(room, name), session);
                 }
             }
             RoomAction::SetDefault(room, is_default) => {
@@ -85,11 +91,15 @@ impl View {
             (RoomRequest::Favourite, None) => {}
             (RoomRequest::Favourite, Some(failure)) => {
                 self.rooms.revert_favourites();
-                let text = tr!(
-                    "rooms-favourite-failed",
-                    "Your favourites could not be changed: {failure}",
-                    failure
-                );
+                let text = if self.prompts.is_wanted {
+                    translate(failure)
+                } else {
+                    tr!(
+                        "rooms-favourite-failed",
+                        "Your favourites could not be changed: {failure}",
+                        failure
+                    )
+                };
                 self.show_in_active(EntryKind::Error, text);
             }
             (RoomRequest::Panel, _) => {
@@ -111,7 +121,7 @@ impl View {
                 let text = tr!(
                     "rooms-added-you",
                     "{nick} added you to {room}.",
-                    nick = by.nick,
+                    nick = self.people.full_name(by.account).unwrap_or(&by.nick),
                     room = name
                 );
                 self.show_in_active(EntryKind::Info, text);

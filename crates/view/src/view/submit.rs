@@ -8,8 +8,13 @@ use crate::composer::thread_drafts::ThreadDraft;
 use crate::composer::type_ahead::TypeAhead;
 use crate::messages::actions::edit_message;
 use crate::model::{Action, ConversationId, EntryKind};
+use crate::prompts::Question;
+use crate::requests::RequestPurpose;
 use crate::tr;
 use crate::view::View;
+use chatty_protocol::features::profiles::UpdateProfile;
+use chatty_protocol::features::profiles::UserStatus;
+use chatty_protocol::types::annotation::check_reaction;
 
 impl View {
     /// Submits the draft, or asks for confirmation first.
@@ -27,15 +32,23 @@ impl View {
             )
             .or_else(|| self.room_mention_warning(active))
             .or_else(|| self.name_question(active))
-            && !is_confirmed(
+            && !(is_confirmed(
                 active,
                 &self.composer,
                 &self.messages,
                 &self.preferences,
                 &mut self.conversations,
                 &self.session,
-            )
+            ) && self.prompts.accepts_repetition())
         {
+            if self.prompts.is_wanted {
+                self.prompts.question = Some(Question {
+                    text: warning,
+                    conv: active,
+                    is_in_thread: self.attention.is_in_thread,
+                });
+                return;
+            }
             // The question appears at the end, where the message would lead too.
             if !self.attention.is_in_thread && self.room_mention_warning(active).is_some() {
                 self.navigation.jump_to_latest(active, &mut self.conversations, &mut self.session);
@@ -86,6 +99,12 @@ impl View {
                 ParsedInput::Room(name)
             }
             ParsedInput::Hashtag(_) => ParsedInput::Text(draft.trim().to_owned()),
+            ParsedInput::Invalid(_) if draft.split_whitespace().next() == Some("/remind") => {
+                ParsedInput::Invalid(tr!(
+                    "view-remind-hint",
+                    "To set a reminder, open a message's menu in the web app and choose Remind me. You can also schedule a message to yourself."
+                ))
+            }
             input => input,
         };
         let Some(active) = self.conversations.active_id() else {
@@ -128,7 +147,26 @@ impl View {
         if !matches!(input, ParsedInput::Invalid(_)) {
             self.composer.set_draft(String::new(), &mut self.conversations, &self.session);
         }
-        self.execute(active, input, &draft);
+        match draft.trim().split_once(char::is_whitespace) {
+            Some((_, text)) if input == ParsedInput::Status => self.set_status(active, text.trim()),
+            _ => self.execute(active, input, &draft),
+        }
+    }
+
+    /// Executes `/status` with a text, which may start with an emoji.
+    fn set_status(&mut self, conv: ConversationId, typed: &str) {
+        let typed = crate::emoji::replace_shortcodes(if typed == "clear" { "" } else { typed });
+        let (first, rest) = typed.split_once(' ').unwrap_or((&typed, ""));
+        let is_emoji = !first.starts_with(':') && check_reaction(first).is_ok();
+        let (emoji, text) = if is_emoji { (first, rest) } else { ("", typed.as_str()) };
+        let mut update = UpdateProfile::default();
+        update.status = Some(UserStatus::new(emoji.to_owned(), text.to_owned(), None));
+        let done = if typed.is_empty() {
+            tr!("view-status-cleared", "Your status is cleared.")
+        } else {
+            tr!("view-status-set", "Your status is set. /status clear removes it.")
+        };
+        self.session.request_feature(conv, RequestPurpose::Done(done), &update);
     }
 
     /// Saves the draft as an edit if it is one, and returns whether it is. An edit that can't be saved stays.

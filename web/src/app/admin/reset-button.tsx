@@ -48,7 +48,7 @@ function CreatedLink({
   onClose: () => void;
 }) {
   const { reset_links: links, status } = session.accountState();
-  const link = webLinkOf(links) ?? links[0];
+  const link = webLinkOf(links, session.liveOrigin()) ?? links[0];
   // Outside the parent dialog, so that its styles don't apply.
   return createPortal(
     <Dialog name={t("reset-link-title")} variant="centered invite" onClose={onClose}>

@@ -9,7 +9,7 @@ import { ProblemList } from "../layout/health-banner";
 import { formatDateTime } from "../util/time-format";
 import { type PageProps, Summary } from "./parts";
 
-export function ServersPage({ snapshot }: PageProps): JSX.Element | null {
+export function ServersPage({ session, snapshot }: PageProps): JSX.Element | null {
   const { servers, problems, sites_away: sitesAway, connection } = snapshot;
   // Without a connection, nothing is known about them.
   if (connection !== "connected") return null;
@@ -47,6 +47,12 @@ export function ServersPage({ snapshot }: PageProps): JSX.Element | null {
           </li>
         ))}
       </ul>
+      <p>
+        <a href={`${session.liveOrigin()}/live`} target="_blank">
+          {t("welcome-watch")}
+        </a>{" "}
+        <small>{t("welcome-watch-where")}</small>
+      </p>
       {sitesAway.map(({ name, since_ms }) => (
         <p key={name} class="subtle">
           {t("shell-site-away", { site: name, time: formatDateTime(since_ms) })}

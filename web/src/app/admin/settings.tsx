@@ -3,6 +3,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { CHAT_NAME_CHARS_MAX } from "../../limits";
 import type { ChatSetting } from "../../types";
 import { Confirm } from "../components/confirm";
 import { Empty, Failure, type PageProps, useLoad } from "./parts";
@@ -165,7 +166,7 @@ function SettingForm({ setting, submit, children }: FormProps): JSX.Element {
           <input
             {...field}
             placeholder={t("admin-default", { value: setting.default })}
-            maxLength={64}
+            maxLength={CHAT_NAME_CHARS_MAX}
             autocomplete="off"
           />
         )}

@@ -2,7 +2,7 @@
 
 import { localSettings } from "../local-settings";
 
-interface GuestPolicy {
+export interface GuestPolicy {
   isInviteOnly: boolean;
   chatName: string | undefined;
   hasEmail: boolean;

@@ -12,6 +12,7 @@ export type Preview =
       status: "valid";
       chat: string | null;
       creator: string | null;
+      creator_name?: string;
       room: string | null;
       admits_newcomers: boolean;
       /** Only for a personal invitation. */
@@ -119,7 +120,11 @@ function Introduction({ preview, isOwners }: { preview: Preview; isOwners: boole
       <h1>
         <bdi>{chat ?? (isOwners ? t("login-set-up-your-chat") : "chatty")}</bdi>
       </h1>
-      {isOwners ? <p>{t("login-owner-introduction")}</p> : <p>{invitedBy(creator, room)}</p>}
+      {isOwners ? (
+        <p>{t("login-owner-introduction")}</p>
+      ) : (
+        <p>{invitedBy(preview.creator_name ?? creator, room)}</p>
+      )}
     </>
   );
 }

@@ -1,8 +1,6 @@
 // Derives a newcomer's nickname from their name.
 
-/** The servers' limits. */
-export const NICK_CHARS_MAX = 32;
-export const FULL_NAME_CHARS_MAX = 64;
+import { NICK_CHARS_MAX } from "../../limits";
 
 /** A typed nickname, without the spaces and the leading `@` that it can't contain. */
 export const withoutSpaces = (typed: string): string => typed.trim().replace(/^@/, "").replace(/\s+/g, "-");

@@ -19,7 +19,7 @@ export function PasswordReminder({ isOwner, onAccept }: { isOwner: boolean; onAc
   useEffect(requestPersistentStorage, []);
   if (isSnoozed) return null;
   return (
-    <section class="banner" aria-label={t("login-password-reminder")}>
+    <section class="banner password-reminder" aria-label={t("login-password-reminder")}>
       <p role="status">{isOwner ? t("login-reminder-owner") : t("login-reminder")}</p>
       <button class="primary" onClick={onAccept}>
         {t("app-set-a-password")}

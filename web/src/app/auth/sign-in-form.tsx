@@ -3,9 +3,10 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { t, tx } from "../../i18n";
+import { FULL_NAME_CHARS_MAX, NICK_CHARS_MAX } from "../../limits";
 import { ClusterLogo } from "../components/cluster-logo";
 import { LanguageSelect } from "../components/language-select";
-import { FULL_NAME_CHARS_MAX, NICK_CHARS_MAX, nickFor, withoutSpaces } from "./names";
+import { nickFor, withoutSpaces } from "./names";
 import type { ProviderInfo } from "./provider";
 import { ProviderButton } from "./provider-button";
 

@@ -1,11 +1,15 @@
 // The modal dialog that all overlays use. It traps the focus and restores it afterwards. The close button, Escape, Back
-// and a click on the backdrop all close it.
+// and a click on the backdrop all close it. That click is ignored once the user has written something.
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { t } from "../../i18n";
 import { router } from "../routing/router";
+import { Failures } from "./failures";
 import { Icon } from "./icon";
+
+/** A field whose text the user would miss, unlike that of a search. */
+const TEXT_FIELD = "textarea, input:not([type=search], [type=checkbox], [type=radio], [role=combobox])";
 
 interface Props {
   /** The accessible name. */
@@ -24,6 +28,8 @@ interface Props {
 export function Dialog({ name, variant, beside, role, isHome = false, onClose, children }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
   const isBackdropPress = useRef(false);
+  const editedFields = useRef(new Set<HTMLInputElement>());
+  const hasInput = () => [...editedFields.current].some((field) => field.isConnected && field.value !== "");
   const close = useRef(onClose);
   close.current = onClose;
   useLayoutEffect(() => (isHome ? undefined : router.addDialog(() => close.current())), [isHome]);
@@ -69,9 +75,16 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
       onClose={(event) => event.currentTarget.isConnected && onClose()}
       // The click must start and end on the backdrop, because a text selection may end outside the dialog.
       onPointerDown={(event) => (isBackdropPress.current = event.target === event.currentTarget)}
-      onClick={(event) => isBackdropPress.current && event.target === event.currentTarget && onClose()}
+      onClick={(event) =>
+        isBackdropPress.current && event.target === event.currentTarget && !hasInput() && onClose()
+      }
+      onInput={({ target }) => {
+        if (target instanceof Element && target.matches(TEXT_FIELD))
+          editedFields.current.add(target as HTMLInputElement);
+      }}
     >
       <div class="dialog-body">{children}</div>
+      <Failures skipsEarlier />
       {/* Last, so that the focus starts on the content. */}
       <button type="button" class="close" aria-label={t("app-close")} onClick={onClose}>
         <Icon name="close" />

@@ -3,6 +3,8 @@
 const PATHS = {
   close: "M6 6l12 12M18 6 6 18",
   edit: "M4 20l1-4L16 5l3 3L8 19z",
+  inbox: "M4 13l2.5-8h11L20 13v6H4zM4 13h5l1 2.5h4l1-2.5h5",
+  right: "M9 6l6 6-6 6",
   plus: "M12 5v14M5 12h14",
   more: "M5 12h.6M12 12h.6M19 12h.6",
   search: "M4 11a7 7 0 1 0 14 0 7 7 0 1 0-14 0M16 16l5 5",
@@ -87,11 +89,20 @@ interface ButtonProps {
   keepsFocus?: boolean;
   /** Makes it a toggle. */
   isPressed?: boolean;
+  isDisabled?: boolean;
   onClick: (button: Element) => void;
 }
 
 /** A button that shows only an icon. */
-export function IconButton({ icon, label, opensDialog, keepsFocus, isPressed, onClick }: ButtonProps) {
+export function IconButton({
+  icon,
+  label,
+  opensDialog,
+  keepsFocus,
+  isPressed,
+  isDisabled,
+  onClick,
+}: ButtonProps) {
   return (
     <button
       type="button"
@@ -100,6 +111,7 @@ export function IconButton({ icon, label, opensDialog, keepsFocus, isPressed, on
       title={label}
       aria-haspopup={opensDialog ? "dialog" : undefined}
       aria-pressed={isPressed}
+      disabled={isDisabled}
       onMouseDown={(event) => keepsFocus && event.preventDefault()}
       onClick={(event) => onClick(event.currentTarget)}
     >

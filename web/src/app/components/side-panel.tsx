@@ -2,7 +2,9 @@
 
 import type { ComponentChildren } from "preact";
 import { locale, t } from "../../i18n";
+import { Failures } from "./failures";
 import { IconButton } from "./icon";
+import { OfflineNote } from "./offline";
 
 interface Props {
   /** The accessible name. */
@@ -26,7 +28,9 @@ export function SidePanel({ name, title, action, isCovering, onClose, children }
         {action}
         <IconButton icon="close" label={t("app-close-panel", { panel })} onClick={onClose} />
       </div>
+      {isCovering && <OfflineNote />}
       {children}
+      {isCovering && <Failures />}
     </div>
   );
 }

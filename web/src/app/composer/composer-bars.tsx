@@ -1,14 +1,14 @@
 // The lines above and below a composer's text: what the draft edits or replies to, whether it is urgent, and who is typing.
 
 import { t, tx } from "../../i18n";
-import type { Author } from "../../types";
+import type { ActiveConversation, Author } from "../../types";
 import { AuthorName } from "../components/author-name";
 import { Icon, IconButton } from "../components/icon";
 import { type PersonRef, usePeople } from "../people/use-people";
 
 export function EditBar({ onCancel }: { onCancel: () => void }) {
   return (
-    <div class="composer-mode">
+    <div class="composer-mode edit-bar">
       <Icon name="edit" />
       <p role="status">
         <b>{t("composer-editing")}</b> <span class="key-hint">{t("composer-escape-hint")}</span>
@@ -85,5 +85,37 @@ export function TypingIndicator({ names }: { names: string[] }) {
       {names.length === 2 && tx("composer-two-typing", { first, second })}
       {names.length > 2 && t("composer-many-typing")}
     </p>
+  );
+}
+
+/** Tells full members that people from outside read what they write. */
+export function ExternalMembersNote({ conversation }: { conversation: ActiveConversation }) {
+  const people = usePeople();
+  const { id, name, group, external_members: members } = conversation;
+  const peer = "person" in id ? people.profile({ account: id.person, nick: name }) : null;
+  const [first, count] = members ?? [peer?.is_external ? peer : null, 1];
+  if (!first || people.me()?.is_external) return null;
+  const names = {
+    name: (
+      <b>
+        <bdi>{people.name(first)}</bdi>
+      </b>
+    ),
+    count,
+  };
+  return (
+    <small class="external-members">
+      <Icon name="language" />
+      <span>
+        {tx(
+          count > 1
+            ? "external-several-here"
+            : peer || group
+              ? "external-in-conversation"
+              : "external-in-room",
+          names,
+        )}
+      </span>
+    </small>
   );
 }

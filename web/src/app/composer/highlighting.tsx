@@ -8,8 +8,8 @@ const LENGTH_MAX = 4000;
 const DEPTH_MAX = 3;
 /** The groups are: code, a URL, a link's label and target, a mark and the text within it, a mention, a line's mark. */
 const TOKEN =
-  /(```[^]*?(?:```|$(?![^]))|`[^`\n]+`)|(https?:\/\/[^\s<>]+)|\[([^\]\n]+)\](\((?:https?:\/\/|mailto:)[^\s)]+\))|(?<![A-Za-z\d*_/\\])(\*\*|~~|[*_])(?=[^\s*_])([^\n]*?[^\s])\5(?![A-Za-z\d])|(?<![\p{L}\p{N}])(@[\p{L}\p{N}_](?:[.~-]?[\p{L}\p{M}\p{N}_])*)|^( *(?:[-*>]|\d+\.) )/gmu;
-const STYLES: Record<string, string> = { "**": "is-bold", "~~": "is-struck" };
+  /(```[^]*?(?:```|$(?![^]))|`[^`\n]+`)|(https?:\/\/[^\s<>]+)|\[([^\]\n]+)\](\((?:https?:\/\/|mailto:)[^\s)]+\))|(?<![A-Za-z\d*_/\\])(\*\*|~~|[*_]|(?<![^\s(])~(?!\/)(?=[^\n~`]*[^\s~`]~(?![\p{L}\p{N}~/])))(?=[^\s*_])([^\n]*?[^\s])\5(?![A-Za-z\d])|(?<![\p{L}\p{N}])(@[\p{L}\p{N}_](?:[.~-]?[\p{L}\p{M}\p{N}_])*)|^( *(?:[-*>]|\d+\.) )/gmu;
+const STYLES: Record<string, string> = { "~": "is-struck", "**": "is-bold", "~~": "is-struck" };
 
 const mark = (text: string): ComponentChildren => <span class="is-mark">{text}</span>;
 

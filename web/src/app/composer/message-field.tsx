@@ -15,7 +15,7 @@ import { type Format, type TextAndSelection, applyFormat } from "./formatting";
 import { NameSearch, type Suggestion, SuggestionLabel, emojiFor } from "./suggestions";
 import { store } from "../people/store";
 import { highlighted } from "./highlighting";
-import { isInCodeBlock, withLineBreak, withPasted } from "./typing";
+import { isInCodeBlock, sendsOnEnter, withLineBreak, withPasted } from "./typing";
 
 /** In a text longer than this, nothing is suggested. */
 const SUGGEST_LENGTH = 20_000;
@@ -322,7 +322,9 @@ export class MessageField extends Component<Props, State> {
     const { onRecall, onEditLast } = this.props;
     const isNewLine =
       key === "Enter"
-        ? !event.ctrlKey && !event.metaKey && (!this.#isPlain(event) || isInCodeBlock(this.#selection()))
+        ? !event.ctrlKey &&
+          !event.metaKey &&
+          (!sendsOnEnter() || !this.#isPlain(event) || isInCodeBlock(this.#selection()))
         : key === "j" && event.ctrlKey;
     if (isNewLine) {
       this.write(withLineBreak(this.#selection()));
@@ -334,8 +336,8 @@ export class MessageField extends Component<Props, State> {
     if (format) this.#format(format);
     else if (onRecall && hasControl && (key === "ArrowUp" || key === "ArrowDown"))
       onRecall(key === "ArrowUp" ? -1 : 1);
-    else if (!this.#isPlain(event)) return false;
     else if (key === "Enter") this.#submit();
+    else if (!this.#isPlain(event)) return false;
     else if (key === "ArrowUp" && area.value === "") onEditLast?.();
     else return key === "Tab" && area.selectionStart === area.selectionEnd && this.#complete();
     return true;
@@ -404,7 +406,7 @@ export class MessageField extends Component<Props, State> {
                 suggestions && suggestions.at >= 0 ? this.#suggestionId(suggestions.at) : undefined
               }
               placeholder={placeholder}
-              enterkeyhint="send"
+              enterkeyhint={sendsOnEnter() ? "send" : "enter"}
               autocomplete="off"
               onInput={this.#onInput}
               onKeyDown={this.#onKey}
@@ -441,7 +443,9 @@ export class MessageField extends Component<Props, State> {
             />
           </span>
           <span class="send-buttons">
-            <button type="submit">{submitLabel}</button>
+            <button type="submit" onMouseDown={(event) => event.preventDefault()}>
+              {submitLabel}
+            </button>
             {onSendLater && (
               <button
                 type="button"

@@ -6,12 +6,12 @@ import { t } from "../../i18n";
 import type { ConversationId } from "../../types";
 import { Icon, IconButton } from "../components/icon";
 import { reasonOf } from "../files/failover";
-import { asSentence } from "../files/file-parts";
 import { useFiles } from "../files/files";
 import { useObjectUrl } from "../files/media";
 import { prepare } from "../files/prepare";
 import { RECORDING_SECONDS_MAX, type Recording, record } from "../files/recording";
 import { VoicePlayer, formatSeconds } from "../files/voice-player";
+import { asSentence } from "../util/sentences";
 
 interface Props {
   conversation: ConversationId;

@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { CHAT_NAME_CHARS_MAX } from "../../limits";
 import { RequestForm } from "../components/request-form";
 import { Dialog } from "../components/dialog";
 import type { ChatSession } from "../chat-session";
@@ -29,7 +30,7 @@ export function ChatNameDialog({ session, onClose }: Props) {
           <input
             value={typed}
             onInput={(event) => setTyped(event.currentTarget.value)}
-            maxLength={64}
+            maxLength={CHAT_NAME_CHARS_MAX}
             autocomplete="off"
             autofocus
           />

@@ -2,6 +2,7 @@
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { t, tx } from "../../i18n";
+import { INVITED_MAX } from "../../limits";
 import type { AccountAction, InvitationSummary, Snapshot } from "../../types";
 import { ConfirmButton } from "../components/confirm";
 import { EmailInvitation } from "../email/email-invitations";
@@ -14,8 +15,6 @@ import { RefusedEmails } from "../email/refused-emails";
 
 /** The most invitations that are drawn at once. */
 const SHOWN_MAX = 100;
-/** The servers' limit for one invitation. */
-const PEOPLE_MAX = 10_000;
 
 interface Props {
   session: ChatSession;
@@ -40,6 +39,8 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
   const [isRoomChosen, setRoomChosen] = useState(toRoom);
   const [isExternal, setExternal] = useState(false);
   const [people, setPeople] = useState("5");
+  const allowsGuests = !snapshot.requires_invitation && session.allowsGuests();
+  useEffect(() => session.refreshGuestPolicy(), [session]);
   const isConnected = snapshot.connection === "connected";
   useEffect(() => {
     if (isConnected) session.act({ account: "load_invitations" });
@@ -50,7 +51,7 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
       ? { id: active.id.room, name: active.name }
       : null;
   const room = isRoomChosen || !chat.can_invite ? moderated : null;
-  const link = isCreated ? webLinkOf(links) : undefined;
+  const link = isCreated ? webLinkOf(links, session.liveOrigin()) : undefined;
   const externalRoom = isExternal && chat.can_invite ? room : null;
   const submit = (): AccountAction =>
     externalRoom
@@ -59,7 +60,7 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
 
   return (
     <>
-      {!chat.can_invite && !session.allowsGuests() && (
+      {!chat.can_invite && !allowsGuests && (
         <p>
           {t("inviting-not-allowed")} {room && t("inviting-members-only")}
         </p>
@@ -92,7 +93,7 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
               type="number"
               required
               min={1}
-              max={PEOPLE_MAX}
+              max={INVITED_MAX}
               value={people}
               onInput={(event) => setPeople(event.currentTarget.value)}
             />
@@ -114,16 +115,16 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
                 <input
                   type="checkbox"
                   checked={isExternal}
-                  disabled={session.allowsGuests() && !isExternal}
+                  disabled={allowsGuests && !isExternal}
                   aria-describedby="external-meaning"
                   onChange={(event) => setExternal(event.currentTarget.checked)}
                 />
                 <span>{t("external-invite")}</span>
               </label>
               <small id="external-meaning">
-                {t("external-meaning")} {session.allowsGuests() && t("external-link-needs-closed-chat")}
+                {t("external-meaning")} {allowsGuests && t("external-link-needs-closed-chat")}
               </small>
-              {!isExternal && !session.allowsGuests() && (
+              {!isExternal && !allowsGuests && (
                 <p>
                   <small>{t("external-use-add-people")}</small>
                 </p>
@@ -132,10 +133,10 @@ export function Invitations({ session, snapshot, toRoom }: Props) {
           )}
         </RequestForm>
       ) : (
-        session.allowsGuests() && (
+        allowsGuests && (
           <>
             <p>{t("inviting-open-link")}</p>
-            <CopyLink link={`${location.origin}/`} />
+            <CopyLink link={`${session.liveOrigin()}/`} />
           </>
         )
       )}

@@ -5,6 +5,7 @@ import type { PushState } from "../../types";
 import { t } from "../../i18n";
 import { Avatar } from "../components/avatar";
 import { LanguageSelect } from "../components/language-select";
+import { isTouchDevice } from "../composer/typing";
 import { bareName } from "../people/names";
 import { HandleAndTitle } from "../people/person-row";
 import { usePeople } from "../people/use-people";
@@ -42,6 +43,7 @@ export function ProfileMenu(props: ProfileMenuProps) {
   const person = profile ?? { nick: me };
   const [theme, setTheme] = useState(localSettings.theme);
   const [hasSound, setSound] = useState(localSettings.hasSound);
+  const [breaksLine, setBreaksLine] = useState(localSettings.breaksLineOnEnter);
   useEffect(() => session.act({ account: "load_account" }), [session]);
   const handlerFor = closeAndSend(onClose, send);
   return (
@@ -76,6 +78,16 @@ export function ProfileMenu(props: ProfileMenuProps) {
             if (!hasSound) playSound();
           }}
         />
+        {!isTouchDevice() && (
+          <Switch
+            isOn={breaksLine}
+            name={t("composer-enter-breaks-line")}
+            toggle={() => {
+              localSettings.breaksLineOnEnter = !breaksLine;
+              setBreaksLine(!breaksLine);
+            }}
+          />
+        )}
       </div>
       <fieldset>
         <legend>{t("people-menu-theme")}</legend>

@@ -2,6 +2,7 @@
 
 import type { ConversationSummary, DirectoryRoom, Profile } from "../../types";
 import { conversationKey } from "../chat-session";
+import { localSettings } from "../local-settings";
 
 /** One of the user's conversations, a room to join, someone from the directory, a handle to try, or the name for a new room. */
 export type SearchResult =
@@ -27,6 +28,11 @@ export function search(
     order,
     fit: Math.min(worst, ...[title, alias].map((text) => fit(text.toLowerCase(), name.toLowerCase()))),
   });
+  const recent = name ? [] : localSettings.recentConversations;
+  const orderOf = (entry: ConversationSummary): number => {
+    const age = entry.is_active ? -1 : recent.indexOf(conversationKey(entry.id));
+    return age >= 0 ? age - RECENT_MAX : entry.mentions ? 0 : entry.unread ? 1 : 2;
+  };
   const joined = new Set(list.map((entry) => conversationKey(entry.id)));
   // The directory also matches job titles, and ignores accents.
   const listed = new Set(people.map(({ account }) => conversationKey({ person: account })));
@@ -37,7 +43,7 @@ export function search(
         match(
           { entry },
           titleOf(entry),
-          entry.mentions ? 0 : entry.unread ? 1 : 2,
+          orderOf(entry),
           entry.name,
           listed.has(conversationKey(entry.id)) ? SUBSTRING : NO_MATCH,
         ),
@@ -78,4 +84,14 @@ function fit(name: string, letters: string): number {
     rest = rest.slice(at + letter.length);
   }
   return 4;
+}
+
+/** How many recent conversations an empty search starts with, including the open one. */
+const RECENT_MAX = 8;
+
+export function rememberConversation(key: string): void {
+  localSettings.recentConversations = [...new Set([key, ...localSettings.recentConversations])].slice(
+    0,
+    RECENT_MAX,
+  );
 }

@@ -90,7 +90,7 @@ export function QuickSwitcher({ session, list, act, create, onClose }: Props) {
       <ul id="found" role="listbox" aria-label={t("people-switcher-results")} ref={rows}>
         {found.map((one, nth) => (
           <li key={nth} id={idOf(nth)} role="option" aria-selected={nth === at} onClick={() => take(one)}>
-            <Row found={one} />
+            <ResultRow found={one} />
           </li>
         ))}
       </ul>
@@ -98,7 +98,7 @@ export function QuickSwitcher({ session, list, act, create, onClose }: Props) {
   );
 }
 
-function Row({ found }: { found: SearchResult }) {
+export function ResultRow({ found }: { found: SearchResult }) {
   if ("join" in found)
     return (
       <>

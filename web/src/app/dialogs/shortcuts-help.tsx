@@ -1,6 +1,7 @@
 // The dialog that lists the keyboard shortcuts.
 
 import { t } from "../../i18n";
+import { sendsOnEnter } from "../composer/typing";
 import { SHORTCUTS, labelOf } from "../input/shortcuts";
 import { Dialog } from "../components/dialog";
 
@@ -12,7 +13,7 @@ export function ShortcutsDialog({ onClose }: { onClose: () => void }) {
         {SHORTCUTS.map(([keys, description]) => (
           <div key={keys}>
             <dt>
-              <kbd>{labelOf(keys)}</kbd>
+              <kbd>{labelOf(keys === "Enter" && !sendsOnEnter() ? "Ctrl Enter" : keys)}</kbd>
             </dt>
             <dd>{t(description)}</dd>
           </div>

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { EMOJI_NAME_BYTES_MAX } from "../../limits";
 import type { ChatSession } from "../chat-session";
 import { ConfirmButton } from "../components/confirm";
 import { Dialog } from "../components/dialog";
@@ -15,8 +16,6 @@ import { usePeople } from "../people/use-people";
 import { loadEmoji } from "./emoji";
 import { EmojiGlyph } from "./emoji-glyph";
 
-/** As in the core's `is_emoji_name`. */
-const NAME_LENGTH_MAX = 32;
 const NAME = /^(?=.*[a-z])[a-z0-9_-]+$/;
 
 /** `Party Parrot.gif` gives `party_parrot`. */
@@ -28,7 +27,7 @@ const nameOf = (file: File): string =>
       .match(/[a-z0-9-]+/g) ?? []
   )
     .join("_")
-    .slice(0, NAME_LENGTH_MAX);
+    .slice(0, EMOJI_NAME_BYTES_MAX);
 
 function failOffline(): never {
   throw new Error(t("emoji-offline"));
@@ -64,8 +63,8 @@ export function CustomEmojiDialog({
   const add = async (): Promise<void> => {
     const name = typed.trim().replace(/^:|:$/g, "").toLowerCase();
     if (!image) throw new Error(t("emoji-needs-image"));
-    if (!NAME.test(name) || name.length > NAME_LENGTH_MAX)
-      throw new Error(t("emoji-bad-name", { max: NAME_LENGTH_MAX }));
+    if (!NAME.test(name) || name.length > EMOJI_NAME_BYTES_MAX)
+      throw new Error(t("emoji-bad-name", { max: EMOJI_NAME_BYTES_MAX }));
     const standard = (await loadEmoji(session).catch(failOffline)).named(name);
     if (standard) throw new Error(t("emoji-standard-name", { name, emoji: standard.text }));
     await changePeople({ add_emoji: [name, image.bytes] });

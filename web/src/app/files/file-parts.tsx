@@ -1,6 +1,5 @@
 // What the timeline, the viewer and the dialog for sending show of a file: its name and icon.
 
-import { t } from "../../i18n";
 import { Glyph } from "../components/icon";
 
 const PATHS = {
@@ -22,10 +21,4 @@ export function FileName({ name }: { name: string }) {
       {extension && <span>{extension}</span>}
     </b>
   );
-}
-
-/** The reasons from servers and transfers are written to follow a colon. */
-export function asSentence(reason: string): string {
-  const text = reason.charAt(0).toUpperCase() + reason.slice(1);
-  return /\p{Sentence_Terminal}$/u.test(text) ? text : t("files-sentence", { text });
 }

@@ -3,6 +3,7 @@
 import { useRef, useState } from "preact/hooks";
 import type { Snapshot } from "../../types";
 import { ActivityPanel } from "../activity/activity-panel";
+import { UnreadPage } from "../activity/unread-page";
 import type { ChatSession } from "../chat-session";
 import { useNavigation } from "../navigation";
 import { PeoplePanel } from "../people/people-panel";
@@ -48,6 +49,8 @@ export function ActivePanel({ panel, session, snapshot, isCovering }: Props) {
       );
     case "search":
       return <SearchPanel {...frame} field={searchField} snapshot={snapshot} act={act} />;
+    case "unread":
+      return <UnreadPage snapshot={snapshot} />;
     case "saved":
       return (
         activity?.panel && (

@@ -8,7 +8,7 @@ import { describePause } from "../dialogs/notifications";
 import { useNavigation } from "../navigation";
 import { ConversationName } from "../people/conversation-name";
 import { usePeople } from "../people/use-people";
-import { formatCount, totalMentions } from "../util/unread-counts";
+import { formatCount, waitingCount } from "../util/unread-counts";
 import { PrivateIcon } from "./conversation-row";
 
 interface Props {
@@ -16,9 +16,10 @@ interface Props {
   snapshot: Snapshot;
   /** Whether the members are already on screen. */
   hasMemberPanel: boolean;
+  toggleMembers: () => void;
 }
 
-export function ConversationHeader({ conversation, snapshot, hasMemberPanel }: Props) {
+export function ConversationHeader({ conversation, snapshot, hasMemberPanel, toggleMembers }: Props) {
   const { act, openDialog, openPanel } = useNavigation();
   const { id, topic, members, is_favourite: isFavourite } = conversation;
   const name = usePeople().conversationName(conversation);
@@ -69,12 +70,12 @@ export function ConversationHeader({ conversation, snapshot, hasMemberPanel }: P
         label={"room" in id ? t("shell-pins-and-files") : t("shell-files")}
         onClick={() => openPanel({ kind: "pins" })}
       />
-      {"room" in id && !hasMemberPanel && (
+      {"room" in id && (
         <IconButton
           icon="people"
           label={t("shell-members-online", { count: members.online })}
-          opensDialog
-          onClick={() => openDialog({ kind: "members" })}
+          isPressed={hasMemberPanel}
+          onClick={toggleMembers}
         />
       )}
       <IconButton
@@ -90,7 +91,7 @@ export function ConversationHeader({ conversation, snapshot, hasMemberPanel }: P
 /** Returns to a phone's list of conversations. Its badge counts mentions, or else shows a dot for anything new. */
 function HomeButton({ snapshot }: { snapshot: Snapshot }) {
   const { openHome } = useNavigation();
-  const count = totalMentions(snapshot);
+  const count = waitingCount(snapshot);
   const news = [
     count > 0 && t("shell-back-mentions", { count, shown: formatCount(count) }),
     snapshot.conversations.some((entry) => entry.unread > 0) && t("shell-back-unread"),

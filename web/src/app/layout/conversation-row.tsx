@@ -25,6 +25,7 @@ export function ConversationRow({ entry, nth, row }: Props) {
   return (
     <button
       class={kind}
+      data-mentions={kind === "unread" ? mentions : undefined}
       aria-current={entry.is_active ? "page" : undefined}
       onClick={() => go({ open: id })}
       {...row}
@@ -47,7 +48,7 @@ export function ConversationRow({ entry, nth, row }: Props) {
       {mentions > 0 ? (
         <Count count={mentions} of="mentions" kind="mention-count" />
       ) : unread > 0 ? (
-        <Count count={unread} of="unread" kind="subtle" />
+        <Count count={unread} of="unread" kind="visually-hidden" />
       ) : (
         entry.is_new && <b class="added">{t("shell-new-room")}</b>
       )}
@@ -55,7 +56,7 @@ export function ConversationRow({ entry, nth, row }: Props) {
   );
 }
 
-function RowIcon({ entry }: Pick<Props, "entry">) {
+export function RowIcon({ entry }: Pick<Props, "entry">) {
   if (entry.is_archived) return <Icon name="archive" />;
   if ("person" in entry.id || entry.group?.length) return <ConversationAvatar conversation={entry} />;
   return entry.is_private ? <PrivateIcon /> : <Icon name="hash" />;

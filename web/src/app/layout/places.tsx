@@ -1,29 +1,40 @@
-// Activity, Saved and People: a list in the sidebar, and tabs on a phone.
+// Unread, Activity, Saved and People: a list in the sidebar, and tabs on a phone.
 
 import { t } from "../../i18n";
-import type { ActivityState } from "../../types";
+import type { Snapshot } from "../../types";
 import { Icon, type IconName } from "../components/icon";
 import { useNavigation } from "../navigation";
 import type { PanelName } from "../routing/route";
+import { isUnread, waitingCount } from "../util/unread-counts";
 import { Count } from "./conversation-row";
 
 interface Props {
-  activity: ActivityState | null;
+  snapshot: Snapshot;
   /** The panel on screen. */
   shown: PanelName | undefined;
 }
 
 interface Place {
-  kind: "activity" | "saved" | "people";
+  kind: "unread" | "activity" | "saved" | "people";
   icon: IconName;
   label: string;
   unread: number;
+  /** Whether it has something new that is not counted. */
+  hasNews?: boolean;
 }
 
-function placesOf(activity: ActivityState | null): Place[] {
+function placesOf(snapshot: Snapshot): Place[] {
+  const { activity, conversations } = snapshot;
   const people: Place = { kind: "people", icon: "people", label: t("shell-people"), unread: 0 };
   if (!activity) return [people];
   return [
+    {
+      kind: "unread",
+      icon: "inbox",
+      label: t("unread-title"),
+      unread: waitingCount(snapshot),
+      hasNews: conversations.some(isUnread),
+    },
     { kind: "activity", icon: "bell", label: t("shell-activity"), unread: activity.unread },
     { kind: "saved", icon: "bookmark", label: t("shell-saved"), unread: 0 },
     people,
@@ -40,14 +51,14 @@ function Label({ place: { icon, label, unread } }: { place: Place }) {
   );
 }
 
-export function Places({ activity, shown }: Props) {
+export function Places({ snapshot, shown }: Props) {
   const { openPanel } = useNavigation();
   return (
     <ul class="places">
-      {placesOf(activity).map((place) => (
+      {placesOf(snapshot).map((place) => (
         <li key={place.kind}>
           <button
-            class={place.unread > 0 ? "unread" : undefined}
+            class={place.unread > 0 || place.hasNews ? "unread" : undefined}
             aria-expanded={place.kind === shown}
             onClick={() => openPanel(place)}
           >
@@ -60,9 +71,9 @@ export function Places({ activity, shown }: Props) {
 }
 
 /** Shown only below the pages that it leads to, so that a conversation has the whole screen. */
-export function Tabs({ activity, shown, isHome }: Props & { isHome: boolean }) {
+export function Tabs({ snapshot, shown, isHome }: Props & { isHome: boolean }) {
   const { openHome, openPanel } = useNavigation();
-  const places = placesOf(activity);
+  const places = placesOf(snapshot);
   if (!isHome && !places.some(({ kind }) => kind === shown)) return null;
   return (
     <nav class="tabs" aria-label={t("shell-tabs")}>

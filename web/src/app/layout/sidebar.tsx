@@ -1,7 +1,7 @@
-// The sidebar: Activity, Saved and People, the user's conversations, and their profile. It is a phone's home page.
+// The sidebar: its pages, the user's conversations, and their profile. It is a phone's home page.
 
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useReducer, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { OwnCallBar } from "../calls/calls";
 import type { ConversationSummary, Snapshot } from "../../types";
@@ -18,25 +18,11 @@ import { useNavigation } from "../navigation";
 import { bareName } from "../people/names";
 import { Status } from "../people/status";
 import { usePeople } from "../people/use-people";
+import { isUnread } from "../util/unread-counts";
 import { ConversationRow } from "./conversation-row";
 import { store } from "../people/store";
-
-const SECTIONS = ["favourites", "rooms", "direct"] as const;
-type Section = (typeof SECTIONS)[number];
-
-function sectionOf(entry: ConversationSummary): Section {
-  if (entry.is_favourite) return "favourites";
-  return "person" in entry.id || entry.group ? "direct" : "rooms";
-}
-
-/** The conversations from top to bottom, which is also the order of their keyboard shortcuts. */
-export const inSidebarOrder = (list: ConversationSummary[]): ConversationSummary[] =>
-  SECTIONS.flatMap((section) =>
-    list.filter(
-      (entry) =>
-        sectionOf(entry) === section && (entry.is_active || !(entry.is_archived || entry.is_dormant)),
-    ),
-  );
+import { groupConversations, rowsOf, type Section, toggleSection } from "./sections";
+import { UnreadMarker } from "./unread-markers";
 
 /** `children` go above the conversations. */
 export function Sidebar({ snapshot, children }: { snapshot: Snapshot; children?: ComponentChildren }) {
@@ -97,60 +83,99 @@ function Conversations({
   snapshot: Snapshot;
 }) {
   const { openDialog } = useNavigation();
-  const list = inSidebarOrder(conversations);
+  const [, redraw] = useReducer((drawn: number) => drawn + 1, 0);
+  const scroller = useRef<HTMLDivElement>(null);
+  const groups = groupConversations(conversations);
+  const { favourites, direct, rooms, sections } = groups;
+  const list = rowsOf(groups);
   const active = list.find((entry) => entry.is_active);
+  const keyOf = (entry: ConversationSummary) => conversationKey(entry.id);
   const roving = useRovingFocus(
-    list.map((entry) => conversationKey(entry.id)),
-    active && conversationKey(active.id),
+    [
+      ...[...favourites, ...direct, ...rooms].map(keyOf),
+      ...sections.flatMap(({ key, shown }) => [`section ${key}`, ...shown.map(keyOf)]),
+    ],
+    active && keyOf(active),
   );
-  const hasUnread =
-    activity !== null && (activity.unread > 0 || list.some((entry) => entry.unread + entry.mentions > 0));
-  const part = (section: Section, heading: string, buttons?: ComponentChildren) => (
+  useEffect(() => {
+    scroller.current?.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" });
+  }, [active && keyOf(active), active?.section, active?.is_favourite, conversations.length > 1]);
+  const hasUnread = activity !== null && (activity.unread > 0 || conversations.some(isUnread));
+  const rows = (label: string, entries: ConversationSummary[]) => (
+    <ul aria-label={label}>
+      {entries.map((entry) => (
+        <li key={keyOf(entry)}>
+          <ConversationRow entry={entry} nth={list.indexOf(entry) + 1} row={roving.row(keyOf(entry))} />
+        </li>
+      ))}
+    </ul>
+  );
+  const part = (entries: ConversationSummary[], heading: string, buttons?: ComponentChildren) => (
     <section>
       <div class="section-heading">
-        <h2 id={`list-${section}`}>{heading}</h2>
+        <h2>{heading}</h2>
         {buttons}
       </div>
-      <ul aria-labelledby={`list-${section}`}>
-        {list.map(
-          (entry, at) =>
-            sectionOf(entry) === section && (
-              <li key={conversationKey(entry.id)}>
-                <ConversationRow entry={entry} nth={at + 1} row={roving.row(conversationKey(entry.id))} />
-              </li>
-            ),
-        )}
-      </ul>
+      {rows(heading, entries)}
     </section>
   );
+  const folder = (section: Section) => {
+    const hidesUnread = section.rooms.some((entry) => isUnread(entry) && !section.shown.includes(entry));
+    return (
+      <div key={section.key} class="room-section">
+        <button
+          class={hidesUnread ? "unread" : undefined}
+          data-mentions={hidesUnread ? 0 : undefined}
+          aria-expanded={!section.isCollapsed}
+          onClick={() => {
+            toggleSection(section);
+            redraw(undefined);
+          }}
+          {...roving.row(`section ${section.key}`)}
+        >
+          <Icon name={section.isCollapsed ? "right" : "down"} />
+          <bdi class="label">{section.name}</bdi>
+          {section.isCollapsed && <small>{t("section-rooms", { count: section.rooms.length })}</small>}
+          {hidesUnread && <span class="visually-hidden">{t("unread-title")}</span>}
+        </button>
+        {rows(section.name, section.shown)}
+      </div>
+    );
+  };
   const plus = (label: string, kind: "browse" | "group") => (
     <IconButton icon="plus" label={label} opensDialog onClick={() => openDialog({ kind })} />
   );
   return (
-    <div class="rooms" onKeyDown={roving.onKeyDown}>
-      {list.some((entry) => sectionOf(entry) === "favourites") && part("favourites", t("shell-favourites"))}
-      {part(
-        "rooms",
-        t("shell-rooms"),
-        <>
-          {hasUnread && <MarkAllRead />}
-          {!chat.external && plus(t("shell-browse"), "browse")}
-        </>,
-      )}
-      {part("direct", t("shell-direct-messages"), plus(t("shell-new-message"), "group"))}
-      {conversations.some((entry) => entry.is_dormant) && (
-        <button class="action" onClick={() => openDialog({ kind: "switcher" })} aria-haspopup="dialog">
-          <Icon name="search" />
-          {t("imported-older-conversations")}
-        </button>
-      )}
-      {chat.external && <ExternalNote terms={chat.external} now={now} />}
-      {(chat.can_invite || store.session?.allowsGuests()) && (
-        <button class="action" onClick={() => openDialog({ kind: "invite" })} aria-haspopup="dialog">
-          <Icon name="add_person" />
-          {t("shell-invite")}
-        </button>
-      )}
+    <div class="rooms-frame">
+      <UnreadMarker list={scroller} side="above" />
+      <div class="rooms" ref={scroller} onKeyDown={roving.onKeyDown}>
+        {favourites.length > 0 && part(favourites, t("shell-favourites"))}
+        {part(direct, t("shell-direct-messages"), plus(t("shell-new-message"), "group"))}
+        {conversations.some((entry) => entry.is_dormant) && (
+          <button class="action" onClick={() => openDialog({ kind: "switcher" })} aria-haspopup="dialog">
+            <Icon name="search" />
+            {t("imported-older-conversations")}
+          </button>
+        )}
+
+        {(chat.can_invite || store.session?.allowsGuests()) && (
+          <button class="action" onClick={() => openDialog({ kind: "invite" })} aria-haspopup="dialog">
+            <Icon name="add_person" />
+            {t("shell-invite")}
+          </button>
+        )}
+        {part(
+          rooms,
+          t("shell-rooms"),
+          <>
+            {hasUnread && <MarkAllRead />}
+            {!chat.external && plus(t("shell-browse"), "browse")}
+          </>,
+        )}
+        {sections.map(folder)}
+        {chat.external && <ExternalNote terms={chat.external} now={now} />}
+      </div>
+      <UnreadMarker list={scroller} side="below" />
     </div>
   );
 }

@@ -1,31 +1,18 @@
-// What a message shows of the page or the message that it links to, and the dialog that forwards one.
+// What a message shows of the page or the message that it links to.
 
-import { type JSX, createContext } from "preact";
-import { useContext, useEffect, useState } from "preact/hooks";
+import { type JSX } from "preact";
+import { useContext, useEffect } from "preact/hooks";
 import { t, tx } from "../../i18n";
-import type {
-  Action,
-  ActiveConversation,
-  ConversationSummary,
-  PagePreviewCard,
-  Quotation,
-  TimelineEntry,
-} from "../../types";
-import { conversationKey } from "../chat-session";
+import type { Action, PagePreviewCard, Quotation, TimelineEntry } from "../../types";
 import { AuthorName } from "../components/author-name";
-import { Dialog } from "../components/dialog";
 import { Icon } from "../components/icon";
+import { IsConnected } from "../components/offline";
 import { Attachment, withQuotedFile } from "../files/attachment";
-import { useNavigation } from "../navigation";
-import { usePeople } from "../people/use-people";
-import { MessageText, destinationOf, directionOf, summaryOf } from "../timeline/message-text";
-import { linkToMessage } from "../util/links";
+import { MessageText, destinationOf, directionOf } from "../timeline/message-text";
 import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
 
 /** How often a quoted message is read again. It may have changed in a room that the user doesn't follow. */
 const REFRESH_MS = 60_000;
-
-export const IsConnected = createContext(false);
 
 interface PreviewProps {
   page: PagePreviewCard;
@@ -80,7 +67,17 @@ interface QuotationProps {
 
 /** If the user can't read the original, a forward says so, and any other message keeps its link. */
 export function LinkedMessage({ entry, quotation, now, tabIndex, act }: QuotationProps): JSX.Element | null {
-  const { link, author, room, time_ms: time, text, file, placeholder, url, is_forward: isForward } = quotation;
+  const {
+    link,
+    author,
+    room,
+    time_ms: time,
+    text,
+    file,
+    placeholder,
+    url,
+    is_forward: isForward,
+  } = quotation;
   const isConnected = useContext(IsConnected);
   useEffect(() => {
     if (!isConnected) return undefined;
@@ -92,9 +89,9 @@ export function LinkedMessage({ entry, quotation, now, tabIndex, act }: Quotatio
   if (!author) {
     if (placeholder === null) return null;
     return (
-      <blockquote class="quotation">
+      <blockquote class="quotation unavailable">
         <small>
-          <Icon name="forward" />
+          <Icon name="lock" />
           {url === null ? (
             placeholder
           ) : (
@@ -131,74 +128,5 @@ export function LinkedMessage({ entry, quotation, now, tabIndex, act }: Quotatio
       {file && !entry.file && <Attachment entry={withQuotedFile(entry)} {...{ file, tabIndex }} />}
       {file && entry.file && <bdi>{file.name}</bdi>}
     </blockquote>
-  );
-}
-
-interface ForwardProps {
-  entry: TimelineEntry;
-  /** Where the message is. */
-  conversation: ActiveConversation;
-  conversations: ConversationSummary[];
-  onClose: () => void;
-}
-
-export function ForwardDialog({ entry, conversation, conversations, onClose }: ForwardProps): JSX.Element {
-  const { go } = useNavigation();
-  const people = usePeople();
-  const [chosen, choose] = useState("");
-  const [comment, setComment] = useState("");
-  const nameOf = (one: ConversationSummary) => {
-    const name = people.conversationName(one);
-    const isExternal = "person" in one.id && people.profile({ account: one.id.person, nick: one.name })?.is_external;
-    return isExternal ? t("push-author-external", { name }) : name;
-  };
-  const choices = conversations
-    .filter(({ is_archived }) => !is_archived)
-    .map((one) => ({ id: one.id, key: conversationKey(one.id), name: nameOf(one) }))
-    .sort((a, b) => a.name.localeCompare(b.name));
-  const to = choices.find(({ key }) => key === chosen);
-  const isPublic = "room" in conversation.id && !conversation.is_private;
-  const mayBeUnreadable = to && !isPublic && to.key !== conversationKey(conversation.id);
-  const submit = (event: Event) => {
-    event.preventDefault();
-    // A forward without a comment adds nothing to its original.
-    const link = entry.quotation?.is_forward && entry.text.length === 0 ? entry.quotation.link : entry.link;
-    if (to && link !== null) go({ link: { forward: [to.id, comment, linkToMessage(link)] } });
-  };
-  return (
-    <Dialog name={t("forward-title")} variant="centered compose" onClose={onClose}>
-      <h2>{t("forward-title")}</h2>
-      <p class="quote">
-        <b>{entry.author && <AuthorName author={entry.author} />}</b> <bdi>{summaryOf(entry)}</bdi>
-      </p>
-      <form onSubmit={submit}>
-        <label>
-          <small>{t("forward-to")}</small>
-          <select required value={chosen} onChange={(event) => choose(event.currentTarget.value)}>
-            <option value="">{t("forward-choose")}</option>
-            {choices.map(({ key, name }) => (
-              <option key={key} value={key}>
-                {name}
-              </option>
-            ))}
-          </select>
-        </label>
-        {mayBeUnreadable && (
-          <p class="warning" role="alert">
-            {t("forward-private", { name: people.conversationName(conversation) })}
-          </p>
-        )}
-        <label>
-          <small>{t("forward-comment")}</small>
-          <textarea
-            rows={2}
-            dir="auto"
-            value={comment}
-            onInput={(event) => setComment(event.currentTarget.value)}
-          />
-        </label>
-        <button class="primary">{t("forward-action")}</button>
-      </form>
-    </Dialog>
   );
 }

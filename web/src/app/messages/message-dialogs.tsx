@@ -16,7 +16,7 @@ import { ReminderMenu } from "../plans/time-menu";
 import { ReportDialog } from "../reports/report-dialog";
 import { summaryOf } from "../timeline/message-text";
 import { QuickReactions } from "./action-bar";
-import { ForwardDialog } from "./linked";
+import { ForwardDialog } from "./forward-dialog";
 import { type MessageActions, type MessageDialog, isInThread, threadEntries } from "./message-actions";
 import { moveButtonFocus } from "./message-focus";
 import { reactorsOf } from "./reactions";

@@ -1,8 +1,9 @@
 // A poll in the timeline, and the dialog that creates one.
 
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatList, formatNumber, t } from "../../i18n";
+import { OPTIONS_MAX } from "../../limits";
 import type { Action, EntryId, PollOption, PollSummary } from "../../types";
 import { Avatar } from "../components/avatar";
 import { Switch } from "../components/card";
@@ -11,8 +12,8 @@ import { Dialog } from "../components/dialog";
 import { Icon } from "../components/icon";
 import { useNavigation } from "../navigation";
 import { usePeople } from "../people/use-people";
+import { MessageText, withoutLinks } from "../timeline/message-text";
 
-const OPTIONS_MAX = 10;
 /** How many voters an option pictures. */
 const FACES_MAX = 3;
 
@@ -21,9 +22,11 @@ interface Props {
   entry: EntryId;
   tabIndex: number;
   act: (action: Action) => void;
+  /** The question. */
+  children: ComponentChildren;
 }
 
-export function Poll({ poll, entry, tabIndex, act }: Props): JSX.Element {
+export function Poll({ poll, entry, tabIndex, act, children }: Props): JSX.Element {
   const [listsVoters, setListsVoters] = useState(false);
   const [isClosing, setClosing] = useState(false);
   const toggleVoters = () => {
@@ -43,6 +46,7 @@ export function Poll({ poll, entry, tabIndex, act }: Props): JSX.Element {
       aria-label={t("poll-title")}
       aria-live="off"
     >
+      {children}
       {poll.options.map((option, nth) => (
         <div key={nth}>
           <button
@@ -54,13 +58,24 @@ export function Poll({ poll, entry, tabIndex, act }: Props): JSX.Element {
             onClick={() => poll.can_vote && act({ poll: { toggle: [entry, nth] } })}
           >
             <Icon name="check" />
-            <bdi>{option.text}</bdi>
+            <span class="poll-label">
+              <MessageText text={withoutLinks(option.spans)} />
+            </span>
             {option.voters.slice(0, FACES_MAX).map((voter) => (
               <Avatar key={voter.account} {...voter} size="small" />
             ))}
             <b aria-hidden="true">{formatNumber(option.count)}</b>
             <span class="visually-hidden">, {t("poll-votes", { count: option.count })}</span>
           </button>
+          {/* A button can't contain links. */}
+          {option.spans.map(
+            (span, at) =>
+              "link" in span && (
+                <small key={at} class="poll-voters">
+                  <MessageText text={[span]} />
+                </small>
+              ),
+          )}
           {listsVoters && option.count > 0 && <Voters {...option} />}
         </div>
       ))}
@@ -101,11 +116,15 @@ function Voters({ voters, count }: PollOption): JSX.Element {
   );
 }
 
+const EMPTY = { question: "", options: ["", ""], isMultiple: false };
+/** The poll whose dialog was closed. It returns with the dialog. */
+let unsent = EMPTY;
+
 export function PollDialog({ onClose }: { onClose: () => void }): JSX.Element {
   const { go } = useNavigation();
-  const [question, setQuestion] = useState("");
-  const [options, setOptions] = useState(["", ""]);
-  const [isMultiple, setMultiple] = useState(false);
+  const [question, setQuestion] = useState(unsent.question);
+  const [options, setOptions] = useState(unsent.options);
+  const [isMultiple, setMultiple] = useState(unsent.isMultiple);
   const [isInvalid, setInvalid] = useState(false);
   const setOption = (nth: number, text: string) => {
     setInvalid(false);
@@ -117,7 +136,10 @@ export function PollDialog({ onClose }: { onClose: () => void }): JSX.Element {
     event.preventDefault();
     const filled = options.map((text) => text.trim().replace(/\s+/g, " ")).filter(Boolean);
     if (!question.trim() || filled.length < 2 || new Set(filled).size < filled.length) setInvalid(true);
-    else go({ poll: { create: [question, filled, isMultiple] } });
+    else {
+      unsent = EMPTY;
+      go({ poll: { create: [question, filled, isMultiple] } });
+    }
   };
   const field = (label: string, value: string, maxLength: number, set: (text: string) => void) => (
     <label key={label}>
@@ -130,7 +152,14 @@ export function PollDialog({ onClose }: { onClose: () => void }): JSX.Element {
     </label>
   );
   return (
-    <Dialog name={t("poll-title")} variant="centered compose" onClose={onClose}>
+    <Dialog
+      name={t("poll-title")}
+      variant="centered compose"
+      onClose={() => {
+        unsent = { question, options, isMultiple };
+        onClose();
+      }}
+    >
       <h2>{t("poll-title")}</h2>
       <form onSubmit={submit}>
         {field(t("poll-question"), question, 300, setQuestion)}

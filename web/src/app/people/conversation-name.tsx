@@ -32,6 +32,13 @@ export function ConversationName({ conversation }: Props): JSX.Element {
 
 /** Nothing for a room. */
 export function ConversationAvatar({ conversation }: Props): JSX.Element | null {
-  const [first] = peopleIn(conversation);
+  const [first, second] = peopleIn(conversation);
+  if (first && second)
+    return (
+      <span class="avatar-stack">
+        <Avatar {...first} size="small" />
+        <Avatar {...second} size="small" />
+      </span>
+    );
   return first ? <Avatar {...first} size="small" hasPresence /> : null;
 }

@@ -3,14 +3,12 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { GROUP_MAX } from "../../limits";
 import type { Action, Profile } from "../../types";
 import { Dialog } from "../components/dialog";
 import type { ConversationRef } from "./names";
 import { PeoplePicker } from "./people-picker";
 import { usePeople } from "./use-people";
-
-/** The most people with whom the servers start a group. */
-const GROUP_MAX = 30;
 
 interface Props {
   conversations: ConversationRef[];

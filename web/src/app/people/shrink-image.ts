@@ -2,11 +2,9 @@
 // drops its metadata.
 
 import { formatSize, t } from "../../i18n";
+import { IMAGE_BYTES_MAX, IMAGE_PIXELS_MAX } from "../../limits";
 import { isCanvasReadable } from "../files/photo";
 
-/** The servers' limits. */
-const BYTES_MAX = 16 * 1024;
-const SIDE_MAX = 512;
 /** The largest file that is decoded. */
 const SOURCE_BYTES_MAX = 30_000_000;
 /** The longer sides to try. The smallest fits even without compression. */
@@ -39,7 +37,7 @@ export async function shrinkEmoji(file: Blob): Promise<number[]> {
   const image = await readImage(file);
   const { width, height } = image;
   try {
-    const fits = file.size <= BYTES_MAX && Math.max(width, height) <= SIDE_MAX;
+    const fits = file.size <= IMAGE_BYTES_MAX && Math.max(width, height) <= IMAGE_PIXELS_MAX;
     if (fits && (await file.slice(0, 4).text()) === "GIF8") return await bytesOf(file);
     // A browser that can't write WebP writes PNG.
     return await shrink(image, { x: 0, y: 0, width, height }, EMOJI_SIDES, "image/webp");
@@ -83,7 +81,7 @@ async function shrink(image: ImageBitmap, region: Region, sides: number[], type:
     drawRegion(canvas, image, region, type === "image/jpeg" ? "white" : "transparent");
     for (const quality of QUALITIES) {
       const blob = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, type, quality));
-      if (blob && blob.size <= BYTES_MAX) return bytesOf(blob);
+      if (blob && blob.size <= IMAGE_BYTES_MAX) return bytesOf(blob);
     }
   }
   throw new Error(t("people-image-cannot-scale"));

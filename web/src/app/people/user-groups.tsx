@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { formatList, t } from "../../i18n";
+import { EDITORS_MAX, MEMBERS_MAX } from "../../limits";
 import type { Author, Profile, Snapshot, UserGroupAction, UserGroupSummary } from "../../types";
 import { ConfirmButton } from "../components/confirm";
 import { Dialog } from "../components/dialog";
@@ -11,8 +12,6 @@ import { useNavigation } from "../navigation";
 import { PeoplePicker } from "./people-picker";
 import { usePeople } from "./use-people";
 
-const MEMBERS_MAX = 64;
-const EDITORS_MAX = 16;
 const NEW_GROUP: UserGroupSummary = { name: "", members: [], editors: [] };
 
 export function UserGroupsDialog({ snapshot, onClose }: { snapshot: Snapshot; onClose: () => void }) {

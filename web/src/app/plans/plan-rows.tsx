@@ -1,7 +1,7 @@
 // The rows of the Saved page. Activity starts with those that are due.
 
 import type { ComponentChildren, JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useContext, useState } from "preact/hooks";
 import { t, tx } from "../../i18n";
 import type {
   ActivityItem,
@@ -15,6 +15,7 @@ import { AuthorName } from "../components/author-name";
 import { Avatar } from "../components/avatar";
 import { Confirm } from "../components/confirm";
 import { Icon, IconButton, type IconName } from "../components/icon";
+import { IsConnected } from "../components/offline";
 import { useNavigation } from "../navigation";
 import { usePeople } from "../people/use-people";
 import { router } from "../routing/router";
@@ -157,6 +158,7 @@ export function ScheduledRow({ item, now }: { item: ScheduledItem; now: number }
   const afterRender = useAfterRender();
   const [isAsking, setAsking] = useState(false);
   const { text, failure } = item;
+  const isConnected = useContext(IsConnected);
   const edit = () => openDialog({ kind: "edit_scheduled", item });
   const cancel = () => {
     afterRender(keepFocus);
@@ -186,7 +188,13 @@ export function ScheduledRow({ item, now }: { item: ScheduledItem; now: number }
         <span class="when">{formatWhen(item.at_ms, now)}</span>
       </span>
       <IconButton icon="edit" label={t("scheduled-edit")} opensDialog onClick={edit} />
-      <IconButton icon="trash" label={cancelLabel} opensDialog onClick={() => setAsking(true)} />
+      <IconButton
+        icon="trash"
+        isDisabled={!isConnected}
+        label={cancelLabel}
+        opensDialog
+        onClick={() => setAsking(true)}
+      />
       {isAsking && (
         <Confirm
           title={cancelLabel}
@@ -228,7 +236,6 @@ export function DraftRow({ item }: { item: DraftItem }): JSX.Element {
 
 /** What became of the latest change. */
 export function PlanStatus({ plans: { status, may_still_be_sent } }: { plans: PlansState }) {
-  if (typeof status === "object") return <p class="panel-note warning">{status.failed}</p>;
   if (may_still_be_sent) return <p class="panel-note warning plan-pending">{t("scheduled-unconfirmed")}</p>;
   return status === "pending" ? <p class="panel-note plan-pending">{t("scheduled-pending")}</p> : null;
 }

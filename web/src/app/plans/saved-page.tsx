@@ -1,10 +1,11 @@
 // What the user has put aside: saved messages, reminders, scheduled messages and drafts.
 
 import type { JSX } from "preact";
-import { useLayoutEffect } from "preact/hooks";
+import { useContext, useLayoutEffect } from "preact/hooks";
 import { t } from "../../i18n";
 import type { ActivityPanel, PlansState } from "../../types";
 import { ListStatus, ShowOlder, moveItemFocus } from "../activity/activity-panel";
+import { IsConnected } from "../components/offline";
 import { SidePanel } from "../components/side-panel";
 import { useNavigation } from "../navigation";
 import { DraftRow, PlanStatus, ReminderRow, SavedRow, ScheduledRow } from "./plan-rows";
@@ -54,6 +55,7 @@ export function SavedPage({ tab, saved, plans, now, onClose }: Props): JSX.Eleme
   useLayoutEffect(() => {
     if (plans) act({ plans: "load" });
   }, []);
+  const isConnected = useContext(IsConnected);
   const title = t("activity-panel-saved");
   const first: Tab = {
     name: "",
@@ -87,7 +89,8 @@ export function SavedPage({ tab, saved, plans, now, onClose }: Props): JSX.Eleme
           {shown === first ? (
             <ListStatus panel={saved} />
           ) : (
-            shown.rows.length === 0 && <p class="panel-note">{shown.empty}</p>
+            shown.rows.length === 0 &&
+            (isConnected || tab === "drafts") && <p class="panel-note">{shown.empty}</p>
           )}
         </div>
         <ol onKeyDown={moveItemFocus}>{shown.rows}</ol>

@@ -3,11 +3,13 @@
 import { type JSX, createPortal } from "preact";
 import { useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { AHEAD_MAX_DAYS } from "../../limits";
 import { Dialog } from "../components/dialog";
 import { Icon } from "../components/icon";
 import { useFiles } from "../files/files";
 import { moveButtonFocus } from "../messages/message-focus";
 import { useNavigation } from "../navigation";
+import { asSentence } from "../util/sentences";
 import { formatWhen } from "../util/time-format";
 import { TIME_CHOICES, fieldValueOf, morningAfter } from "./times";
 
@@ -72,12 +74,13 @@ const focus = (field: HTMLElement | null) => field?.focus();
 
 function TimeForm({ action, now, pick }: { action: string; now: () => number; pick: (ms: number) => void }) {
   const [value, setValue] = useState(() => fieldValueOf(morningAfter(now(), 1)));
-  const [isPast, setPast] = useState(false);
+  const [problem, setProblem] = useState("");
   const submit = (event: Event) => {
     event.preventDefault();
     const ms = new Date(value).getTime();
-    if (ms > now()) pick(ms);
-    else setPast(true);
+    if (ms <= now()) setProblem(t("later-past"));
+    else if (ms <= now() + AHEAD_MAX_DAYS * 86_400_000) pick(ms);
+    else setProblem(asSentence(t("time-too-far", { days: AHEAD_MAX_DAYS })));
   };
   return (
     <form onSubmit={submit}>
@@ -90,13 +93,13 @@ function TimeForm({ action, now, pick }: { action: string; now: () => number; pi
           value={value}
           onInput={(event) => {
             setValue(event.currentTarget.value);
-            setPast(false);
+            setProblem("");
           }}
         />
       </label>
-      {isPast && (
+      {problem && (
         <span class="warning" role="alert">
-          {t("later-past")}
+          {problem}
         </span>
       )}
       <button class="primary">{action}</button>

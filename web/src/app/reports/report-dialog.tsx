@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { REASON_BYTES_MAX } from "../../limits";
 import type { ReportRecipients, ReportsState, TimelineEntry } from "../../types";
 import { AuthorName } from "../components/author-name";
 import { Dialog } from "../components/dialog";
@@ -10,7 +11,7 @@ import { useNavigation } from "../navigation";
 import { summaryOf } from "../timeline/message-text";
 
 /** This many characters fit in `REASON_BYTES_MAX`, in any script. */
-const REASON_CHARS_MAX = 200;
+const REASON_CHARS_MAX = REASON_BYTES_MAX / 3;
 
 const RECIPIENTS: Record<ReportRecipients, string> = {
   moderators: "report-to-moderators",

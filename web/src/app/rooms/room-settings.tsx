@@ -2,10 +2,12 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { SECTION_CHARS_MAX, TOPIC_BYTES_MAX } from "../../limits";
 import type { ActiveConversation, Request, Snapshot } from "../../types";
 import { Switch, closeAndSend } from "../components/card";
 import { Confirm, ConfirmButton } from "../components/confirm";
 import { Dialog } from "../components/dialog";
+import { groupConversations } from "../layout/sections";
 import { useNavigation } from "../navigation";
 import { usePeople } from "../people/use-people";
 import { useRoomRequest } from "./use-room-request";
@@ -39,13 +41,14 @@ export function RoomSettingsDialog({ conversation, snapshot, onClose }: Props) {
             <input
               value={topic}
               onInput={(event) => setTopic(event.currentTarget.value)}
-              maxLength={500}
+              maxLength={TOPIC_BYTES_MAX}
               autocomplete="off"
             />
           </label>
           {topic !== conversation.topic && <button class="primary">{t("shell-save-topic")}</button>}
         </form>
       )}
+      {isModerator && !conversation.is_archived && <SectionForm {...{ conversation, snapshot, onClose }} />}
       <div class="menu">
         {isModerator && !conversation.is_archived && (
           <DialogButton kind="invite_to_room" label={t("shell-invite-to-room")} />
@@ -57,6 +60,42 @@ export function RoomSettingsDialog({ conversation, snapshot, onClose }: Props) {
       </div>
       {isModerator && <ModeratorSettings {...{ conversation, snapshot, onClose }} />}
     </Dialog>
+  );
+}
+
+function SectionForm({ snapshot: { conversations, rooms }, onClose }: Props) {
+  const current = conversations.find((entry) => entry.is_active)?.section ?? "";
+  const [section, setSection] = useState(current);
+  const request = useRoomRequest(rooms.status, onClose);
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault();
+        request.submit({ set_section: section });
+      }}
+    >
+      <label>
+        <small>{t("section-label")}</small>
+        <input
+          list="sections"
+          value={section}
+          onInput={(event) => setSection(event.currentTarget.value)}
+          maxLength={SECTION_CHARS_MAX}
+          autocomplete="off"
+        />
+      </label>
+      <datalist id="sections">
+        {groupConversations(conversations).sections.map(({ key, name }) => (
+          <option key={key} value={name} />
+        ))}
+      </datalist>
+      {section !== current && (
+        <button class="primary" aria-disabled={request.isPending}>
+          {t("section-save")}
+        </button>
+      )}
+      {request.error}
+    </form>
   );
 }
 

@@ -45,7 +45,16 @@ export const DIALOGS = [
 ] as const;
 
 /** The side panels. To add one, name it here and render it in `ActivePanel`. */
-export const PANELS = ["activity", "people", "pins", "profile", "saved", "search", "thread"] as const;
+export const PANELS = [
+  "activity",
+  "people",
+  "pins",
+  "profile",
+  "saved",
+  "search",
+  "thread",
+  "unread",
+] as const;
 
 export type AdminPage = (typeof ADMIN_PAGES)[number];
 export type DialogName = (typeof DIALOGS)[number];
@@ -67,6 +76,10 @@ export interface Route {
 }
 
 export const isAdminPage = (name: unknown): name is AdminPage => ADMIN_PAGES.some((page) => page === name);
+
+/** Whether a panel is a page of its own, even in a wide window. */
+export const isPage = (panel: Panel | undefined): boolean =>
+  panel?.kind === "saved" || panel?.kind === "unread";
 
 export const dialogNamed = (name: unknown): DialogName | undefined => DIALOGS.find((known) => known === name);
 

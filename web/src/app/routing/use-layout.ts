@@ -4,8 +4,10 @@ import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Action, Snapshot } from "../../types";
 import { type ChatSession, conversationKey } from "../chat-session";
 import type { DialogState } from "../dialogs/active-dialog";
+import { localSettings } from "../local-settings";
 import type { Navigation } from "../navigation";
 import { useAfterRender, useMedia } from "../util/hooks";
+import { isPage } from "./route";
 import { router } from "./router";
 import { type Panels, usePanels } from "./use-panels";
 import { useRouting } from "./use-routing";
@@ -26,6 +28,8 @@ export interface Layout {
   /** False on a phone, which has tabs instead. */
   hasSidebar: boolean;
   hasMemberPanel: boolean;
+  /** Shows or hides the members, beside the room if they fit there. */
+  toggleMembers: () => void;
   /** Whether a phone shows its list of conversations. */
   isHome: boolean;
   /** Whether that list or a panel hides the conversation. */
@@ -41,12 +45,12 @@ export function useLayout({ session, snapshot, act, redraw, focusComposer, scrol
   const [wantsHome, setHome] = useState(false);
   const { active } = snapshot;
   const hasHome = wantsHome && !hasSidebar;
-  const hasMemberPanel = isWide && !panels.shown;
+  const fitsMembers = isWide && !panels.shown;
+  const hasMemberPanel = fitsMembers && localSettings.showsMembers;
   const needsMemberDrawer = !hasMemberPanel && active !== null && "room" in active.id;
   const dialog = requestedDialog?.kind === "members" && !needsMemberDrawer ? null : requestedDialog;
 
-  // Saved is a page of its own, even in a wide window.
-  const isBeside = isWide && panels.shown?.kind !== "saved";
+  const isBeside = isWide && !isPage(panels.shown);
 
   const latest = useRef({ panels, isBeside, focusComposer });
   latest.current = { panels, isBeside, focusComposer };
@@ -117,6 +121,11 @@ export function useLayout({ session, snapshot, act, redraw, focusComposer, scrol
     dialog,
     hasSidebar,
     hasMemberPanel,
+    toggleMembers() {
+      if (fitsMembers) localSettings.showsMembers = !hasMemberPanel;
+      else setDialog({ kind: "members" });
+      redraw();
+    },
     isHome: hasHome && !panels.shown,
     isCovered,
   };

@@ -64,7 +64,10 @@ export function usePanels(snapshot: Snapshot, act: (action: Action) => void): Pa
       if (kind === "saved") setSavedTab(value);
       act({ attention: { open_activity: kind === "saved" ? "saved" : filterNamed(value) } });
     } else if (kind === "profile") setOverlays([...overlays.filter((below) => below.kind !== kind), panel]);
-    else setOverlays([panel]);
+    else {
+      if (kind === "unread") closeThread();
+      setOverlays([panel]);
+    }
   };
   const close = () => {
     if (shown?.kind === "search") act("close_search");

@@ -29,7 +29,7 @@ export function ApproveDeviceDialog({ session, onClose }: { session: ChatSession
       {!found && (
         <TaskForm submit={find} submitLabel={t("approving-continue")}>
           <p>{tx("approving-introduction", { button: <b>{t("approving-log-in")}</b> })}</p>
-          <QrCode text={`${location.origin}/?login=approval`} label={t("approving-qr-code")} />
+          <QrCode text={`${session.liveOrigin()}/?login=approval`} label={t("approving-qr-code")} />
           <small>{t("approving-scan")}</small>
           <Field name={t("approving-code")} value={code} set={setCode} isFirst />
         </TaskForm>

@@ -62,7 +62,7 @@ const fitsAlbum = ({ file, delivery }: TimelineEntry): boolean =>
   file !== null && previewStyle(file) !== null && !isGif(file) && typeof delivery === "string";
 
 /** Whether an entry is shown under the heading of the one before it. */
-function isContinuationOf(before: TimelineEntry, entry: TimelineEntry, withinMs = GROUP_MS): boolean {
+export function isContinuationOf(before: TimelineEntry, entry: TimelineEntry, withinMs = GROUP_MS): boolean {
   const isOneSpeaker =
     before.kind === "message" && entry.kind === "message" && before.author?.account === entry.author?.account;
   const isSoon = !entry.time_ms || !before.time_ms || entry.time_ms - before.time_ms < withinMs;

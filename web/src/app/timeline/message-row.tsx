@@ -126,6 +126,20 @@ export class MessageRow extends Component<Props, State> {
       typeof entry.delivery === "object";
     const isActive = hasPointer || hasKeyboardFocus;
     const tabIndex = hasKeyboardFocus ? 0 : -1;
+    const text = hasText && !isTile && (
+      <div class={isOnlyEmoji(entry) ? "text only-emoji" : "text"} dir={directionOf(entry.text)}>
+        {isInline && urgency && (
+          <>
+            <UrgentTag />{" "}
+          </>
+        )}
+        {isInline && name}
+        {isInline && (kind === "emote" ? " " : ": ")}
+        <EntryText entry={entry} tabIndex={tabIndex} />
+        {entry.is_edited && <span class="edited"> {t("timeline-edited")}</span>}
+        {!part && <DeliveryStatus entry={entry} actions={actions} />}
+      </div>
+    );
     return (
       <div
         ref={this.#row}
@@ -151,21 +165,14 @@ export class MessageRow extends Component<Props, State> {
           <span class="visually-hidden">{author && <AuthorName author={author} />}: </span>
         )}
         {quote && !isTile && <QuotedMessage quote={quote} tabIndex={tabIndex} />}
-        {hasText && !isTile && (
-          <div class="text" dir={directionOf(entry.text)}>
-            {isInline && urgency && (
-              <>
-                <UrgentTag />{" "}
-              </>
-            )}
-            {isInline && name}
-            {isInline && (kind === "emote" ? " " : ": ")}
-            <EntryText entry={entry} tabIndex={tabIndex} />
-            {entry.is_edited && <span class="edited"> {t("timeline-edited")}</span>}
-            {!part && <DeliveryStatus entry={entry} actions={actions} />}
-          </div>
+
+        {entry.poll ? (
+          <Poll poll={entry.poll} entry={entry.id} tabIndex={tabIndex} act={actions.act}>
+            {text}
+          </Poll>
+        ) : (
+          text
         )}
-        {entry.poll && <Poll poll={entry.poll} entry={entry.id} tabIndex={tabIndex} act={actions.act} />}
         {entry.quotation && !isTile && (
           <LinkedMessage quotation={entry.quotation} {...{ entry, now, tabIndex }} act={actions.act} />
         )}
@@ -220,6 +227,22 @@ export class MessageRow extends Component<Props, State> {
       </div>
     );
   }
+}
+
+/** Up to three emoji, each with its modifiers and joined parts. */
+const FEW_EMOJI =
+  /^(?:(?:\p{RI}{2}|(?:\p{Emoji_Presentation}|\p{Emoji}\ufe0f)(?:\p{EMod}|\ufe0f|\u20e3|\u200d\p{Emoji})*) ?){1,3}$/u;
+
+function isOnlyEmoji({ kind, text: [first, second], file }: TimelineEntry): boolean {
+  return (
+    kind === "message" &&
+    !file &&
+    !second &&
+    first !== undefined &&
+    "text" in first &&
+    first.text.length < 50 &&
+    FEW_EMOJI.test(first.text)
+  );
 }
 
 /** An event, or the output of a command. */
@@ -296,6 +319,8 @@ const PENDING_LABELS = {
   edit: "timeline-edit-pending",
   deletion: "timeline-deletion-pending",
   reaction: "timeline-reaction-pending",
+  vote: "timeline-vote-pending",
+  reminder: "timeline-reminder-pending",
 };
 
 /** The state of a message that isn't replicated yet. CSS delays the states that are usually brief. */

@@ -117,7 +117,12 @@ function Reference({
   const tabIndex = useContext(ReferenceTabIndex);
   if (tabIndex === null) return <bdi>{text}</bdi>;
   return (
-    <button class="reference" tabIndex={tabIndex} title={title} onClick={open}>
+    <button
+      class={text.startsWith("@") ? "reference mention" : "reference"}
+      tabIndex={tabIndex}
+      title={title}
+      onClick={open}
+    >
       <bdi>{text}</bdi>
     </button>
   );

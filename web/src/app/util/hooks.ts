@@ -90,3 +90,14 @@ export function useOutage(connectionState: ConnectionState): number {
   since.current ??= performance.now() - connectionState.connecting.elapsed_ms;
   return performance.now() - since.current;
 }
+
+/** Has the browser ask before it leaves the page, while that would lose an action, an edit or a recording. */
+export function useUnloadWarning(hasUnconfirmed: boolean): void {
+  useEffect(() => {
+    const warn = (event: Event) => {
+      if (hasUnconfirmed || document.querySelector(".edit-bar, .voice-recorder")) event.preventDefault();
+    };
+    addEventListener("beforeunload", warn);
+    return () => removeEventListener("beforeunload", warn);
+  }, [hasUnconfirmed]);
+}

@@ -53,13 +53,13 @@ export function clickedMessage(event: MouseEvent, isOwn: (origin: string) => boo
 
 /**
  * The link to share, given those that the server returned. Browsers keep a separate account for each address, so it
- * uses the address of this tab, whichever server the tab is connected to. If only this machine can open that address,
+ * uses the address of this tab, unless its server has failed. If only this machine can open that address,
  * a public one is preferred.
  */
-export function webLinkOf(links: string[]): string | undefined {
+export function webLinkOf(links: string[], origin = location.origin): string | undefined {
   const fragment = /\w+\/\w+$/.exec(links[0] ?? "")?.[0];
   if (fragment === undefined) return undefined;
   const isPublic = (link: string) => link.startsWith("https://");
-  const own = `${location.origin}/#${fragment}`;
+  const own = `${origin}/#${fragment}`;
   return [own, ...links].find(isPublic) ?? own;
 }

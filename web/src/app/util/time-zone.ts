@@ -1,11 +1,10 @@
 // Describes a time zone by its offsets from UTC, because the servers have no time zone database.
 
+import { OFFSETS_MAX } from "../../limits";
 const MINUTE = 60_000;
 const WEEK = 7 * 24 * 60 * MINUTE;
 /** How far ahead the offsets reach: two years. */
 const WEEKS = 105;
-/** The most offsets that the servers accept. */
-const OFFSETS_MAX = 16;
 
 /** The IANA name of this device's time zone. */
 export const localTimeZone = () => new Intl.DateTimeFormat().resolvedOptions().timeZone;

@@ -282,3 +282,48 @@ test("files are transferred through the connected server first", async () => {
   expect(session.origins()[0]).toBe(servers.opened.at(-1));
   expect(session.origins().sort()).toEqual(servers.pages);
 });
+
+const draft_in = (session: Session) => session.show(viewport).active?.draft;
+
+test("a second tab's draft outlives both tabs, and an idle tab doesn't bring it back", async () => {
+  const first = browser.open(S1);
+  await open(first);
+  const second = browser.open(S1);
+  (await open(second)).act({ set_draft: "half a sen" });
+  second.close();
+  first.close();
+  const idle = browser.open(S1);
+  const watching = await open(idle);
+  expect(draft_in(watching)).toBe("half a sen");
+  (await open(browser.open(S1))).act("submit");
+  await until(() => expect(draft_in(watching)).toBe(""));
+  expect(draft_in(await open(browser.open(S1, idle)))).toBe("");
+});
+
+test("two tabs that change one draft keep both texts", async () => {
+  const first = browser.open(S1);
+  const sessions = [await open(first), await open(browser.open(S1))];
+  for (const [nth, session] of sessions.entries()) session.act({ set_draft: `text ${String(nth)}` });
+  first.listener?.ends();
+  await until(() => expect(sessions.map(draft_in)).toEqual(["text 0\ntext 1", "text 0\ntext 1"]));
+});
+
+test("the drafts of each tab of 0.4.0 are taken over once", async () => {
+  let page = browser.open(S1);
+  const [room = ""] = Object.values((await open(page)).show(viewport).active?.id ?? {});
+  page = browser.open(S1, page);
+  const string = (text: string) => [text.length, ...Buffer.from(text)];
+  const lobby = [0, ...Buffer.from(room.replaceAll("-", ""), "hex"), ...string("lobby")];
+  const database = await Database.open(page.database);
+  await database.transact("readwrite", (store) => {
+    for (const [slot, text] of ["tea", "soup", "tea"].entries())
+      store.put(
+        ["1,1", new Uint8Array([1, 1, ...lobby, 1, ...lobby, ...string(text)])],
+        `drafts ${String(slot)}`,
+      );
+  });
+  const session = await open(page);
+  expect(draft_in(session)).toBe("soup\ntea");
+  session.act({ set_draft: "" });
+  expect(draft_in(await open(browser.open(S1, page)))).toBe("");
+});

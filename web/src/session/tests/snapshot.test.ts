@@ -154,15 +154,35 @@ test("text that isn't accepted stays in the draft, with what was written after i
   expect(await all_sent(session)).toEqual(["one"]);
 });
 
-test("an early message goes to the conversation on screen, and other actions follow", async () => {
+test("there is no composer while it is unknown where the user has gone", async () => {
   const { early, start } = await reload();
   const lobby = early?.show(viewport).active?.id ?? { room: "" };
-  early?.act({ open_by_name: "deck" });
   send(early, "one");
+  early?.act({ open_by_name: "deck" });
+  expect(early?.show(viewport).active).toBeNull();
   const session = await start();
   expect(session.show(viewport).active).toMatchObject({ name: "deck", entries: [] });
   session.act({ open: lobby });
   expect(session.show(viewport).active?.entries).toMatchObject([{ text: [{ text: "one" }] }]);
+});
+
+test("an early message goes to the conversation that the user chose, which keeps its draft", async () => {
+  const before = await (await reload()).start();
+  const lobby = before.show(viewport).active?.id ?? { room: "" };
+  before.act({ open_by_name: "deck" });
+  before.act({ set_draft: "half a sen" });
+  const deck = before.show(viewport).active?.id ?? { room: "" };
+  before.act({ open: lobby });
+  await until(async () => expect(String(await snapshots())).toContain("deck"));
+  const { early, start } = await reload();
+  early?.act({ open: deck });
+  send(early, "one");
+  const sent = { name: "deck", entries: [{ text: [{ text: "one" }] }] };
+  expect(early?.show(viewport).active).toMatchObject(sent);
+  const session = await start();
+  expect(session.show(viewport).active).toMatchObject({ ...sent, draft: "half a sen" });
+  session.act({ open: lobby });
+  expect(session.show(viewport).active?.entries).toEqual([]);
 });
 
 test("a snapshot isn't shown by another build, with newer drafts, or once it has expired", async () => {

@@ -188,6 +188,7 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
         );
     }
     updates.extend(room::flags::subscriber_updates(rooms, room));
+    updates.extend(admin::external::members(rooms, room).map(|members| members.to_fact()));
     updates.extend(timeline::pins::pinned_messages(rooms, room).map(|it| it.to_fact()));
     updates
 }
@@ -223,6 +224,11 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
     updates.extend(account::favourites::favourites_of(&chat.rooms, account).map(|it| it.to_fact()));
     updates.extend(admin::external::status(&chat.rooms, account).map(|it| it.to_fact()));
     let is_internal = !chat.rooms.is_external(account);
+    updates.extend(
+        admin::external::guest_setting(&chat.rooms)
+            .filter(|_| is_internal)
+            .map(|setting| setting.to_fact()),
+    );
     updates.extend(
         room::defaults::default_rooms(&chat.rooms).filter(|_| is_internal).map(|it| it.to_fact()),
     );

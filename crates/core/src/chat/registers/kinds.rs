@@ -382,6 +382,9 @@ registers! {
         /// Precedes the first extension, and the first vote or closing with a limit of its own.
         extensions_used() at (cluster(), 0) => (), First;
     }
+    SECTION = 93 since 7, revokes Nothing, notifies [Members, Subscribers] {
+        section(room: RoomId) at (room, 0) => &'a str, Last;
+    }
 }
 
 /// The subkey of the status, which follows those of the [`ProfileField`]s.

@@ -64,3 +64,25 @@ pub struct ExternalAccounts {
     /// Each with its terms.
     pub accounts: Vec<(AccountId, External)>,
 }
+
+/// The external members of a room. Its subscribers get this if the chat has ever had any.
+#[update(150)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct ExternalMembers {
+    /// The room.
+    pub room: RoomId,
+    /// How many there are.
+    pub count: u32,
+    /// One of them, with their nickname.
+    pub first: Option<(AccountId, String)>,
+}
+
+/// The `guests` setting. If it has ever been set, sessions that follow their account get this at the start and after each change.
+#[update(151)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct GuestSetting {
+    /// Whether it is `no`. Otherwise each listener decides.
+    pub requires_invitation: bool,
+}

@@ -36,6 +36,9 @@ pub struct ExportDetails {
     /// Whether only some users can post in it, and whether any are banned or read-only. Absent before 0.4.0.
     #[serde(deserialize_with = "crate::types::trailing")]
     pub restrictions: (bool, bool),
+    /// Its section, which may be empty. Absent before 0.5.0.
+    #[serde(deserialize_with = "crate::types::trailing")]
+    pub section: String,
 }
 
 impl ExportDetails {

@@ -164,6 +164,7 @@ actions! {
     RoomArchived = "room-archived", Rooms, "{actor} archived {room}";
     RoomUnarchived = "room-unarchived", Rooms, "{actor} unarchived {room}";
     RoomDeleted = "room-deleted", Rooms, "{actor} deleted {room}";
+    RoomSectionChanged = "room-section-changed", Rooms, "{actor} changed the section of {room}";
     UserGroupChanged = "user-group-changed", Settings, "{actor} changed a user group";
     UserGroupRemoved = "user-group-removed", Settings, "{actor} removed a user group";
     SettingChanged = "setting-changed", Settings, "{actor} changed a setting";

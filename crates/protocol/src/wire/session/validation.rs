@@ -136,6 +136,12 @@ pub fn validate_nick(nick: &str) -> Result<(), Text> {
 
 fn name_chars(name: &str, label: &str) -> Result<(), Text> {
     match name.chars().find(|c| is_invisible(*c)) {
+        // Programs keep their text, and the web app has a plainer one for this common mistake.
+        Some(' ') => Err(text!(
+            "name-has-space",
+            "a {label} name can't contain spaces, control characters or invisible characters (found U+0020)",
+            label
+        )),
         Some(c) => Err(text!(
             "name-invisible",
             "a {label} name can't contain spaces, control characters or invisible characters (found {found})",

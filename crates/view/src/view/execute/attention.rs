@@ -23,6 +23,7 @@ use crate::messages::thread::jump_to_latest_reply;
 use crate::model::{
     ActivityFilter, ActivityKind, AttentionAction, ConversationId, DoNotDisturb, EntryId, EntryKind,
 };
+use crate::prompts::offline_text;
 use crate::requests::RequestPurpose;
 use crate::tr;
 use crate::view::View;
@@ -49,7 +50,13 @@ impl View {
     }
 
     fn try_attention_action(&mut self, action: AttentionAction) -> Result<(), String> {
-        if !matches!(action, AttentionAction::Shown(_) | AttentionAction::SetTimeZone(..)) {
+        if !matches!(
+            action,
+            AttentionAction::Shown(_)
+                | AttentionAction::SetTimeZone(..)
+                | AttentionAction::PreviewUnread(_)
+                | AttentionAction::RefreshUnread
+        ) {
             self.require_activity()?;
         }
         let (now, conv) = (self.session.now(), self.conversations.active_id().unwrap_or_default());
@@ -64,6 +71,8 @@ impl View {
             AttentionAction::LoadMoreActivity => {
                 self.attention.panel.iter_mut().for_each(|panel| panel.load_more(now));
             }
+            AttentionAction::PreviewUnread(wanted) => self.unread.show(wanted),
+            AttentionAction::RefreshUnread => self.unread.refresh(),
             AttentionAction::CloseActivity => self.attention.panel = None,
             AttentionAction::OpenItem(id) => {
                 if let Some(item) = panel.and_then(|panel| panel.row(&id)).map(|row| &row.shown) {
@@ -86,6 +95,7 @@ impl View {
                         self.attention.items.flags.set(room, FlagChange::ClearUnread);
                     }
                     self.attention.items.flags.set(room, change);
+                    self.composer.save_later(&self.session);
                     self.attention.items.flags.flush(&mut self.session);
                 }
             }
@@ -468,8 +478,4 @@ fn describe_rule(is_restricted: bool) -> String {
 
 fn no_thread() -> String {
     tr!("view-no-thread", "No thread is open. /thread opens one.")
-}
-
-fn offline_text() -> String {
-    tr!("view-offline", "You're offline. Try again when you are connected.")
 }

@@ -93,11 +93,11 @@ impl View {
                 )?;
                 react(id, qualified, Some(add), &mut self.conversations, &mut self.session);
             }
-            MessageCommand::Vote(choices) => self.polls.vote_in_last(
+            MessageCommand::Vote(choices) => crate::polls::vote_in_last(
                 conv,
                 choices,
                 &self.preferences,
-                &self.conversations,
+                &mut self.conversations,
                 &mut self.session,
             )?,
             MessageCommand::ClearReaction { emoji, words } => {

@@ -16,7 +16,7 @@ impl View {
         let (items, panel) = (&self.attention.items, self.attention.panel.as_ref());
         self.session.has_activity().then(|| ActivityState {
             unread: items.total()
-                + self.plans.count_due(&self.messages, &self.conversations)
+                + self.plans.count_due(&self.messages, &self.conversations, &self.session)
                 + self.reports.count(),
             panel: panel.map(|panel| {
                 let mut shown =
@@ -36,7 +36,7 @@ impl View {
     pub(super) fn is_being_read(&self, conv: ConversationId, conversation: &Conversation) -> bool {
         self.reading.is_seen(conv, &self.conversations)
             && (!self.session.has_activity()
-                || self.is_caught_up()
+                || (self.is_caught_up() && !self.reading.is_covered)
                 || conversation.read >= conversation.counts.newest)
     }
 

@@ -7,11 +7,14 @@ mod names;
 mod notifications;
 mod threads;
 mod unread;
+mod offline_table;
+mod waiting;
 
 use std::time::Duration;
 
 use chatty_core::io;
 use chatty_core::kit::{self, Disk, Servers};
+use chatty_protocol::client::Journal;
 use chatty_protocol::client::{self, Conn};
 use chatty_protocol::features::Tell as _;
 use chatty_protocol::features::timeline::urgent::MissingSites;
@@ -23,6 +26,7 @@ use crate::model::{
     Action, ActiveConversation, ActivityFilter, ActivityPanel, ConversationId, EntryId,
     Notification, Snapshot, Thread, TimelineEntry, Viewport, Visibility,
 };
+use crate::offline::OfflineData;
 use crate::view::{Config, Input, Output, View};
 
 const ANN: usize = 0;
@@ -40,6 +44,10 @@ struct Team {
     /// Replaces the servers' answers about missing sites.
     missing_sites: Option<Vec<String>>,
     site_requests: usize,
+    /// Whether new views are set up like the web app's, and the queue of changes that the next one starts with.
+    web_queue: Option<Vec<u8>>,
+    /// The unsent messages that the next view starts with.
+    journal: Journal,
 }
 
 struct User {
@@ -50,11 +58,20 @@ struct User {
     notifications: Vec<Notification>,
     /// What the view has asked to store for its next run.
     saved: Vec<u8>,
+    journal: Journal,
 }
 
 impl Team {
     /// Ann is looking at `deck`, which she founded, and Bob at `galley`.
     fn new() -> Self {
+        Self::starting_with(None)
+    }
+
+    fn on_the_web() -> Self {
+        Self::starting_with(Some(Vec::new()))
+    }
+
+    fn starting_with(web_queue: Option<Vec<u8>>) -> Self {
         let configs = (1..=3).map(|n| kit::config(n, 3)).collect();
         let mut servers = Servers::new(configs, &Disk::default());
         servers.link_all();
@@ -65,6 +82,8 @@ impl Team {
             only_server: None,
             missing_sites: None,
             site_requests: 0,
+            journal: Journal::default(),
+            web_queue,
         };
         team.pass(5000);
         team.add("ann", Vec::new(), true);
@@ -83,6 +102,8 @@ impl Team {
         self.users[user].view.keep();
         self.exchange();
         let User { view, saved, .. } = &self.users[user];
+        self.web_queue.iter_mut().for_each(|queue| *queue = view.queued_changes());
+        self.journal = self.users[user].journal.clone();
         self.start("", view.client().token().to_vec(), true, saved.clone())
     }
 
@@ -93,11 +114,19 @@ impl Team {
             nick: token.is_empty().then(|| nick.to_owned()),
             token,
             direct: Direct::Take,
+            journal: self.web_queue.as_ref().map(|_| self.journal.clone()),
             ..client::Config::default()
         };
         let seed = self.users.len() as u64 + 1;
         let view = View::new(Config { client, seed, landing: "deck".into(), kept });
         let view = if has_activity { view.with_activity().with_profiles() } else { view };
+        let view = match self.web_queue.as_mut().map(std::mem::take) {
+            Some(queue) => view
+                .with_all_except(&[])
+                .with_prompts()
+                .with_offline_data(&OfflineData::new(Vec::new(), Some(vec![queue]))),
+            None => view,
+        };
         let (connections, notifications) = (Vec::new(), Vec::new());
         self.users.push(User {
             view,
@@ -105,6 +134,7 @@ impl Team {
             is_offline: false,
             notifications,
             saved: Vec::new(),
+            journal: std::mem::take(&mut self.journal),
         });
         self.users.last_mut().unwrap().view.handle_timeout(self.servers.now.time);
         self.pass(1000);
@@ -173,6 +203,9 @@ impl Team {
 
     fn send_requests(&mut self, user: usize) {
         let (user, now) = (&mut self.users[user], self.servers.now.time);
+        if user.view.changes_version() > 0 {
+            user.view.on_changes_stored(now, Some(user.view.changes_version()));
+        }
         while let Some(output) = user.view.poll_output() {
             match output {
                 Output::Net(client::Output::Dial(conn, addr)) => {
@@ -198,6 +231,10 @@ impl Team {
                     }
                 }
                 Output::Notify(notification) => user.notifications.push(notification),
+                Output::Net(client::Output::Keep(batch, notes)) => {
+                    notes.into_iter().for_each(|note| user.journal.apply(note));
+                    user.view.handle(now, Input::Net(client::Input::Kept(batch)));
+                }
                 Output::Keep(bytes) => user.saved = bytes,
                 _ => {}
             }

@@ -32,6 +32,12 @@ pub struct RoomArgs {
     /// Who can post.
     #[arg(long, value_enum, value_name = "WHO")]
     writers: Option<WritersArg>,
+    /// List the room under this heading in the web app's sidebar, for all its members.
+    #[arg(long, value_name = "NAME", conflicts_with = "no_section")]
+    section: Option<String>,
+    /// Remove the room from its section.
+    #[arg(long)]
+    no_section: bool,
     #[command(flatten)]
     restrictions: RestrictionArgs,
 }
@@ -119,6 +125,8 @@ struct SettingsObject<'a> {
     ban_masks: &'a [String],
     except_masks: &'a [String],
     invite_masks: &'a [String],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    section: Option<String>,
 }
 
 pub async fn run(chat: &Chat, out: Printer, args: &RoomArgs) -> Result<(), Trouble> {
@@ -126,13 +134,17 @@ pub async fn run(chat: &Chat, out: Printer, args: &RoomArgs) -> Result<(), Troub
     let join_policy = either((args.open, Door::Open), (args.invited, Door::Invited));
     let listing = either((args.listed, Listing::Listed), (args.hidden, Listing::Hidden));
     let writers = args.writers.map(Writers::from);
+    let section = args.section.as_deref().or(args.no_section.then_some(""));
+    if let Some(section) = section {
+        chat.set_section(room, section).await?;
+    }
     // First, so that a room that is made public and given a key is never open to everyone.
     args.restrictions.apply(chat, room).await?;
     if (join_policy, listing, writers) == (None, None, None) {
         return show(chat, out, room).await;
     }
     chat.set_room(room, join_policy, listing, writers).await?;
-    if args.restrictions != RestrictionArgs::default() {
+    if section.is_some() || args.restrictions != RestrictionArgs::default() {
         return show(chat, out, room).await;
     }
     let object = rules_object(room, join_policy, listing, writers);
@@ -184,10 +196,16 @@ async fn show(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
         ban_masks: &all.ban_masks,
         except_masks: &all.except_masks,
         invite_masks: &all.invite_masks,
+        section: match chat.section(room).await {
+            // The user is outside the room, or the server is too old.
+            Err(Failure::Refused(..)) => None,
+            section => section?,
+        },
     };
     out.print(&object, |_| {
         let mut text = format!("{} is {}", sanitize::one_line(room), describe(&object.rules));
-        for line in all.lines() {
+        let section = object.section.iter().map(|name| format!("section: {name}"));
+        for line in section.chain(all.lines()) {
             text += &format!("\n  {}", sanitize::one_line(&line));
         }
         text

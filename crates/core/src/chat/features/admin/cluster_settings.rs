@@ -25,6 +25,9 @@ use crate::wire::session::{Item, Why};
 
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.apply_settings();
+    if context.change.about == registers::cluster_setting(GUESTS).key.about {
+        context.changed_for_all_devices();
+    }
     super::offline::setting_changed(context);
     login::setting_changed(context);
     email::setting_changed(context);

@@ -5,6 +5,7 @@ pub use chatty_protocol::features::admin::external::*;
 use super::audit::Draft;
 use crate::chat::features::moderation::transfer::transfer_to_heirs;
 use crate::chat::rooms::account_kinds::Ability;
+use crate::types::id::RoomId;
 
 use crate::chat::features::invite::{self, InvitationId, Invite};
 use crate::chat::features::{
@@ -176,6 +177,23 @@ impl FeatureHandler for SetExternal {
         context.done();
         Ok(())
     }
+}
+
+pub(crate) fn members(rooms: &Rooms, room: RoomId) -> Option<ExternalMembers> {
+    let mut accounts =
+        rooms.subjects(registers::EXTERNAL, RoomId::cluster()).map(AccountId::new).peekable();
+    accounts.peek()?;
+    let members = Vec::from_iter(
+        accounts.filter(|account| rooms.is_member(room, *account) && rooms.is_external(*account)),
+    );
+    let first = members.first().map(|account| (*account, rooms.nick(*account).unwrap_or_default()));
+    Some(ExternalMembers::new(room, u32::try_from(members.len()).unwrap_or(u32::MAX), first))
+}
+
+pub(crate) fn guest_setting(rooms: &Rooms) -> Option<GuestSetting> {
+    rooms
+        .was_ever_set(GUESTS)
+        .then(|| GuestSetting::new(rooms.cluster_setting(GUESTS).as_deref() == Some("no")))
 }
 
 pub(crate) fn changed(context: &mut CommitContext<'_>) {

@@ -7,6 +7,7 @@ use super::validity::{StoredInvitation, Validator};
 use crate::chat::features::admin::{chat_name, owner};
 use crate::chat::features::invite::claim::identity_offer;
 use crate::chat::registers::values::InvitationAudience;
+use crate::chat::rooms::profiles::ProfileField;
 use crate::chat::{Chat, access};
 use crate::config::Config;
 use crate::types::secret::Secret;
@@ -53,6 +54,22 @@ pub enum LinkPreview {
 }
 
 impl LinkPreview {
+    /// The full name of the creator whose nickname this preview of the link has.
+    pub(crate) fn creator_name(
+        &self,
+        chat: &Chat,
+        config: &Config,
+        secret: &Secret,
+    ) -> Option<String> {
+        if !matches!(self, Self::Valid { .. } | Self::Personal { .. }) {
+            return None;
+        }
+        let stored =
+            StoredInvitation::find(&chat.rooms, super::id(secret, &config.token_key).ok()?)?;
+        let name = chat.rooms.profile_field(stored.creator, ProfileField::Name);
+        (!name.is_empty() && !chat.rooms.has_namesake(stored.creator, &name)).then_some(name)
+    }
+
     pub(crate) fn of(chat: &Chat, config: &Config, now_ms: u64, secret: &Secret) -> Self {
         let (rooms, key) = (&chat.rooms, &config.token_key);
         let name = chat_name::name(rooms);

@@ -42,6 +42,7 @@ pub(crate) fn export_details(
         room,
         is_direct: group.is_some_and(|it| !it.others.is_empty()) || is_direct(rooms, room),
         is_archived: is_archived(rooms, room),
+        section: rooms.get(crate::chat::registers::section(room)).unwrap_or_default().to_owned(),
         is_default: default_rooms(rooms).is_some_and(|it| it.rooms.contains(&room)),
         restrictions: (
             RoomRules::of(rooms, room).writers != Writers::All,

@@ -5,6 +5,7 @@ pub use chatty_protocol::features::room::flags::{
     ArchiveStatus, RoomMentionRule, SetArchived, SetRoomMentions,
 };
 
+use super::section::RoomSection;
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
@@ -66,10 +67,16 @@ pub(crate) fn subscriber_updates(rooms: &Rooms, room: RoomId) -> impl Iterator<I
     mentions.into_iter().chain(member_updates(rooms, room))
 }
 
-/// The flags that its members also receive with their conversation lists.
+/// The flags and the section, which its members also receive with their conversation lists.
 pub(crate) fn member_updates(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Fact> {
     let archived = rooms.get_or(registers::archived(room), true);
-    archived.map(|is_archived| ArchiveStatus::new(room, is_archived).to_fact()).into_iter()
+    let section = rooms
+        .get(registers::section(room))
+        .map(|name| RoomSection::new(room, name.to_owned()).to_fact());
+    archived
+        .map(|is_archived| ArchiveStatus::new(room, is_archived).to_fact())
+        .into_iter()
+        .chain(section)
 }
 
 /// The audit log's action and detail for a change, if it sets a flag.

@@ -8,6 +8,7 @@ pub mod entry;
 pub mod export;
 pub mod export_details;
 pub mod flags;
+pub mod section;
 pub mod group;
 pub mod imported_direct;
 pub mod leave;

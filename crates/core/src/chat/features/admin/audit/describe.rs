@@ -169,6 +169,7 @@ fn describe_in_room(
             draft(either(has_stepped_down, Action::ModeratorRemoved, Action::ModeratorAdded))
                 .target(rooms.founder(room)?)
         }
+        (kinds::SECTION, _) => draft(Action::RoomSectionChanged),
         _ => {
             flags::audit_entry(room, change).map(|(action, detail)| draft(action).detail(detail))?
         }

@@ -82,6 +82,7 @@ use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::modes::{GetRoomModes, RoomMode, SetRoomMode};
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
+use crate::chat::features::room::section::SetSection;
 use crate::chat::features::room::webhooks::{
     CreateWebhook, ListWebhooks, PostUrgentWebhook, PostWebhook, RevokeWebhook,
 };
@@ -446,6 +447,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &AddMember::new(room, UserRef::Nick("eve".into()))),
         numbered_request(n, &FindMentionedOutsiders::new(room, "@ann @eve".into())),
         numbered_request(n, &SetArchived::new(room, true)),
+        numbered_request(n, &SetSection::new(room, "Clients".into())),
         numbered_request(n, &SetDefaultRoom::new(room, true)),
         numbered_request(n, &SetFavourite::new(room, true)),
         numbered_request(n, &ListFiles::new(room, None)),

@@ -1,0 +1,51 @@
+//! A room's section. It is only a label on the room, so changes to different rooms can't conflict.
+
+pub use chatty_protocol::features::room::section::{RoomSection, SECTION_CHARS_MAX, SetSection};
+use chatty_protocol::text;
+
+use crate::chat::access::Permission;
+use crate::chat::features::TextField;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::registers;
+use crate::types::audit::AuditAction;
+use crate::types::strings::invisible::{is_invisible, is_layout_control};
+use crate::wire::session::Why;
+
+/// The name as it is stored, with single spaces between its words, if it is valid.
+pub(crate) fn normalize(typed: &str) -> Option<String> {
+    let name = Vec::from_iter(typed.split_whitespace()).join(" ");
+    let has_control = name.chars().any(|c| c.is_control() || is_layout_control(c));
+    let is_visible = name.is_empty() || !name.chars().all(is_invisible);
+    (is_visible && !has_control && name.chars().count() <= SECTION_CHARS_MAX).then_some(name)
+}
+
+impl FeatureHandler for SetSection {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::CHAT,
+        Needs::InRoom(Permission::SetRoom, |request| request.room),
+        Audit::One(&[AuditAction::RoomSectionChanged]),
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.section)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let Some(name) = normalize(&self.section) else {
+            let reason = text!(
+                "section-invalid",
+                "a section's name can have up to {max} characters, which must be visible",
+                max = SECTION_CHARS_MAX
+            );
+            return Err((Why::Invalid, reason));
+        };
+        context.change(registers::section(self.room), &name.as_str())?;
+        context.done();
+        Ok(())
+    }
+}

@@ -1,0 +1,47 @@
+//! What a graphical front end shows outside the timeline: failed actions, and questions.
+
+use serde::{Deserialize, Serialize};
+
+/// It is empty unless the view has [prompts](crate::View::with_prompts).
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct PromptsState {
+    /// The latest failures, oldest first.
+    pub failures: Vec<FailedAction>,
+    /// What the user must confirm before the draft is submitted.
+    pub question: Option<String>,
+    /// Whether the connection was lost during an action that a restart would forget.
+    pub has_unconfirmed: bool,
+}
+
+/// An action that has failed.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct FailedAction {
+    /// It grows with each failure.
+    pub id: u32,
+    /// Names the action. It is empty if the reason does.
+    pub title: String,
+    /// Why it failed.
+    pub reason: String,
+    /// Whether to offer [`PromptAction::Retry`].
+    pub can_retry: bool,
+}
+
+/// The user's response to a prompt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum PromptAction {
+    /// Submits the draft that the question is about.
+    Confirm,
+    /// Removes the question, and keeps the draft.
+    Cancel,
+    /// Repeats the failed action with this ID, in its conversation.
+    Retry(u32),
+    /// Removes the failure with this ID.
+    Dismiss(u32),
+}

@@ -1,0 +1,198 @@
+//! What each action does without a server. There is no default, so a new action doesn't compile until it is listed here.
+
+use Offline::{Disabled, DisabledInForm, Local, Queued, Typed, Waits};
+
+use crate::{model, tr};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Offline {
+    /// It needs no server.
+    Local,
+    /// It loads something, logs in, or reports this device's state, once there is a server. A restart forgets it.
+    Waits,
+    /// It is stored, and is sent by this run or a later one.
+    Queued,
+    /// A message is queued. A command that needs a server fails at once, and stays in the composer.
+    Typed,
+    /// It fails at once, with a prompt that names it.
+    Disabled(Subject),
+    /// It fails at once, and its form shows the reason.
+    DisabledInForm,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Row {
+    pub(crate) name: &'static str,
+    pub(crate) offline: Offline,
+}
+
+macro_rules! table {
+    ($($kind:ident $(contains [$($nested:ident),*])? { $($rule:expr => $($action:ident),*;)* })*) => {
+        $(impl model::$kind {
+            pub(crate) fn row(&self) -> Row {
+                match self {
+                    $($(Self::$nested(inner) => inner.row(),)*)?
+                    $($(Self::$action { .. } => table!(@row $kind $action $rule),)*)*
+                }
+            }
+        })*
+
+        #[cfg(test)]
+        pub(crate) const ROWS: &[Row] = &[$($($(table!(@row $kind $action $rule),)*)*)*];
+    };
+    (@row $kind:ident $action:ident $rule:expr) => {
+        Row { name: concat!(stringify!($kind), "::", stringify!($action)), offline: $rule }
+    };
+}
+
+table! {
+    Action contains [Account, Request, InThread, Attention, People, Apps, Plans, Poll, Reports,
+        Link, UserGroups, Call, Rooms, Prompt] {
+        Local => SetDraft, Open, NextUnread, SetCovered, Dismiss, StartEdit, StartEditLast,
+            StartReply, CancelComposerMode, OpenThread, CloseThread, Typing, ShowLink, CloseSearch,
+            SetUtcOffset, ReportUpload, CancelUpload, Quit;
+        Waits => OpenByName, LoadPushKey, SubscribePush, UnsubscribePush, MarkRead, LoadOlder,
+            LoadFirstUnread, LoadOlderReplies, OpenMessage, JumpToLatest, Search, SearchMore,
+            CheckUpload, ResumeUpload, RetryUpload;
+        Queued => Retry, Edit, Reply, DeleteMessage, ToggleReaction, ReplyInThread, SendFile;
+        Typed => Submit, SubmitConfirmed, SubmitInThread, RunCommand;
+        Disabled(Subject::Leave) => Leave;
+        Disabled(Subject::Notifications) => Mute, Unmute;
+        Disabled(Subject::Pin) => Pin;
+        DisabledInForm => TestPush;
+    }
+    Request {
+        Waits => ListPins;
+        Disabled(Subject::Profile) => SetNick, SetAway;
+        Disabled(Subject::Conversation) => CreateGroup, OpenGroup;
+        Disabled(Subject::Member) => Ignore, SetModerator, SetReadOnly, Kick, Ban;
+        Disabled(Subject::Notifications) => SetNotifyAll;
+        Disabled(Subject::Room) => SetTopic, SetPrivate, SetHidden, SetModerated, RenameRoom,
+            DeleteRoom;
+        Disabled(Subject::Link) => ClaimOwnership, AcceptInvitation;
+    }
+    AttentionAction {
+        Local => CloseActivity, SetAlsoSendToRoom, SetUrgent, SetTimeZone;
+        Waits => Shown, OpenActivity, LoadMoreActivity, OpenItem, JumpToLatestReply, PreviewUnread,
+            RefreshUnread;
+        Queued => DismissItem, MarkUnread, SetSaved, SetFollowing, Acknowledge;
+        Disabled(Subject::Read) => MarkActivityRead, MarkConversationRead, MarkEverythingRead;
+        Disabled(Subject::Room) => RestrictRoomMentions;
+        Disabled(Subject::Notifications) => SetDoNotDisturb, SetQuietHours, SetWeekendQuietHours,
+            SetRequiresAt, SetSilencesUrgent;
+    }
+    PlanAction {
+        Waits => Load;
+        Queued => Remind;
+        Disabled(Subject::Schedule) => SendLater;
+        Disabled(Subject::Cancel) => Cancel;
+        DisabledInForm => Replace;
+    }
+    PollAction {
+        Waits => ListVoters;
+        Queued => Create, Toggle;
+        Disabled(Subject::Poll) => Close;
+    }
+    LinkAction {
+        Waits => Load;
+        Queued => Forward;
+        Disabled(Subject::Preview) => RemovePreview;
+    }
+    RoomAction {
+        Local => DismissAddOffer, ClosePanel;
+        Waits => OpenPanel, LoadMoreFiles, Preview;
+        Disabled(Subject::Member) => AcceptAddOffer;
+        Disabled(Subject::Favourite) => SetFavourite;
+        Disabled(Subject::Pin) => Unpin;
+        DisabledInForm => AddPeople, SetArchived, SetDefault, SetSection;
+    }
+    PeopleAction {
+        Waits => Show, Search, SearchMore;
+        DisabledInForm => Change;
+    }
+    AppAction {
+        Local => Dismiss, Close;
+        Waits => Load;
+        Disabled(Subject::Button) => Click, ClickConfirmed;
+        DisabledInForm => Create, Change, AddTo, ReplaceTokens, Remove;
+    }
+    ReportAction {
+        Waits => Prepare;
+        DisabledInForm => File, Delete, Kick, Suspend, Close, PassOn;
+    }
+    UserGroupAction {
+        Waits => Load;
+        DisabledInForm => Set, Remove;
+    }
+    CallAction {
+        Waits => Join, Test, Update, Leave, Decline, Open;
+    }
+    PromptAction {
+        Local => Confirm, Cancel, Retry, Dismiss;
+    }
+    AccountAction contains [Security, Email] {
+        Local => DismissIdentityOffer;
+        Waits => LogIn, ResetPassword, LoadInvitations, LoadReadOnly, LoadDirectory, LoadAccount,
+            LoadUsers, LoadRooms, LoadRestrictions, LoadCredentials, LoadIdentities, LoadSettings,
+            LoadAccounts, LoadMoreAccounts, LoadAudit, LoadOlderAudit;
+        DisabledInForm => Register, ChangePassword, CreateResetLink, RevokeDevice, Invite,
+            RevokeInvitation, RevokeAllInvitations, SetChatName, Suspend, Unsuspend, ReleaseName,
+            DeleteAccount, SetClusterRole, AppointModerator, CreateRoom, Restrict, CreateCredential,
+            RevokeCredential, ClaimIdentity, AssignIdentity, SetRestriction, ChangeSetting,
+            SetAdministrator, UnlinkProvider, DeleteRoom, InviteExternal, SetExternal;
+    }
+    SecurityAction {
+        Local => PrepareFactor, ForgetSecrets;
+        Waits => LogIn, ProviderLogIn, AwaitApproval;
+        DisabledInForm => FindDevice, ApproveDevice, CreateAppPassword;
+    }
+    EmailAction {
+        DisabledInForm => SetAddress, SetPreferences, SendInvitation, InviteIdentities;
+    }
+}
+
+/// What a failed action was about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Subject {
+    Change,
+    Leave,
+    Notifications,
+    Pin,
+    Read,
+    Room,
+    Member,
+    Profile,
+    Conversation,
+    Link,
+    Button,
+    Schedule,
+    Cancel,
+    Poll,
+    Preview,
+    Favourite,
+}
+
+impl Subject {
+    pub(crate) fn failure(self) -> String {
+        match self {
+            Self::Change => tr!("failed-change", "Couldn't confirm your last change."),
+            Self::Leave => tr!("failed-leave", "Couldn't leave the room."),
+            Self::Notifications => {
+                tr!("failed-notifications", "Couldn't change your notifications.")
+            }
+            Self::Pin => tr!("failed-pin", "Couldn't change the pinned messages."),
+            Self::Read => tr!("failed-read", "Couldn't mark that as read."),
+            Self::Room => tr!("failed-room", "Couldn't change the room."),
+            Self::Member => tr!("failed-member", "Couldn't change that person's access."),
+            Self::Profile => tr!("failed-profile", "Couldn't change your profile."),
+            Self::Conversation => tr!("failed-conversation", "Couldn't start the conversation."),
+            Self::Link => tr!("failed-link", "Couldn't use the link."),
+            Self::Button => tr!("failed-button", "Couldn't send your click to the app."),
+            Self::Schedule => tr!("failed-schedule", "Couldn't schedule your message."),
+            Self::Cancel => tr!("failed-cancel", "Couldn't cancel the scheduled message."),
+            Self::Poll => tr!("failed-poll", "Couldn't close the poll."),
+            Self::Preview => tr!("failed-preview", "Couldn't remove the preview."),
+            Self::Favourite => tr!("failed-favourite", "Couldn't change your favourites."),
+        }
+    }
+}

@@ -1,0 +1,155 @@
+//! Applies the [table of actions](crate::offline::table), and turns failures into prompts.
+
+use std::time::Duration;
+
+use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::session::Code;
+
+use super::View;
+use crate::messages::refresh::is_temporary;
+use crate::model::{Action, ConversationId, EntryKind, PromptAction};
+use crate::offline::table::{Offline, Subject};
+use crate::prompts::{Attempt, offline_text};
+use crate::translation::translate;
+
+/// For this long, a view that has just started counts as connecting rather than as offline.
+const START_GRACE: Duration = Duration::from_secs(2);
+
+impl View {
+    /// Performs an action of the user's, unless it needs a server and there is none.
+    pub(super) fn attempt(&mut self, action: Action) {
+        let rule = action.row().offline;
+        if !self.prompts.is_wanted
+            || matches!(rule, Offline::Local | Offline::Waits | Offline::Queued)
+        {
+            return self.act(action);
+        }
+        let is_offline = self.session.is_offline()
+            && (self.session.was_attached() || self.session.outage() >= START_GRACE);
+        let attempt = Attempt { action: action.clone(), conv: self.conversations.active_id() };
+        let first = self.session.next_ticket();
+        self.prompts.forget(&attempt);
+        match rule {
+            // Closing a direct conversation only hides it on this device.
+            _ if matches!(action, Action::Leave(conv) if matches!(conv, ConversationId::Person(_)) || conv.is_group_conversation()) => {
+                self.act(action)
+            }
+            Offline::Disabled(subject) if is_offline => self.prompts.fail(
+                subject.failure(),
+                offline_text(),
+                (subject != Subject::Schedule).then(|| attempt.clone()),
+            ),
+            Offline::Disabled(subject) => {
+                if let Some(reason) = self.catch_errors(|view| view.act(action)) {
+                    self.prompts.fail(subject.failure(), reason, None);
+                }
+            }
+            _ if is_offline => self.act_without_requests(action),
+            _ => self.act(action),
+        }
+        for ticket in self.session.single_attempts_from(first) {
+            self.prompts.track(ticket, attempt.clone());
+        }
+    }
+
+    /// Fails the action's requests as a server would, so that its form or its command shows the reason.
+    fn act_without_requests(&mut self, action: Action) {
+        let first = self.session.next_ticket();
+        let conv = self.conversations.active_id().unwrap_or_default();
+        let typed = self
+            .conversations
+            .active()
+            .map(|active| (active.draft.clone(), active.thread_drafts.clone()));
+        self.session.withholds_requests = true;
+        self.act(action);
+        self.session.withholds_requests = false;
+        let refused = self.session.single_attempts_from(first);
+        for ticket in &refused {
+            self.on_failed(*ticket, &Failure::Refused(Code::Busy, offline_text()));
+        }
+        if !refused.is_empty()
+            && let Some((draft, thread_drafts)) = typed
+            && let Some(conversation) = self.conversations.get_mut(&conv)
+        {
+            conversation.draft = draft;
+            conversation.thread_drafts = thread_drafts;
+        }
+    }
+
+    pub(super) fn on_attempt_failed(&mut self, ticket: Ticket, failure: &Failure) {
+        let Some(attempt) =
+            self.prompts.take_attempt(ticket).filter(|_| *failure != Failure::Ended)
+        else {
+            return self.on_failed(ticket, failure);
+        };
+        if let Offline::Disabled(subject) = attempt.action.row().offline {
+            let shown = self.catch_errors(|view| view.on_failed(ticket, failure));
+            let may_succeed = is_temporary(failure) || !failure.is_certain();
+            // A message that was not scheduled is back in the composer, where the user may have written more.
+            let retry = (may_succeed && subject != Subject::Schedule).then_some(attempt);
+            if let Some(reason) = shown.or_else(|| may_succeed.then(|| translate(failure))) {
+                self.prompts.fail(subject.failure(), reason, retry);
+            }
+            return;
+        }
+        self.on_failed(ticket, failure);
+        // By now the user may have closed the form, or left the conversation.
+        if *failure == Failure::TimedOut {
+            self.prompts.fail(Subject::Change.failure(), translate(failure), None);
+        }
+    }
+
+    /// Shows an error that names its action, wherever the user is.
+    pub(super) fn report_failure(&mut self, text: String) {
+        if self.prompts.is_wanted && self.conversations.diverted_errors.is_none() {
+            self.prompts.fail(String::new(), text, None);
+        } else {
+            self.show_in_active(EntryKind::Error, text);
+        }
+    }
+
+    /// Returns the errors that some work would have put in a timeline.
+    fn catch_errors(&mut self, work: impl FnOnce(&mut Self)) -> Option<String> {
+        self.conversations.diverted_errors = Some(Vec::new());
+        work(self);
+        self.conversations
+            .diverted_errors
+            .take()
+            .filter(|errors| !errors.is_empty())
+            .map(|errors| errors.join(" "))
+    }
+
+    pub(super) fn act_on_prompt(&mut self, action: PromptAction) {
+        let active = self.conversations.active_id();
+        match action {
+            PromptAction::Confirm => {
+                let Some(question) =
+                    self.prompts.question.take().filter(|question| Some(question.conv) == active)
+                else {
+                    return;
+                };
+                self.prompts.is_confirming = true;
+                self.attempt(if question.is_in_thread {
+                    Action::InThread(Box::new(Action::Submit))
+                } else {
+                    Action::Submit
+                });
+                self.prompts.is_confirming = false;
+            }
+            PromptAction::Cancel => self.prompts.question = None,
+            PromptAction::Dismiss(id) => _ = self.prompts.dismiss(id),
+            PromptAction::Retry(id) => {
+                let Some(Attempt { action, conv }) = self.prompts.dismiss(id) else { return };
+                if let Some(conv) = conv.filter(|conv| Some(*conv) != active) {
+                    self.go_to(conv);
+                }
+                // Many actions apply to the active conversation, so another must not take its place.
+                if conv.is_none() || self.conversations.active_id() == conv {
+                    self.attempt(action);
+                } else {
+                    self.report_failure(Subject::Change.failure());
+                }
+            }
+        }
+    }
+}

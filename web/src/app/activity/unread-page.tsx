@@ -1,0 +1,193 @@
+// Everything unread on one page. Looking at it reads nothing.
+
+import type { JSX, TargetedMouseEvent } from "preact";
+import { useEffect } from "preact/hooks";
+
+import { t } from "../../i18n";
+import type { ConversationSummary, Snapshot, TimelineEntry } from "../../types";
+import { conversationKey } from "../chat-session";
+import { AuthorName } from "../components/author-name";
+import { Avatar } from "../components/avatar";
+import { Icon } from "../components/icon";
+import { SidePanel } from "../components/side-panel";
+import { Count, RowIcon } from "../layout/conversation-row";
+import { UrgentTag } from "../messages/urgency";
+import { useNavigation } from "../navigation";
+import { ConversationName } from "../people/conversation-name";
+import { usePeople } from "../people/use-people";
+import { dueRows } from "../plans/plan-rows";
+import { reportRows } from "../reports/report-rows";
+import { isContinuationOf } from "../timeline/message-grouping";
+import { directionOf, EntryText } from "../timeline/message-text";
+import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
+import { formatCount, isDirect, isUnread, mentionsIn } from "../util/unread-counts";
+
+/** How often the messages are read again. They may have been edited in a room that isn't open. */
+const REFRESH_MS = 30_000;
+
+export function UnreadPage({ snapshot }: { snapshot: Snapshot }): JSX.Element {
+  const { act, closePanel, openPanel } = useNavigation();
+  const now = snapshot.clock_ms || Date.now();
+  const unread = snapshot.conversations.filter(isUnread);
+  const direct = unread.filter(isDirect);
+  const rooms = unread
+    .filter((entry) => !isDirect(entry))
+    .sort((a, b) => Math.sign(b.mentions) - Math.sign(a.mentions));
+  const due = [...reportRows(snapshot.reports, now), ...dueRows(snapshot.plans, now)];
+  const hasMoreActivity = (snapshot.activity?.unread ?? 0) > mentionsIn(unread) + due.length;
+  const ids = [...direct, ...rooms].map(({ id }) => id);
+  useEffect(() => act({ attention: { preview_unread: ids } }), [ids.map(conversationKey).join()]);
+  useEffect(() => {
+    const timer = setInterval(() => document.hidden || act({ attention: "refresh_unread" }), REFRESH_MS);
+    return () => {
+      clearInterval(timer);
+      act({ attention: { preview_unread: [] } });
+    };
+  }, []);
+  const messages = new Map(snapshot.unread.map(([id, entries]) => [conversationKey(id), entries]));
+  const part = (heading: string, list: ConversationSummary[]) =>
+    list.length > 0 && (
+      <section>
+        <h2>{heading}</h2>
+        {list.map((entry) => (
+          <Card
+            key={conversationKey(entry.id)}
+            {...{ entry, now }}
+            messages={messages.get(conversationKey(entry.id)) ?? []}
+          />
+        ))}
+      </section>
+    );
+  const name = t("unread-title");
+  return (
+    <SidePanel
+      name={name}
+      title={
+        <>
+          {name} {unread.length > 0 && <small>{t("unread-conversations", { count: unread.length })}</small>}
+        </>
+      }
+      isCovering
+      onClose={closePanel}
+    >
+      <div class="panel-body unread-page" tabIndex={-1}>
+        {(due.length > 0 || hasMoreActivity) && (
+          <section>
+            <h2>{t("shell-activity")}</h2>
+            <div class="unread-card activity">
+              <ol>{due}</ol>
+              {hasMoreActivity && (
+                <button class="link" onClick={() => openPanel({ kind: "activity", value: "unread" })}>
+                  {t("unread-more")}
+                </button>
+              )}
+            </div>
+          </section>
+        )}
+        {part(t("shell-direct-messages"), direct)}
+        {part(t("shell-rooms"), rooms)}
+        <div role="status">
+          {unread.length + due.length === 0 && !hasMoreActivity && (
+            <p class="panel-note">{t("unread-none")}</p>
+          )}
+        </div>
+      </div>
+    </SidePanel>
+  );
+}
+
+function Card({
+  entry,
+  messages,
+  now,
+}: {
+  entry: ConversationSummary;
+  messages: TimelineEntry[];
+  now: number;
+}): JSX.Element {
+  const { act, go } = useNavigation();
+  const name = usePeople().conversationName(entry);
+  const total = Math.max(entry.unread, entry.mentions);
+  const open = (): void => go({ open: entry.id });
+  const markAsRead = ({ currentTarget, detail: clicks }: TargetedMouseEvent<HTMLButtonElement>): void => {
+    // The second half of a double click would land on the next conversation.
+    if (clicks > 1) return;
+    const page = currentTarget.closest<HTMLElement>(".unread-page");
+    const buttons = [...(page?.querySelectorAll<HTMLElement>(".mark-read") ?? [])];
+    (buttons[buttons.indexOf(currentTarget) + 1] ?? page)?.focus({ preventScroll: true });
+    act({ attention: { mark_conversation_read: entry.id } });
+  };
+  return (
+    <article class="unread-card" aria-label={name}>
+      <header>
+        <RowIcon entry={entry} />
+        <h3>
+          <button onClick={open}>
+            <ConversationName conversation={entry} />
+          </button>
+        </h3>
+        {entry.mentions > 0 && <Count count={entry.mentions} of="mentions" kind="mention-count" />}
+        <button class="secondary mark-read" onClick={markAsRead}>
+          <Icon name="check" />
+          <span>{t("timeline-mark-read")}</span>
+        </button>
+      </header>
+      {total > messages.length && (
+        <button class="link" onClick={open}>
+          {t("unread-open", { shown: formatCount(total) })}
+        </button>
+      )}
+      {messages.map((message, at) => (
+        <Message key={message.link} {...{ message, now }} before={messages[at - 1]} />
+      ))}
+    </article>
+  );
+}
+
+function Message({
+  message,
+  before,
+  now,
+}: {
+  message: TimelineEntry;
+  before: TimelineEntry | undefined;
+  now: number;
+}): JSX.Element {
+  const { go } = useNavigation();
+  const { author, link, time_ms: time, quote, file } = message;
+  const isContinuation = before?.quote === null && isContinuationOf(before, message);
+  const open = ({ target }: MouseEvent): void => {
+    const isOnControl = target instanceof Element && target.closest("a, button");
+    if (link && !isOnControl && getSelection()?.isCollapsed) go({ open_message: link });
+  };
+  return (
+    <div class={isContinuation ? "message continuation" : "message with-author"} onClick={open}>
+      {author && !isContinuation && (
+        <>
+          <Avatar {...author} />
+          <div class="message-header">
+            <span class="nickname">
+              <AuthorName author={author} />
+            </span>
+            <a href={`#${link ?? ""}`}>
+              <time dateTime={formatIso(time)} title={formatDateTime(time)}>
+                {formatTimeOrDay(time, now)}
+              </time>
+            </a>
+            {quote && <small>{t("thread-title")}</small>}
+            {message.urgency && <UrgentTag />}
+          </div>
+        </>
+      )}
+      <div class="text" dir={directionOf(message.text)}>
+        {message.summary ? <bdi>{message.summary}</bdi> : <EntryText entry={message} tabIndex={-1} />}
+        {file && (
+          <p class="subtle">
+            <Icon name="file" />
+            <bdi>{file.name}</bdi>
+          </p>
+        )}
+      </div>
+    </div>
+  );
+}

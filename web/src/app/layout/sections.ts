@@ -1,0 +1,61 @@
+// The order of the sidebar: favourites, direct messages, the rooms without a section, and then each section.
+
+import type { ConversationSummary } from "../../types";
+import { localSettings } from "../local-settings";
+import { isDirect } from "../util/unread-counts";
+
+export interface Section {
+  /** Its name in lower case. */
+  key: string;
+  name: string;
+  isCollapsed: boolean;
+  rooms: ConversationSummary[];
+  /** A collapsed section keeps the open room and those with mentions. */
+  shown: ConversationSummary[];
+}
+
+export interface Groups {
+  favourites: ConversationSummary[];
+  direct: ConversationSummary[];
+  rooms: ConversationSummary[];
+  sections: Section[];
+}
+
+export function groupConversations(all: ConversationSummary[]): Groups {
+  const groups: Groups = { favourites: [], direct: [], rooms: [], sections: [] };
+  const collapsed = localSettings.collapsedSections;
+  for (const entry of all) {
+    if (!entry.is_active && (entry.is_archived || entry.is_dormant)) continue;
+    if (entry.is_favourite) groups.favourites.push(entry);
+    else if (isDirect(entry)) groups.direct.push(entry);
+    else if (!entry.section) groups.rooms.push(entry);
+    else {
+      const key = entry.section.normalize().toLowerCase();
+      let section = groups.sections.find((other) => other.key === key);
+      if (!section) {
+        section = { key, name: entry.section, isCollapsed: collapsed.includes(key), rooms: [], shown: [] };
+        groups.sections.push(section);
+      }
+      // Of several spellings, the one with capitals is the most deliberate.
+      if (section.name === key) section.name = entry.section;
+      section.rooms.push(entry);
+      if (!section.isCollapsed || entry.is_active || entry.is_new || entry.mentions > 0)
+        section.shown.push(entry);
+    }
+  }
+  groups.sections.sort((a, b) => a.key.localeCompare(b.key, undefined, { numeric: true }));
+  return groups;
+}
+
+/** The rows from top to bottom, which is also the order of their keyboard shortcuts. */
+export const rowsOf = ({ favourites, direct, rooms, sections }: Groups): ConversationSummary[] => [
+  ...favourites,
+  ...direct,
+  ...rooms,
+  ...sections.flatMap(({ shown }) => shown),
+];
+
+export function toggleSection({ key, isCollapsed }: Section): void {
+  const others = localSettings.collapsedSections.filter((other) => other !== key);
+  localSettings.collapsedSections = isCollapsed ? others : [...others, key];
+}

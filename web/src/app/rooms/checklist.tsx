@@ -1,0 +1,114 @@
+// The new owner's first steps. They stay at the start of the first room until the owner closes them.
+
+import type { ComponentChildren, JSX } from "preact";
+import { useEffect } from "preact/hooks";
+
+import { t, tx } from "../../i18n";
+import type { Snapshot } from "../../types";
+import type { ChatSession } from "../chat-session";
+import { Icon, IconButton } from "../components/icon";
+import { localSettings } from "../local-settings";
+import { useNavigation } from "../navigation";
+import { usePeople } from "../people/use-people";
+
+type Step = "invite" | "password" | "failure";
+
+/** What controls the servers, if they are a trial on this machine. Only the Compose file calls them all `localhost`. */
+function trialCommand(origins: string[]): string | null {
+  const hosts = origins
+    .filter((origin) => origin !== location.origin)
+    .map((origin) => new URL(origin).hostname);
+  if (hosts.length === 0) return null;
+  if (hosts.every((host) => host === "localhost")) return "docker compose";
+  return hosts.every((host) => host === "127.0.0.1") ? "scripts/cluster" : null;
+}
+
+export function Checklist({
+  session,
+  snapshot,
+  redraw,
+}: {
+  session: ChatSession;
+  snapshot: Snapshot;
+  redraw: () => void;
+}): JSX.Element {
+  const { openDialog } = useNavigation();
+  const { servers, chat, active } = snapshot;
+  const [name = snapshot.me] = usePeople().me()?.name.match(/\S+/) ?? [];
+  const command = servers.length > 1 ? trialCommand(session.origins()) : null;
+  const isConnected = snapshot.connection === "connected";
+  const holds: Record<Step, boolean> = {
+    invite: session.accountState().links.length > 0 || (active?.members.total ?? 0) > 1,
+    password: isConnected && !snapshot.offers_password,
+    failure: isConnected && servers.some((server) => !server.is_up),
+  };
+  useEffect(() => {
+    const finished = (["invite", "failure"] as const).filter((step) => holds[step]);
+    localSettings.checklist = [...new Set([...localSettings.checklist, ...finished])];
+  }, [holds.invite, holds.failure]);
+  const isDone = (step: Step): boolean => holds[step] || localSettings.checklist.includes(step);
+  const item = (step: Step, title: string, details: ComponentChildren, dialog?: "invite" | "account") => (
+    <li class={isDone(step) ? "done" : undefined}>
+      <Icon name="check" />
+      <div>
+        <h3>
+          {title}
+          {isDone(step) && <span class="visually-hidden"> {t("welcome-done")}</span>}
+        </h3>
+        {details}
+      </div>
+      {dialog && !isDone(step) && (
+        <button
+          class={step === "invite" || isDone("invite") ? "primary" : "secondary"}
+          aria-haspopup="dialog"
+          onClick={() => openDialog({ kind: dialog })}
+        >
+          {title}
+        </button>
+      )}
+    </li>
+  );
+  const victim = servers.find((server) => !server.is_up) ?? servers.find((server) => server.is_current);
+  return (
+    <section class="checklist" aria-live="off">
+      <header>
+        <div>
+          <h2>
+            {tx("welcome-title", { chat: <bdi>{chat.name ?? "chatty"}</bdi>, name: <bdi>{name}</bdi> })}
+          </h2>
+          <p>{command ? t("welcome-trial") : t("welcome-owner")}</p>
+        </div>
+        <IconButton
+          icon="close"
+          label={t("welcome-close")}
+          onClick={() => {
+            localSettings.checklist = [];
+            redraw();
+          }}
+        />
+      </header>
+      <ol>
+        {item("invite", t("shell-invite"), <p>{t("welcome-invite")}</p>, "invite")}
+        {item(
+          "password",
+          t("app-set-a-password"),
+          !isDone("password") && <p>{t("welcome-password")}</p>,
+          "account",
+        )}
+        {command &&
+          victim &&
+          item(
+            "failure",
+            t("welcome-failure"),
+            <>
+              <p>{victim.is_up ? t("welcome-stop", { count: servers.length }) : t("welcome-start")}</p>
+              <code>{`${command} ${victim.is_up ? "kill" : "start"} ${victim.name}`}</code>
+              <a href={`${session.liveOrigin()}/live`} target="_blank">
+                {t("welcome-watch")}
+              </a>
+            </>,
+          )}
+      </ol>
+    </section>
+  );
+}
