@@ -42,7 +42,7 @@ async function log_in() {
   await (await bob.find("form input")).fill("bob");
   await (await bob.find("[type=password]")).fill("correct horse");
   await bob.page.keyboard.press("Enter");
-  await bob.find("main h1");
+  await bob.find(".conversation-header");
   await bob.open("news");
 }
 

@@ -228,7 +228,8 @@ impl Page<'_> {
     /// Types a text and sends it.
     #[track_caller]
     pub fn send(&self, text: &str) {
-        self.type_text(text); self.command("submits", &[]);
+        self.type_text(text);
+        self.command("submits", &[]);
     }
 
     /// Clicks the button with this label.

@@ -50,11 +50,13 @@ export function useNotifications(session: ChatSession, snapshot: Snapshot, go: (
     // Undefined where there are no service workers. See `service-worker/register.ts`.
     const workers = navigator.serviceWorker as ServiceWorkerContainer | undefined;
     workers?.addEventListener("message", onMessage);
+    const startedMs = () => session.show({ count: 0, last: null }).clock_ms - performance.now();
     const stop = session.onNotification((message) => {
       withFullNames(message, (named) => {
         notify(named, (action) => latestGo.current(action));
         if (named.is_urgent) setUrgent(named);
-        else if (!isNotifyingEnabled()) setLatest(named);
+        // Unread direct messages arrive again after each reload.
+        else if (!isNotifyingEnabled() && named.time_ms >= startedMs()) setLatest(named);
       });
       setReason(true);
     });

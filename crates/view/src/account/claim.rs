@@ -28,7 +28,7 @@ pub(super) fn accept(conv: ConversationId, secret: Secret, session: &mut Session
 }
 
 impl IdentityClaim {
-    pub(super) fn on_offer(&mut self, offer: IdentityOffer) {
+    pub(crate) fn on_offer(&mut self, offer: IdentityOffer) {
         self.received = Some(offer);
     }
 

@@ -10,6 +10,7 @@ import { AuthorName } from "../components/author-name";
 import { Avatar } from "../components/avatar";
 import { Icon } from "../components/icon";
 import { SidePanel } from "../components/side-panel";
+import { SearchButton } from "../layout/conversation-header";
 import { Count, RowIcon } from "../layout/conversation-row";
 import { UrgentTag } from "../messages/urgency";
 import { useNavigation } from "../navigation";
@@ -18,7 +19,7 @@ import { usePeople } from "../people/use-people";
 import { dueRows } from "../plans/plan-rows";
 import { reportRows } from "../reports/report-rows";
 import { isContinuationOf } from "../timeline/message-grouping";
-import { directionOf, EntryText } from "../timeline/message-text";
+import { directionOf, EntryText, MessageText } from "../timeline/message-text";
 import { formatDateTime, formatIso, formatTimeOrDay } from "../util/time-format";
 import { formatCount, isDirect, isUnread, mentionsIn } from "../util/unread-counts";
 
@@ -67,6 +68,7 @@ export function UnreadPage({ snapshot }: { snapshot: Snapshot }): JSX.Element {
           {name} {unread.length > 0 && <small>{t("unread-conversations", { count: unread.length })}</small>}
         </>
       }
+      action={<SearchButton />}
       isCovering
       onClose={closePanel}
     >
@@ -180,7 +182,11 @@ function Message({
         </>
       )}
       <div class="text" dir={directionOf(message.text)}>
-        {message.summary ? <bdi>{message.summary}</bdi> : <EntryText entry={message} tabIndex={-1} />}
+        {message.summary ? (
+          <MessageText text={[{ text: message.summary }]} />
+        ) : (
+          <EntryText entry={message} tabIndex={-1} />
+        )}
         {file && (
           <p class="subtle">
             <Icon name="file" />

@@ -67,8 +67,7 @@ export class MessageField extends Component<Props, State> {
   #area = createRef<HTMLTextAreaElement>();
   #highlights = createRef<HTMLDivElement>();
   #isComposing = false;
-  /** Whether a physical Shift key is held. */
-  #isShiftDown = false;
+
   #isMasked = false;
 
   constructor(props: Props) {
@@ -282,19 +281,13 @@ export class MessageField extends Component<Props, State> {
   #onKey = (event: KeyboardEvent) => {
     const area = this.#area.current;
     if (!area) return;
-    this.#trackShift(event);
+
     if (this.#onSuggestionKey(event) || this.#onTextKey(event, area)) event.preventDefault();
   };
 
-  #trackShift = (event: KeyboardEvent) => {
-    if (event.code.startsWith("Shift")) this.#isShiftDown = event.type === "keydown";
-    else if (!event.shiftKey) this.#isShiftDown = false;
-  };
-
-  /** Whether no modifier is held. The on-screen keyboard of iOS reports Shift wherever a sentence may start. */
+  /** Whether no modifier is held. */
   #isPlain(event: KeyboardEvent): boolean {
-    const hasShift = event.shiftKey && (this.#isShiftDown || !isIos());
-    return !event.ctrlKey && !event.altKey && !event.metaKey && !hasShift;
+    return !event.ctrlKey && !event.altKey && !event.metaKey && !event.shiftKey;
   }
 
   /** Handles keys for the suggestion list. Returns whether the key was handled. */
@@ -410,7 +403,7 @@ export class MessageField extends Component<Props, State> {
               autocomplete="off"
               onInput={this.#onInput}
               onKeyDown={this.#onKey}
-              onKeyUp={this.#trackShift}
+
               onPaste={this.#onPaste}
               onScroll={this.#highlight}
               onBlur={() => {
@@ -478,9 +471,6 @@ export class MessageField extends Component<Props, State> {
 /** Replaces the selection. `execCommand` is deprecated, but no other API preserves undo. */
 // eslint-disable-next-line @typescript-eslint/no-deprecated
 const insert = (text: string) => document.execCommand(text ? "insertText" : "delete", false, text);
-
-/** An iPad calls itself a Mac, but no Mac has a touch screen. */
-const isIos = () => isMac() && (navigator.maxTouchPoints > 1 || !navigator.userAgent.includes("Macintosh"));
 
 /** Resizes the text area to its content in browsers without `field-sizing`. */
 function fit(area: HTMLTextAreaElement) {

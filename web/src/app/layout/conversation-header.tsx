@@ -57,14 +57,7 @@ export function ConversationHeader({ conversation, snapshot, hasMemberPanel, tog
         </span>
       )}
       <CallButton conversation={conversation} />
-      <button
-        class="open-search"
-        onClick={() => openPanel({ kind: "search" })}
-        aria-label={t("shell-search")}
-      >
-        <Icon name="search" />
-        <span>{t("shell-search")}</span>
-      </button>
+      <SearchButton />
       <IconButton
         icon={"room" in id ? "pin" : "file"}
         label={"room" in id ? t("shell-pins-and-files") : t("shell-files")}
@@ -101,6 +94,16 @@ function HomeButton({ snapshot }: { snapshot: Snapshot }) {
     <button class="open-sidebar" onClick={openHome} aria-label={news ?? t("shell-conversations")}>
       <Icon name="back" />
       {count > 0 ? <b class="mention-count">{formatCount(count)}</b> : news && <i class="dot" />}
+    </button>
+  );
+}
+
+export function SearchButton() {
+  const { openPanel } = useNavigation();
+  return (
+    <button class="open-search" onClick={() => openPanel({ kind: "search" })} aria-label={t("shell-search")}>
+      <Icon name="search" />
+      <span>{t("shell-search")}</span>
     </button>
   );
 }

@@ -30,7 +30,7 @@ test("keyboard shortcuts reach every conversation", async () => {
     return heading(page);
   };
   await reply(page, "next_unread", { active: "radio" });
-  expect(await after("Alt+2")).toBe("engine-room");
+  expect(await after("Alt+4")).toBe("engine-room");
   expect(await after("Alt+ArrowDown")).toBe("watch-plan");
   expect(await after("Alt+a")).toBe("radio");
   expect(await after("Control+k", "g", "Enter")).toBe("galley");
@@ -63,12 +63,15 @@ test("the conversation list is one Tab stop, and the arrow keys move within it",
     page.evaluate(() => document.activeElement?.ariaLabel ?? document.activeElement?.textContent);
   await page.getByRole("button", { name: "Jump to" }).focus();
   for (const next of [
+    "Unread3",
     "Activity",
     "Saved",
     "People",
+    "New message",
+    "Invite people",
     "Mark everything as read",
     "Browse or create",
-    "1deck",
+    "3deck",
   ]) {
     await page.keyboard.press("Tab");
     expect(await focused()).toBe(next);
@@ -79,10 +82,8 @@ test("the conversation list is one Tab stop, and the arrow keys move within it",
   await receive(page, "soup!");
   await rendered(page);
   expect(await focused()).toContain("watch-plan");
-  for (const next of ["New message", "Invite people", "bosun profile and settings"]) {
-    await page.keyboard.press("Tab");
-    expect(await focused()).toBe(next);
-  }
+  await page.keyboard.press("Tab");
+  expect(await focused()).toBe("bosun profile and settings");
 });
 
 test("closing a dialog restores the focus", async () => {

@@ -12,7 +12,7 @@ test("each conversation keeps its own draft", async () => {
   await composer(page).pressSequentially("is the soup");
   await page.getByRole("button", { name: /^galley/ }).click();
   expect(await composer(page).inputValue()).toBe("is there any coffee");
-  await page.keyboard.press("Alt+1");
+  await page.keyboard.press("Alt+3");
   await rendered(page);
   expect(await composer(page).inputValue()).toBe("is the soup");
 });
@@ -205,10 +205,10 @@ const paste = (page: Page, data: Record<string, string>) =>
 test("pasted links keep their address, and an address pasted over text links it", async () => {
   const page = await chatty.open();
   await paste(page, {
-    "text/plain": "plan or plan",
-    "text/html": 'plan or <a href="https://example.org/(1)">plan</a><a href="javascript:0">or</a>',
+    "text/plain": "plan or plan or",
+    "text/html": 'plan or <a href="https://example.org/(1)">plan</a> <a href="javascript:0">or</a>',
   });
-  expect(await composer(page).inputValue()).toBe("plan or [plan](https://example.org/%281%29)");
+  expect(await composer(page).inputValue()).toBe("plan or [plan](https://example.org/%281%29) or");
   await composer(page).fill("the chart");
   await composer(page).selectText();
   await paste(page, { "text/plain": "https://example.org/chart" });
@@ -223,4 +223,30 @@ test("Enter stays inside a code block, and a line break continues a list", async
   await page.keyboard.press("Shift+Enter");
   await composer(page).pressSequentially("tar\n");
   await expect.poll(() => submitted(page)).toEqual(["```\nls\n```", "1. rope\n2. tar"]);
+});
+
+test("pasted bold text, lists and code keep their formatting", async () => {
+  const page = await chatty.open();
+  for (const [html, markdown] of [
+    [
+      "<p>Be <b>there </b>at <code>9</code></p><ol><li>tea<ul><li>hot</ul><li>soup</ol>End",
+      "Be **there** at `9`\n1. tea\n   - hot\n2. soup\n\nEnd",
+    ],
+    ['<b style="font-weight:normal"><span>a </span><span style="font-weight:700">b</span></b>', "a **b**"],
+    ["<pre>if a:\n  b</pre>", "```\nif a:\n  b\n```"],
+  ] as const) {
+    await composer(page).fill("");
+    await paste(page, { "text/plain": "plain", "text/html": html });
+    expect(await composer(page).inputValue()).toBe(markdown);
+  }
+});
+
+test("Enter can start a new line instead, and Ctrl-Enter still sends", async () => {
+  const page = await chatty.open();
+  await page.locator(".me").click();
+  await page.getByRole("switch", { name: /^Enter starts/ }).click();
+  await page.keyboard.press("Escape");
+  await composer(page).pressSequentially("a\nb");
+  await page.keyboard.press("Control+Enter");
+  expect(await submitted(page)).toEqual(["a\nb"]);
 });

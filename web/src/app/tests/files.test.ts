@@ -624,13 +624,13 @@ test.each(["audio/webm", "audio/mp4"])(
 test("a recording stops at the limit or in another conversation, and waits in its own", async () => {
   const page = await open();
   await startRecording(page);
-  await page.keyboard.press("Alt+2");
+  await page.keyboard.press("Alt+4");
   await microphoneReleased(page);
   await startRecording(page);
   await page.evaluate(() => void (performance.now = () => 1e6));
   await page.getByText("The recording stopped at the time limit.").waitFor();
   await button(page, "Discard recording").click();
-  await page.keyboard.press("Alt+1");
+  await page.keyboard.press("Alt+3");
   await button(page, "Play voice message").waitFor();
   expect(await violations(page)).toEqual([]);
   expect(await sentFiles(page)).toEqual([]);

@@ -3,7 +3,7 @@
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { entry } from "../../dev/conversation-fixtures";
-import { PHONE, composer, rendered, sentActions, site, submitted, update } from "./helpers";
+import { button, composer, PHONE, rendered, sentActions, site, submitted, update } from "./helpers";
 
 const chatty = await site();
 
@@ -33,15 +33,11 @@ test.each([
   expect(await confirmed()).toBe(true);
 });
 
-test("on iOS Send works at the start of a sentence, and a real Shift-Enter adds a line", async () => {
-  const page = await chatty.open("/", { ...PHONE, userAgent: "Mozilla/5.0 (iPhone; like Mac OS X) Safari" });
-  await composer(page).fill("One.");
-  await page.keyboard.press("Shift+Enter");
-  await page.keyboard.type("Two. ");
-  const SHIFT = 8;
-  await pressEnter(page, { windowsVirtualKeyCode: 13, modifiers: SHIFT });
-  expect(await composer(page).inputValue()).toBe("");
-  expect((await submitted(page)).at(-1)).toMatch(/^One\.\nTwo\./);
+test("on a phone, Enter starts a new line and the button sends", async () => {
+  const page = await chatty.open("/", PHONE);
+  await composer(page).pressSequentially("One.\nTwo.");
+  await button(page, "Send").tap();
+  expect(await submitted(page)).toEqual(["One.\nTwo."]);
 });
 
 test("the composer follows the direction of its text", async () => {

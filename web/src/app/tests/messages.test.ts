@@ -219,7 +219,7 @@ test("a message's text and link can be copied, and the link opens in the same ta
     "> Gale warning, imminent\n- Swim\n- Reef\n3. Close the hatches\nSee the forecast (https://example.org/gale)",
   );
   const link = await copy("Copy link", "Link copied");
-  await page.keyboard.press("Alt+2");
+  await page.keyboard.press("Alt+4");
   await page.getByRole("log", { name: "engine-room" }).waitFor();
   await receive(page, link, room("engine-room"));
   await page.getByRole("link", { name: link }).click();

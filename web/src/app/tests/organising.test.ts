@@ -6,12 +6,13 @@ import { opened } from "../../dev/scenes";
 import { directory } from "../../dev/account-fixtures";
 import { author, entry, room } from "../../dev/conversation-fixtures";
 import {
-  PHONE,
   button,
   composer,
   entriesOf,
   focused,
   heading,
+  PHONE,
+  rendered,
   reply,
   sentActions,
   site,
@@ -33,7 +34,7 @@ test("a favourite moves to the top, and so does its shortcut", async () => {
   await button(page, "Favourite").click();
   await button(favourites, /^galley/).waitFor();
   for (const [key, name] of [
-    ["Alt+2", "deck"],
+    ["Alt+4", "deck"],
     ["Alt+1", "galley"],
   ] as const) {
     await page.keyboard.press(key);
@@ -147,4 +148,37 @@ test("servers are named only in the details behind the logo", async () => {
   await expect
     .poll(() => page.locator("dialog li").allTextContents())
     .toEqual(["s1Running", "s2Connected", "s3Running"]);
+});
+
+test("sections ignore case, and a collapsed one keeps the open room and its mentions", async () => {
+  const page = await chatty.open();
+  const inSection = (section: string, mentions: number) => ({ sidebar: { section, mentions } });
+  await update(page, {
+    conversations: { deck: inSection("ship", 0), galley: inSection("Ship", 1), lobby: inSection("SHIP", 0) },
+  });
+  const rows = () => page.getByRole("list", { name: "Ship" }).locator(".label").allTextContents();
+  await expect.poll(rows).toEqual(["deck", "galley", "lobby"]);
+  await button(page, "Ship").click();
+  await expect.poll(rows).toEqual(["deck", "galley"]);
+});
+
+test("the quick switcher starts with the previous conversation", async () => {
+  const page = await chatty.open();
+  for (const name of [/^lobby/, /^galley/]) {
+    await button(page, name).click();
+    await rendered(page);
+  }
+  await page.keyboard.press("Control+k");
+  await expect
+    .poll(async () => (await page.getByRole("option").allTextContents()).slice(0, 2))
+    .toEqual(["#lobby", "#deck"]);
+});
+
+test("external members can be invited as soon as the chat requires invitations", async () => {
+  const page = await chatty.open(`${OWNER}#/room/room-deck?dialog=invite_to_room`);
+  await update(page, { allowsGuests: true });
+  const external = page.getByRole("checkbox", { name: /external/i });
+  await expect.poll(() => external.isDisabled()).toBe(true);
+  await update(page, { requires_invitation: true });
+  await external.check();
 });

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use chatty_protocol::types::id::RoomId;
+use chatty_protocol::types::secret::Secret;
 use chatty_reference::{Table, assert_current};
 use serde_json::json;
 
@@ -42,6 +43,9 @@ fn scene() -> Team {
     team.types(ANN, "reply");
     team.attend(ANN, AttentionAction::OpenActivity(ActivityFilter::All));
     let view = &mut team.users[ANN].view;
+    let offer = json!({ "nick": "sam", "full_name": "", "public_rooms": 0, "private_rooms": 0 });
+    view.account.claim.on_offer(serde_json::from_value(offer).unwrap());
+    view.account.claim.on_accepted(Secret::new("a"));
     let id = view.conversations.next_entry_id();
     let mut refused =
         crate::conversations::entry_text::note(id, crate::EntryKind::Message, "refused".into(), 0);
@@ -139,7 +143,9 @@ fn fail_over(team: &mut Team, action: Action, has_arrived: bool) {
         team.send_requests(ANN);
         team.servers.settle();
     }
-    team.only_server = Some(next); team.set_offline(ANN, false); team.only_server = None;
+    team.only_server = Some(next);
+    team.set_offline(ANN, false);
+    team.only_server = None;
 }
 
 /// Each place in which a failure can appear, apart from the timeline.
