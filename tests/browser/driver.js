@@ -277,11 +277,15 @@ function look({ before, wait_ms }) {
     const over = document.querySelector("dialog[open], .login, .live");
     if (over) return over.innerText;
     const box = document.querySelector(".composer textarea");
+    // The terminal, whose screens are compared with these, lists direct messages last.
+    const conversations = [":not(:has(.avatar))", ":has(.avatar)"].flatMap((kind) =>
+      all(`.sidebar .rooms li button${kind}`),
+    );
     const dots = all(".sidebar .logo g").map((server) =>
       server.querySelector(".current") ? "◉" : server.querySelector(".up") ? "●" : "○",
     );
     return [
-      [row(text(".sidebar .me bdi"), ...dots.sort()), ...all(".sidebar .rooms li button").map(entry)],
+      [row(text(".sidebar .me bdi"), ...dots.sort()), ...conversations.map(entry)],
       [
         row(text(".conversation-header h1"), document.querySelector(".conversation-header .private") && "◇"),
         ...all(".banner, .log .unread-marker, .log .entry, .failure").map(line),

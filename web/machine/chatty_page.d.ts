@@ -94,6 +94,10 @@ export class Machine {
      */
     poll(): Step | undefined;
     /**
+     * Saves the drafts at once, because the user may go on in another tab.
+     */
+    save_drafts(): void;
+    /**
      * Reports that the tab has become visible.
      */
     seen(now_ms: number): void;
@@ -162,6 +166,7 @@ export interface InitOutput {
     readonly machine_next_deadline: (a: number) => [number, number];
     readonly machine_people: (a: number) => [number, number];
     readonly machine_poll: (a: number) => any;
+    readonly machine_save_drafts: (a: number) => void;
     readonly machine_seen: (a: number, b: number) => void;
     readonly machine_show: (a: number, b: number, c: number) => [number, number, number, number];
     readonly machine_timeout: (a: number, b: number) => void;

@@ -230,6 +230,12 @@ export class Machine {
         return ret;
     }
     /**
+     * Saves the drafts at once, because the user may go on in another tab.
+     */
+    save_drafts() {
+        wasm.machine_save_drafts(this.__wbg_ptr);
+    }
+    /**
      * Reports that the tab has become visible.
      * @param {number} now_ms
      */

@@ -266,6 +266,11 @@ impl Machine {
         self.view.poll_draft_write()
     }
 
+    /// See [`View::keep`].
+    pub fn save_drafts(&mut self) {
+        self.view.keep();
+    }
+
     /// See [`View::adopt_state`].
     pub fn adopt_state(&mut self, state: &[u8]) -> Option<Vec<u8>> {
         self.view.adopt_state(state)

@@ -151,6 +151,11 @@ impl Machine {
         self.0.merge_drafts(&Vec::from_iter(records.into_iter().map(|record| record.to_vec())));
     }
 
+    /// Saves the drafts at once, because the user may go on in another tab.
+    pub fn save_drafts(&mut self) {
+        self.0.save_drafts();
+    }
+
     /// Takes over what a closed tab has left. Returns what remains of its state, if that has changed.
     pub fn adopt_state(&mut self, state: &[u8]) -> Option<Vec<u8>> {
         self.0.adopt_state(state)

@@ -16,6 +16,7 @@ use crate::commands::grammar::password_at;
 use crate::composer::type_ahead::TypeAhead;
 use crate::conversations::Conversations;
 use crate::conversations::state::Conversation;
+use crate::conversations::state::join_drafts;
 use crate::model::ConversationId;
 use crate::saved_state::{SavedNames, SavedReplies, SavedState};
 use crate::session::Session;
@@ -100,13 +101,26 @@ impl Composer {
         let active = conversations.active_id().and_then(|active| Some((active, name(&active)?)));
         // Never save a password that is being typed.
         let is_saved = |draft: &str| !draft.is_empty() && password_at(draft).is_none();
-        let drafts = conversations.iter().filter(|(_, c)| is_saved(c.lasting_draft()));
-        let drafts =
-            drafts.map(|(conv, c)| (*conv, c.name.clone(), c.lasting_draft().to_owned())).collect();
+        // Until a server has a text that is being scheduled, a restart brings it back as a draft.
+        let draft_of = |conv: ConversationId, conversation: &Conversation| {
+            let pending = session
+                .pending()
+                .filter(|(of, _)| *of == conv)
+                .filter_map(|(_, purpose)| purpose.unsaved_text());
+            pending
+                .chain([conversation.lasting_draft()])
+                .filter(|text| is_saved(text))
+                .map(str::to_owned)
+                .reduce(join_drafts)
+        };
+        let drafts = conversations
+            .iter()
+            .filter_map(|(conv, c)| draft_of(*conv, c).map(|text| (*conv, c.name.clone(), text)))
+            .collect();
         let rooms = conversations.iter().filter_map(|(conv, c)| match conv {
             ConversationId::Room(room)
                 if conversations.active_id() == Some(*conv)
-                    || is_saved(c.lasting_draft())
+                    || draft_of(*conv, c).is_some()
                     || !c.thread_drafts.is_empty() =>
             {
                 c.has_its_id.then_some(*room)

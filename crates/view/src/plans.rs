@@ -339,7 +339,7 @@ impl Plans {
         let Some(old) = self.find(link).cloned() else {
             self.status = RequestStatus::Failed(tr!(
                 "view-scheduled-gone",
-                "That message no longer waits. It may have been sent."
+                "That message no longer waits. It was sent, changed or cancelled meanwhile."
             ));
             return;
         };

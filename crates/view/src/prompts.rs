@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use chatty_protocol::client::Ticket;
 
 use crate::model::{Action, ConversationId, FailedAction, PromptsState};
-use crate::session::Session;
+use crate::offline::table::Offline;
+
 use crate::tr;
 
 /// How many failures are shown at once.
@@ -61,10 +62,20 @@ impl Prompts {
 
     /// Removes the failure of an action that the user is repeating.
     pub(crate) fn forget(&mut self, attempt: &Attempt) {
-        self.failures.retain(|(_, failed)| failed.as_ref() != Some(attempt));
+        let title = if let Offline::Disabled(subject) = attempt.action.row().offline {
+            Some(subject.failure())
+        } else {
+            None
+        };
+        self.failures.retain(|(shown, failed)| {
+            failed.as_ref().map_or(Some(&shown.title) != title.as_ref(), |failed| failed != attempt)
+        });
     }
 
     pub(crate) fn fail(&mut self, title: String, reason: String, retry: Option<Attempt>) {
+        self.failures.retain(|(shown, action)| {
+            shown.title != title || shown.reason != reason || *action != retry
+        });
         self.last_id += 1;
         self.failures.push((
             FailedAction { id: self.last_id, title, reason, can_retry: retry.is_some() },
@@ -78,12 +89,12 @@ impl Prompts {
         self.failures.extract_if(.., |(failure, _)| failure.id == id).next()?.1
     }
 
-    pub(crate) fn render(&self, active: Option<ConversationId>, session: &Session) -> PromptsState {
+    pub(crate) fn render(&self, active: Option<ConversationId>) -> PromptsState {
         let question = self.question.as_ref().filter(|question| Some(question.conv) == active);
         PromptsState {
             failures: self.failures.iter().map(|(failure, _)| failure.clone()).collect(),
             question: question.map(|question| question.text.clone()),
-            has_unconfirmed: session.is_offline() && !self.attempts.is_empty(),
+            has_unconfirmed: !self.attempts.is_empty(),
         }
     }
 }

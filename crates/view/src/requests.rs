@@ -128,6 +128,15 @@ pub(crate) enum RequestPurpose {
 }
 
 impl RequestPurpose {
+    /// What the user has written, if only this request has it.
+    pub(crate) fn unsaved_text(&self) -> Option<&str> {
+        match self {
+            Self::Plan(PlanRequest::Schedule(text)) => Some(text),
+            Self::Plan(PlanRequest::Cancel(Some(next))) => Some(&next.text),
+            _ => None,
+        }
+    }
+
     /// Whether it is what the user asked for, and is not repeated once it has failed.
     pub(crate) const fn is_single_attempt(&self) -> bool {
         match self {

@@ -361,7 +361,7 @@ impl Session {
             // An outgoing message is the user's own, even before a server has confirmed the
             // account.
             let is_me = Some(*account) == self.account() || entry.state == DeliveryState::Sending;
-            Author::new(*account, nick, is_me)
+            Author::new(self.account().filter(|_| is_me).unwrap_or(*account), nick, is_me)
         })
     }
 

@@ -181,7 +181,7 @@ fn paste_of_100_kb_is_sent_intact() {
     ann.fill("Message to lobby", &long);
     ann.press("Enter");
     ann.wait_for_text("will be sent as 7 messages");
-    ann.press("Enter");
+    ann.click("Continue");
     ann.send("That was long.");
     ann.wait_for_text("ann That was long.\n");
     let sent = cluster.user("bob").history(ROOM).join(" ");
@@ -246,7 +246,7 @@ fn password_preserves_account_and_lost_browser_can_be_logged_out() {
     phone.click("ann profile and settings");
     phone.click("My account");
     phone.click("Log out");
-    lost.wait_for_text("this device was logged out; log in with the password");
+    lost.wait_for_text("This device was logged out; log in with the password");
 }
 
 #[test]

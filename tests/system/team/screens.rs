@@ -10,7 +10,7 @@ fn texts(page: &Page<'_>, selector: &str) -> String {
     let script = format!(
         "[...document.querySelectorAll({selector:?})].map((element) => {{
            const copy = element.cloneNode(true);
-           copy.querySelectorAll('time, .avatar, .actions, .saved-note').forEach((part) => part.remove());
+           copy.querySelectorAll('time, kbd, .avatar, .actions, .saved-note').forEach((part) => part.remove());
            copy.querySelectorAll('.preview').forEach((part) => part.replaceWith('[photo]'));
            copy.querySelectorAll('*').forEach((part) => part.after(' '));
            return copy.textContent.replaceAll('\\n', ' ').replace(/\\s[AP]M/g, '');

@@ -94,3 +94,4 @@ poll-voter-count =
         [one] { $count } Person
        *[other] { $count } Personen
     }
+scheduled-waiting = Warten, bis ein Server deine geplanten Nachrichten bestätigt…

@@ -94,3 +94,4 @@ poll-voter-count =
         [one] { $count } voter
        *[other] { $count } voters
     }
+scheduled-waiting = Waiting for a server to confirm your scheduled messages…

@@ -94,3 +94,4 @@ poll-voter-count =
         [one] { $count } votante
        *[other] { $count } votantes
     }
+scheduled-waiting = Esperando a que un servidor confirme tus mensajes programados…

@@ -94,3 +94,4 @@ poll-voter-count =
         [one] { $count } votant
        *[other] { $count } votants
     }
+scheduled-waiting = En attente de la confirmation de vos messages programmés par un serveur…

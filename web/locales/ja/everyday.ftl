@@ -78,3 +78,4 @@ forward-private = このメッセージは非公開です。元の会話（{ $na
 quotation-from = { $room } から引用
 quotation-original = 引用されたメッセージ
 poll-voter-count = { $count }人が投票
+scheduled-waiting = サーバーが予約メッセージを確認するのを待っています…

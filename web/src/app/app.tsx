@@ -162,7 +162,8 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const people = usePeople();
   const title = conversation ? people.conversationName(conversation) : "";
   const { name: chatName, is_owner: isOwner } = snapshot.chat;
-  useEffect(() => showMentionCount(mentions, title, chatName), [mentions, title, chatName]);
+  const place = isPage(panel) ? t(panel?.kind === "unread" ? "unread-title" : "shell-saved") : title;
+  useEffect(() => showMentionCount(mentions, place, chatName), [mentions, place, chatName]);
   useEffect(() => {
     if (isNewOwner && isOwner && chatName === null) setOpen({ kind: "chat_name" });
   }, [isNewOwner, isOwner]);
@@ -260,7 +261,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         <ScheduledNote plans={snapshot.plans} conversation={conversation.id} now={snapshot.clock_ms} />
       )}
       {handle === (isCovered ? threadComposer : composer) && (
-        <ExternalMembersNote conversation={conversation} />
+        <ExternalMembersNote conversation={conversation} list={snapshot.conversations} />
       )}
       <Composer
         {...{ handle, id, conversation, session, onMount }}

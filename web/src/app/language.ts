@@ -38,6 +38,10 @@ export async function startLanguage(onChange: (isChosen: boolean) => void): Prom
   );
   await Promise.race([loading, new Promise((resolve) => setTimeout(resolve, START_MS))]);
   listener = onChange;
+  addEventListener("storage", ({ key }) => {
+    // If the download fails, the next start tries again.
+    if (key === "chatty.language") changeLanguage(localSettings.language).catch(() => undefined);
+  });
 }
 
 /** Switches to a language, or with `""` to the browser's. If the download fails, it rejects and changes nothing. */

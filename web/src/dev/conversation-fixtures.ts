@@ -22,7 +22,7 @@ export const MINUTE = 60_000;
 export interface Conversation extends Omit<ActiveConversation, "newer" | "first_unread"> {
   sidebar: Pick<
     ConversationSummary,
-    "unread" | "mentions" | "is_new" | "is_muted" | "is_dormant" | "section"
+    "unread" | "mentions" | "is_new" | "is_muted" | "is_dormant" | "section" | "external_members"
   >;
 }
 
@@ -185,7 +185,7 @@ const CREW: Member[] = [
 /** A conversation's counts and flags in the sidebar. */
 const sidebar = (unread = 0, mentions = 0, is_muted = false): Conversation["sidebar"] => ({
   ...{ unread, mentions, is_muted },
-  ...{ is_new: false, is_dormant: false, section: "" },
+  ...{ is_new: false, is_dormant: false, section: "", external_members: null },
 });
 
 export function conversation(
@@ -207,7 +207,6 @@ export function conversation(
       is_group_conversation: false,
       added_by: null,
       add_offer: [],
-      external_members: null,
     },
     members: isRoom ? { total: 6, online: 4, people: [...CREW] } : { total: 0, online: 0, people: [] },
     rules: [more.is_private ? "invited" : "open", "listed", "all"],

@@ -18,6 +18,8 @@ export interface PageListener {
   woke(): void;
   /** The tab is about to be closed or frozen. */
   ends(): void;
+  /** Another window has the focus. */
+  blurred(): void;
   /** Another tab has changed the stored drafts. */
   drafts_changed(): void;
 }
@@ -125,6 +127,7 @@ export async function browser(): Promise<BrowserEnv> {
         if (document.hidden) watch.hidden();
         else watch.seen();
       });
+      addEventListener("blur", () => watch.blurred());
       if (document.hidden) watch.hidden();
       for (const [where, name] of [
         [window, "online"],

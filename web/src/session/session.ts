@@ -306,6 +306,7 @@ export class Session {
     void fetched.then((pages) => this.#note_new_pages(pages));
     this.#env.watch({
       drafts_changed: () => void this.#merge_drafts(),
+      blurred: () => this.#drive((machine) => machine.save_drafts()),
       seen: () => {
         // A frozen tab may have missed an announcement.
         void this.#merge_drafts();

@@ -116,7 +116,7 @@ export class StandIn {
       unread: 0,
       has_unread_above: false,
       members: { total: 0, online: 0, people: [] },
-      external_members: null,
+
       topic: "",
       draft: "",
       composer_mode: null,

@@ -28,7 +28,29 @@ pub(crate) fn complete(typed: &str) -> String {
         result.push_str(&rest[..length]);
         rest = &rest[length..];
     }
-    result + rest
+    without_empty_item(&(result + rest)).to_owned()
+}
+
+/// Removes the mark with which a line break has continued a list, if nothing follows it.
+fn without_empty_item(text: &str) -> &str {
+    let Some((before, last)) = text.rsplit_once('\n') else { return text };
+    let mark = last.trim();
+    let is_number = mark.strip_suffix('.').is_some_and(|number| {
+        number
+            .parse::<u16>()
+            .is_ok_and(|number| before.contains(&format!("{}. ", number.saturating_sub(1))))
+    });
+    if is_number
+        || (["-", "*", ">"].contains(&mark)
+            && before
+                .lines()
+                .last()
+                .is_some_and(|line| line.trim_start().starts_with(&format!("{mark} "))))
+    {
+        before
+    } else {
+        text
+    }
 }
 
 /// The text between two single tildes, and what follows. Paths and approximate numbers don't match.
@@ -52,6 +74,8 @@ mod tests {
             ("~no~, (~not now~)", "~~no~~, (~~not now~~)"),
             ("```\n~a~\n", "```\n~a~\n```"),
             ("```ls", "```ls```"),
+            ("- a\n- ", "- a"),
+            ("1. a\n2. ", "1. a"),
         ] {
             assert_eq!(complete(typed), sent);
             assert_eq!(complete(sent), sent);

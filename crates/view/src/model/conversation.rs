@@ -73,6 +73,8 @@ pub struct ConversationSummary {
     pub is_dormant: bool,
     /// The name of its section, which may be empty.
     pub section: String,
+    /// One of its external members, and how many it has.
+    pub external_members: Option<(Author, u32)>,
 }
 
 /// The conversation that the user has open.
@@ -159,8 +161,6 @@ pub struct ActiveConversation {
     pub add_offer: Vec<Author>,
     /// The open panel of pins or files.
     pub panel: Option<RoomPanel>,
-    /// One of its external members, and how many it has.
-    pub external_members: Option<(Author, u32)>,
 }
 
 /// What precedes the entries in the viewport.

@@ -11,7 +11,7 @@ pub struct PromptsState {
     pub failures: Vec<FailedAction>,
     /// What the user must confirm before the draft is submitted.
     pub question: Option<String>,
-    /// Whether the connection was lost during an action that a restart would forget.
+    /// Whether a server has yet to confirm an action that a restart would forget.
     pub has_unconfirmed: bool,
 }
 

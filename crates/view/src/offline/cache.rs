@@ -10,6 +10,7 @@ use std::time::Duration;
 use chatty_protocol::client::{ClientEvent, Failure, Ticket};
 use chatty_protocol::features::Tell;
 use chatty_protocol::features::account::favourites::Favourites;
+use chatty_protocol::features::account::push::NotifyAllRooms;
 use chatty_protocol::features::account::settings::Settings;
 use chatty_protocol::features::admin::chat_name::ChatInfo;
 use chatty_protocol::features::admin::external::ExternalStatus;
@@ -48,7 +49,8 @@ const PAGES_MAX: usize = 200;
 /// The delay before changes are stored. Removals are stored at once.
 const SAVE_DELAY: Duration = Duration::from_secs(1);
 /// The updates that are stored with the list.
-const STORED_UPDATES: [u16; 5] = [
+const STORED_UPDATES: [u16; 6] = [
+    NotifyAllRooms::NUMBER,
     Favourites::NUMBER,
     Settings::NUMBER,
     ChatInfo::NUMBER,

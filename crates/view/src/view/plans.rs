@@ -36,6 +36,7 @@ impl View {
             PlanAction::Replace(link, text, at_ms) => {
                 let conv = self.plans.conversation(&link).unwrap_or(NO_CONVERSATION);
                 let replacement = Some((self.prepare_and_warn(conv, &text), at_ms.unwrap_or(0)));
+                self.composer.save_later(&self.session);
                 self.plans.cancel(&link, replacement, &self.conversations, &mut self.session);
             }
             PlanAction::Cancel(link) => {
@@ -86,6 +87,9 @@ impl View {
         request: PlanRequest,
         failure: Option<&Failure>,
     ) {
+        if request != PlanRequest::List {
+            self.composer.save_later(&self.session);
+        }
         self.plans.on_response(&request, failure, &mut self.session);
         match (request, failure) {
             (PlanRequest::Cancel(Some(next)), None) => {
@@ -115,6 +119,7 @@ impl View {
                     "Not scheduled: {failure}. It is saved as a draft.",
                     failure
                 );
+                let text = if self.prompts.is_wanted { translate(failure) } else { text };
                 self.show_note(conv, EntryKind::Error, text);
             }
             (PlanRequest::Cancel(None), Some(failure)) => {

@@ -59,7 +59,7 @@ impl View {
             upload_checks: self.files.uploads.checks().to_vec(),
             activity: self.render_activity(),
             rooms: self.rooms.render(),
-            prompts: self.prompts.render(self.conversations.active_id(), &self.session),
+            prompts: self.prompts.render(self.conversations.active_id()),
             unread: if viewport.count == 0 { Vec::new() } else { self.render_unread() },
             requires_invitation: self.rooms.requires_invitation,
         }
@@ -159,6 +159,7 @@ impl View {
                     &self.session,
                 ),
                 section: self.rooms.section(*conv),
+                external_members: self.rooms.external_members(*conv),
                 is_imported,
                 is_dormant: dormant.contains(conv) && !is_used,
             }
@@ -253,7 +254,7 @@ impl View {
             can_archive: is_moderator,
             can_pin: is_moderator && !is_archived,
             added_by: self.rooms.added_by(conv),
-            external_members: self.rooms.external_members(conv),
+
             add_offer: self.rooms.offer.users_in(conv, &self.conversations),
             panel: self.render_panel(conv, c, &matcher),
         })

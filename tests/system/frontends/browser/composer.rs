@@ -34,7 +34,7 @@ fn composer_masks_passwords_and_confirms_long_paste() {
     ann.wait_for_text("will be sent as 5 messages");
     let bob = cluster.user("bob");
     assert_eq!(bob.history(ROOM), ["Good evening."]);
-    ann.press("Enter");
+    ann.click("Continue");
     eventually("the paste arrives", LONG, || match bob.history(ROOM).len() {
         6 => Ok(()),
         count => Err(format!("{count} messages")),

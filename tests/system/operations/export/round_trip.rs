@@ -70,6 +70,7 @@ fn furnish(cluster: &TestCluster) -> [User<'_>; 3] {
         bob.upload(ROOM, &File::new("voice.webm", *b"\x1a\x45\xdf\xa3webm").claiming("audio/webm"));
     ann.request(&React::new(voice, ":ahoy:".into(), true));
     ann.ok(&["send", "attic", "dust"]);
+    ann.ok(&["room", "attic", "--section", "Old things"]);
     ann.request(&SetArchived::new(RoomId::public("attic"), true));
     let group = ann.ok(&["group", "bob", "cid"]).remove(0);
     ann.ok(&["send", text(&group["room"]), "the three of us"]);
@@ -93,6 +94,7 @@ fn profiles_emoji_and_the_state_of_rooms_survive_an_export() {
         r#""emoji":":ahoy:""#,
         r#""default":true"#,
         r#""archived":true"#,
+        r#""section":"Old things""#,
         r#""pinned":true"#,
         r#""thread_only":true"#,
         r#""urgent_for":["bob"]"#,

@@ -1,10 +1,12 @@
 // The lines above and below a composer's text: what the draft edits or replies to, whether it is urgent, and who is typing.
 
 import { t, tx } from "../../i18n";
-import type { ActiveConversation, Author } from "../../types";
+import type { Author, ConversationSummary } from "../../types";
 import { AuthorName } from "../components/author-name";
 import { Icon, IconButton } from "../components/icon";
+import type { ConversationRef } from "../people/names";
 import { type PersonRef, usePeople } from "../people/use-people";
+import { deepEqual } from "../util/deep-equal";
 
 export function EditBar({ onCancel }: { onCancel: () => void }) {
   return (
@@ -89,9 +91,16 @@ export function TypingIndicator({ names }: { names: string[] }) {
 }
 
 /** Tells full members that people from outside read what they write. */
-export function ExternalMembersNote({ conversation }: { conversation: ActiveConversation }) {
+export function ExternalMembersNote({
+  conversation,
+  list,
+}: {
+  conversation: ConversationRef;
+  list: ConversationSummary[];
+}) {
   const people = usePeople();
-  const { id, name, group, external_members: members } = conversation;
+  const { id, name, group } = conversation;
+  const members = list.find((entry) => deepEqual(entry.id, id))?.external_members;
   const peer = "person" in id ? people.profile({ account: id.person, nick: name }) : null;
   const [first, count] = members ?? [peer?.is_external ? peer : null, 1];
   if (!first || people.me()?.is_external) return null;

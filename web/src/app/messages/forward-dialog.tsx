@@ -8,6 +8,7 @@ import type { ActiveConversation, ConversationSummary, TimelineEntry } from "../
 import { conversationKey } from "../chat-session";
 import { AuthorName } from "../components/author-name";
 import { Dialog } from "../components/dialog";
+import { ExternalMembersNote } from "../composer/composer-bars";
 import { ResultRow } from "../dialogs/quick-switcher";
 import { search } from "../dialogs/quick-switcher-search";
 import { useNavigation } from "../navigation";
@@ -144,6 +145,7 @@ export function ForwardDialog({ entry, conversation, conversations, onClose }: P
         {choices.length === 0 && directory.status !== "pending" && (
           <p role="status">{t("forward-no-match")}</p>
         )}
+        {to && <ExternalMembersNote conversation={to} list={conversations} />}
         {warning ? (
           <p class="warning" role="alert">
             {warning}

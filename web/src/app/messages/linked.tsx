@@ -91,7 +91,7 @@ export function LinkedMessage({ entry, quotation, now, tabIndex, act }: Quotatio
     return (
       <blockquote class="quotation unavailable">
         <small>
-          <Icon name="lock" />
+          <Icon name={isConnected ? "lock" : "forward"} />
           {url === null ? (
             placeholder
           ) : (

@@ -87,7 +87,14 @@ function RemindButton({ link, at, now }: { link: string; at: number | undefined;
         <Icon name="clock" />
         <span class="when">{at ? formatWhen(at, now) : t("reminder-set")}</span>
       </button>
-      {beside && <ReminderMenu {...{ link, beside }} isSet={Boolean(at)} onClose={() => setBeside(null)} />}
+      {beside && (
+        <ReminderMenu
+          {...{ link, beside }}
+          isSet={Boolean(at)}
+          current={at}
+          onClose={() => setBeside(null)}
+        />
+      )}
     </>
   );
 }

@@ -89,8 +89,9 @@ export function SavedPage({ tab, saved, plans, now, onClose }: Props): JSX.Eleme
           {shown === first ? (
             <ListStatus panel={saved} />
           ) : (
-            shown.rows.length === 0 &&
-            (isConnected || tab === "drafts") && <p class="panel-note">{shown.empty}</p>
+            shown.rows.length === 0 && (
+              <p class="panel-note">{isConnected || tab === "drafts" ? shown.empty : t("view-offline")}</p>
+            )
           )}
         </div>
         <ol onKeyDown={moveItemFocus}>{shown.rows}</ol>

@@ -38,6 +38,9 @@ export function ScheduledNote({ plans, conversation, now }: Props & { conversati
           </span>
         </small>
       )}
+      {plans.status === "pending" && (
+        <small class="scheduled-note plan-pending">{t("scheduled-waiting")}</small>
+      )}
       {warning && <small class="scheduled-note warning">{warning}</small>}
     </div>
   );
@@ -95,7 +98,13 @@ export function EditScheduledDialog({
         </button>
       </div>
       {menu && (
-        <TimeMenu title={t("later-send")} beside={menu} onPick={setAt} onClose={() => setMenu(null)} />
+        <TimeMenu
+          title={t("later-send")}
+          beside={menu}
+          current={at}
+          onPick={setAt}
+          onClose={() => setMenu(null)}
+        />
       )}
     </Dialog>
   );

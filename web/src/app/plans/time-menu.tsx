@@ -18,6 +18,8 @@ interface Props {
   beside: DOMRect;
   /** Why no time can be chosen yet. */
   problem?: string | undefined;
+  /** The time that is being changed. */
+  current?: number | undefined;
   onPick: (ms: number) => void;
   /** Given if there is a reminder to remove. */
   onRemove?: (() => void) | undefined;
@@ -30,7 +32,7 @@ const WIDTH_PX = 300;
 /** Its buttons are at the end of a row, so the menu's right edge is aligned with theirs. */
 const endingAt = ({ right, y, height }: DOMRect) => new DOMRect(right - WIDTH_PX, y, WIDTH_PX, height);
 
-export function TimeMenu({ title, beside, problem, onPick, onRemove, onClose }: Props): JSX.Element {
+export function TimeMenu({ title, beside, problem, current, onPick, onRemove, onClose }: Props): JSX.Element {
   const { session } = useFiles();
   // The servers' clock decides what is due, and the menu may stay open for long.
   const now = () => session.show({ count: 0, last: null }).clock_ms || Date.now();
@@ -50,7 +52,11 @@ export function TimeMenu({ title, beside, problem, onPick, onRemove, onClose }: 
       {problem ? (
         <p>{problem}</p>
       ) : isPicking ? (
-        <TimeForm action={title} {...{ now, pick }} />
+        <TimeForm
+          action={title}
+          {...{ now, pick }}
+          start={current && current > openedAt ? current : morningAfter(openedAt, 1)}
+        />
       ) : (
         <div class="menu" onKeyDown={moveButtonFocus}>
           {TIME_CHOICES.map(([label, timeAfter]) => (
@@ -72,8 +78,18 @@ export function TimeMenu({ title, beside, problem, onPick, onRemove, onClose }: 
 
 const focus = (field: HTMLElement | null) => field?.focus();
 
-function TimeForm({ action, now, pick }: { action: string; now: () => number; pick: (ms: number) => void }) {
-  const [value, setValue] = useState(() => fieldValueOf(morningAfter(now(), 1)));
+function TimeForm({
+  action,
+  start,
+  now,
+  pick,
+}: {
+  action: string;
+  start: number;
+  now: () => number;
+  pick: (ms: number) => void;
+}) {
+  const [value, setValue] = useState(() => fieldValueOf(start));
   const [problem, setProblem] = useState("");
   const submit = (event: Event) => {
     event.preventDefault();
@@ -112,7 +128,7 @@ export function ReminderMenu({
   link,
   isSet,
   ...menu
-}: Pick<Props, "beside" | "onClose"> & { link: string; isSet: boolean }): JSX.Element {
+}: Pick<Props, "beside" | "current" | "onClose"> & { link: string; isSet: boolean }): JSX.Element {
   const { act } = useNavigation();
   const remind = (ms: number | null) => act({ plans: { remind: [link, ms] } });
   return (

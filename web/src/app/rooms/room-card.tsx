@@ -5,6 +5,7 @@ import { t } from "../../i18n";
 import type { Action, ActiveConversation, Snapshot } from "../../types";
 import { Switch, closeAndSend } from "../components/card";
 import { ConfirmButton } from "../components/confirm";
+import { store } from "../people/store";
 import { linkTo } from "../util/links";
 import { Dialog } from "../components/dialog";
 import { useNavigation } from "../navigation";
@@ -112,7 +113,13 @@ export function DialogButton({ kind, label }: { kind: DialogName; label: string 
 function CopyLink({ room }: { room: string }) {
   const [isCopied, setCopied] = useState(false);
   return (
-    <button onClick={() => void navigator.clipboard.writeText(linkTo(room)).then(() => setCopied(true))}>
+    <button
+      onClick={() =>
+        void navigator.clipboard
+          .writeText(linkTo(room, store.session?.liveOrigin()))
+          .then(() => setCopied(true))
+      }
+    >
       {isCopied ? t("shell-link-copied") : t("shell-copy-link")}
     </button>
   );

@@ -13,7 +13,7 @@ const isFilter = (word: string, filter: Filter) => word.toLowerCase().startsWith
 /** A filter's value, or an empty string. */
 export function filterOf(query: string, filter: Filter): string {
   const word = wordsOf(query).findLast((word) => isFilter(word, filter));
-  return word?.slice(filter.length + 1) ?? "";
+  return word?.slice(filter.length + 1).replaceAll('"', "") ?? "";
 }
 
 /** Sets a filter. An empty value removes it. */
@@ -21,7 +21,8 @@ export function withFilter(query: string, filter: Filter, value: string): string
   const others = wordsOf(query).filter((word) => !isFilter(word, filter));
   // An open quotation mark would swallow the filter.
   const closed = others.map((word) => (word.split('"').length % 2 ? word : `${word}"`));
-  const name = value.replace(/[\s"]/g, "");
+  const bare = value.replaceAll('"', "").trimStart();
+  const name = /\s/.test(bare) ? `"${bare}"` : bare;
   return [...closed, ...(name ? [`${filter}:${name}`] : [])].join(" ");
 }
 

@@ -46,6 +46,8 @@ const hitsIn = async (page: Page, name: string, word: string, id = room(name)) =
 test("filters are read and replaced outside phrases only", () => {
   const query = 'winch "a from:x" from:ann';
   expect([filterOf(query, "from"), filterOf(query, "in")]).toEqual(["ann", ""]);
+  expect(withFilter("", "from", "Dan Ito")).toBe('from:"Dan Ito"');
+  expect(filterOf('from:"Dan "', "from")).toBe("Dan ");
   expect(withFilter(query, "from", "")).toBe('winch "a from:x"');
   expect(withFilter('"port winch', "in", "@cook")).toBe('"port winch" in:@cook');
 });

@@ -65,6 +65,7 @@ test("the quick switcher ranks matches like the terminal client", () => {
         is_archived: false,
         is_dormant: false,
         section: "",
+        external_members: null,
         can_add_people: false,
         group: null,
       },

@@ -32,7 +32,7 @@ export const isInvitation = (link: Link | null): link is { join: string } | { ow
   link !== null && ("join" in link || "own" in link);
 
 /** The link to a public room. */
-export const linkTo = (room: string) => `${location.origin}/#${encodeURIComponent(room)}`;
+export const linkTo = (room: string, origin = location.origin) => `${origin}/#${encodeURIComponent(room)}`;
 
 /** The link to a user. It survives nickname changes. */
 export const linkToPerson = (account: string) => `${location.origin}/#person/${account}`;

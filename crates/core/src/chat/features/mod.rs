@@ -200,6 +200,9 @@ pub(crate) fn conversation_updates(chat: &Chat, room: RoomId, account: AccountId
         room::group::group_members(&chat.rooms, room, account).map(|it| it.to_fact()),
         room::imported_direct::imported_direct(&chat.rooms, room, account).map(|it| it.to_fact()),
         room::add::added_by(&chat.rooms, room, account).map(|it| it.to_fact()),
+        admin::external::members(&chat.rooms, room)
+            .filter(|members| members.count > 0)
+            .map(|members| members.to_fact()),
     ];
     room::flags::member_updates(&chat.rooms, room).chain(updates.into_iter().flatten()).collect()
 }

@@ -197,6 +197,7 @@ commands! {
     row(ALSO, "/clear", "clear the screen, keep history", "/clear", &[("c", "clear")]),
     row(ALSO, "/say TEXT", "send TEXT exactly as typed", "/say #tea", &[]),
     row(ALSO, "/shrug [TEXT]", r"append ¯\_(ツ)_/¯ to a message", "/shrug who knows", &[]),
+    /// `/status TEXT` sets your own status instead, and `/status clear` removes it.
     row("More", "/status, /quit", "show server status; exit chatty", "/quit", &[("exit", "quit"), ("bye", "quit")]),
     /// F1 also shows help. `/help keys` lists the keys.
     row("More", "/help [COMMAND]", "list commands, or explain one", "/help join", &[("h", "help"), ("?", "help")]),

@@ -313,6 +313,20 @@ fn refused_edit_keeps_the_scheduled_message() {
 }
 
 #[test]
+fn text_is_a_draft_again_after_a_reload_unless_it_was_scheduled() {
+    for has_arrived in [false, true] {
+        let mut team = scene();
+        let later = Action::Plans(PlanAction::SendLater(team.snapshot(ANN).clock_ms + DAY_MS));
+        team.users[ANN].view.handle(team.servers.now.time, Input::Action(later));
+        if has_arrived {
+            team.pass(1500);
+        }
+        let again = team.restart(ANN);
+        assert_eq!(team.active(again).draft, if has_arrived { "" } else { "draft" });
+    }
+}
+
+#[test]
 fn only_an_answer_confirms_a_question() {
     let mut team = Team::on_the_web();
     for text in ["own", "/delete-message", "/delete-message"] {
