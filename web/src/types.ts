@@ -256,8 +256,6 @@ added_by: Author | null,
 add_offer: Array<Author>,
 /** The open panel of pins or files. */
 panel: RoomPanel | null,
-/** One of its external members, and how many it has. */
-external_members: [Author, number] | null,
 };
 
 export type ActivityFilter = "all" | "unread" | "mentions" | "threads" | "saved";
@@ -601,6 +599,8 @@ can_add_people: boolean,
 is_dormant: boolean,
 /** The name of its section, which may be empty. */
 section: string,
+/** One of its external members, and how many it has. */
+external_members: [Author, number] | null,
 };
 
 export type CredentialList = {
@@ -1149,7 +1149,7 @@ export type PromptsState = {
 failures: Array<FailedAction>,
 /** What the user must confirm before the draft is submitted. */
 question: string | null,
-/** Whether the connection was lost during an action that a restart would forget. */
+/** Whether a server has yet to confirm an action that a restart would forget. */
 has_unconfirmed: boolean,
 };
 
