@@ -6,6 +6,8 @@
  * PID is the server of the link. If CHATTY_SCREENSHOTS names a folder, each checked screen is saved there in both themes.
  */
 
+/* global document, navigator */
+
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 

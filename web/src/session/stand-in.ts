@@ -63,8 +63,10 @@ export class StandIn {
   }
 
   act(action: Action): void {
-    if (action === "submit" || (typeof action === "object" && "set_draft" in action))
-      return this.#write(action);
+    if (action === "submit" || (typeof action === "object" && "set_draft" in action)) {
+      this.#write(action);
+      return;
+    }
     this.actions.push(action);
     if (typeof action === "object" && "open" in action) this.#active = this.#opened(action.open);
     else if (leads_elsewhere(action)) this.#active = null;

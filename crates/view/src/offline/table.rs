@@ -125,7 +125,9 @@ table! {
         DisabledInForm => Set, Remove;
     }
     CallAction {
-        Waits => Join, Test, Update, Leave, Decline, Open;
+        // Starting a call posts a message.
+        Queued => Join;
+        Waits => Test, Update, Leave, Decline, Open;
     }
     PromptAction {
         Local => Confirm, Cancel, Retry, Dismiss;
