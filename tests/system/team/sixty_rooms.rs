@@ -35,10 +35,7 @@ fn catching_up_in_english_on_a_laptop() {
     catch_up("1360", "en-US");
 }
 
-mod long {
-    #[test]
-    #[ignore = "long"]
-    fn catching_up_in_german_on_a_phone() {
-        super::catch_up("390", "de");
-    }
+#[test]
+fn catching_up_in_german_on_a_phone() {
+    catch_up("390", "de");
 }

@@ -3,7 +3,7 @@
 use super::{ANN, BOB, Team, deck, texts};
 use crate::{Action, AttentionAction, PlanAction, ReportAction, ReportRecipients, RoomAction};
 
-/// What Bob and then Ann type, and whether Ann's last message has a badge and notifies him.
+/// What Bob and then Ann type, and whether Ann's last message has a badge and notifies Bob.
 const CASES: &[(&[&str], &[&str], bool)] = &[
     (&[], &["news"], false),
     (&[], &["@bob news"], true),
