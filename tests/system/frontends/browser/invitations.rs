@@ -52,7 +52,7 @@ fn owner_names_chat_invites_to_private_room_and_revokes_link() {
 }
 
 #[test]
-fn link_keeps_address_after_failover_and_applies_after_login() {
+fn link_names_a_live_server_after_failover_and_applies_after_login() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(3);
     let eve = cluster.user("eve");
@@ -64,12 +64,12 @@ fn link_keeps_address_after_failover_and_applies_after_login() {
     cluster.ok(&["stop", "s1"]);
     ann.click("Invite people");
     let link = creates_link(&ann);
-    assert!(link.starts_with(&format!("{}/#join/", cluster.web_address("s1"))), "{link}");
+    let (address, secret) = link.split_once("/#join/").expect("an invitation");
+    assert!(["s2", "s3"].iter().any(|server| cluster.web_address(server) == address), "{link}");
 
     cluster.ok(&["start", "s1"]);
     cluster.wait_converged();
-    let page =
-        browser.open("eve", &link.replace(&cluster.web_address("s1"), &cluster.web_address("s3")));
+    let page = browser.open("eve", &format!("{}/#join/{secret}", cluster.web_address("s1")));
     page.click("I already have an account");
     page.fill("Nickname", "eve");
     page.fill("Password", PASSWORD);

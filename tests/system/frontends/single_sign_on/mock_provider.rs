@@ -81,10 +81,10 @@ fn invalid_logins_are_refused_with_their_reason() {
         (json!({"token": {"nonce": null}}), "missing nonce"),
         (json!({"token": {"exp": 1_000_000}}), "expired"),
         (json!({"userinfo": {"sub": "2"}}), "Invalid subject"),
-        (json!({"failing": "userinfo"}), "502"),
     ] {
         assert_refused(&sso.log_in(quirks), "sso-invalid-token", reason);
     }
+    assert_refused(&sso.log_in(json!({"failing": "userinfo"})), "sso-unavailable", "502");
     assert_refused(
         &sso.log_in(json!({"silent": true})),
         "sso-interaction-required",
