@@ -7,8 +7,8 @@
 //! with a majority. Older messages are hidden from then on. They are erased once the cutoff is on a
 //! majority of disks; any earlier, its disk could be lost, leaving a message erased here but shown
 //! elsewhere. Superseded register writes are compacted at the same interval (`store/compaction.rs`),
-//! and as soon as a deletion is replicated. A deleted room's topic and key, and an expired status, are
-//! replaced by empty ones, so that they are compacted too.
+//! and as soon as a deletion is replicated. A deleted room's topic, key and section, and an expired
+//! status, are replaced by empty ones, so that they are compacted too.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -151,8 +151,7 @@ impl Chat {
                 self.set_cutoff(node, now, AUDIT_ROOM, cutoff_ms, 0);
             }
             self.free_names(node, now);
-            clear_deleted_topics(self, node, now);
-            clear_deleted_keys(self, node, now);
+            clear_deleted_rooms(self, node, now);
             clear_expired_statuses(self, node, now);
             reports::close_expired(self, node, now);
             if !std::mem::replace(&mut self.retention.compacting, true) {
@@ -166,7 +165,7 @@ impl Chat {
         self.retention.replication_check_at.get_or_insert(now.time + REPLICATION_CHECK);
     }
 
-    /// Makes the periodic check due if a deleted room still has a topic or a key.
+    /// Makes the periodic check due if a deleted room still has a topic, a key or a section.
     pub(crate) fn clear_soon(&mut self, now: Now, room: RoomId) {
         if needs_clearing(&self.rooms, room) {
             self.retention.check_now(now);
@@ -375,11 +374,16 @@ pub(crate) fn pending_cutoffs(chat: &Chat) -> impl Iterator<Item = (Log, u64)> {
 }
 
 fn needs_clearing(rooms: &Rooms, room: RoomId) -> bool {
-    rooms.is_deleted(room) && (has_topic(rooms, room) || modes::key(rooms, room).is_some())
+    rooms.is_deleted(room)
+        && (has_topic(rooms, room) || modes::key(rooms, room).is_some() || has_section(rooms, room))
 }
 
 fn has_topic(rooms: &Rooms, room: RoomId) -> bool {
     !(rooms.topic(room).is_empty() && rooms.imported_topic(room).is_empty())
+}
+
+fn has_section(rooms: &Rooms, room: RoomId) -> bool {
+    rooms.get(registers::section(room)).is_some_and(|name| !name.is_empty())
 }
 
 /// Replaces expired statuses by empty ones. Not while a server is unreachable, where a newer status would lose.
@@ -404,41 +408,38 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
     }
 }
 
-/// Replaces the topics of deleted rooms by empty ones, as events with no author.
-fn clear_deleted_topics(chat: &mut Chat, node: &mut Node, now: Now) {
+/// Replaces the topics, keys and sections of deleted rooms by empty ones, as events with no author.
+fn clear_deleted_rooms(chat: &mut Chat, node: &mut Node, now: Now) {
     // Deleting a room sets its cutoff.
     let rooms: Vec<RoomId> = (chat.rooms.cutoffs().map(|(room, ..)| room))
-        .filter(|room| chat.rooms.is_deleted(*room) && has_topic(&chat.rooms, *room))
+        .filter(|room| needs_clearing(&chat.rooms, *room))
         .filter(|room| chat.is_cutoff_setter(node, now, *room))
         .collect();
-    let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
+    let nobody = AccountId::new(0);
+    let by = Author::without_session(nobody);
     for room in rooms {
+        let had_topic = has_topic(&chat.rooms, room);
+        let mut changes = Vec::new();
         if !chat.rooms.imported_topic(room).is_empty() {
-            let by = Author::without_session(AccountId::new(0));
-            match chat.write_change(node, now, by, registers::imported_topic(room), &"") {
+            changes.push(chat.write_change(node, now, by, registers::imported_topic(room), &""));
+        }
+        if modes::key(&chat.rooms, room).is_some() {
+            changes.push(chat.write_change(node, now, by, registers::room_key(room), &None));
+        }
+        if has_section(&chat.rooms, room) {
+            changes.push(chat.write_change(node, now, by, registers::section(room), &""));
+        }
+        let mut writes =
+            Vec::from_iter(changes.into_iter().map(|change| change.map_err(|(_, reason)| reason)));
+        if had_topic && let Some(old) = chat.rooms.written_by(&RegisterKey::Topic(room)) {
+            let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
+            writes.push(node.append(now, old.hlc, (room, nobody, Mid::new(0)), &empty));
+        }
+        for write in writes {
+            match write {
                 Ok(key) => chat.erase_when_replicated(now, key.event()),
-                Err((_, reason)) => node.log(Severity::Error, reason.into()),
+                Err(reason) => node.log(Severity::Error, reason.into()),
             }
-        }
-        let Some(old) = chat.rooms.written_by(&RegisterKey::Topic(room)) else { continue };
-        match node.append(now, old.hlc, (room, AccountId::new(0), Mid::new(0)), &empty) {
-            Ok(key) => chat.erase_when_replicated(now, key.event()),
-            Err(reason) => node.log(Severity::Error, reason.into()),
-        }
-    }
-}
-
-/// Removes the keys of deleted rooms, as events with no author.
-fn clear_deleted_keys(chat: &mut Chat, node: &mut Node, now: Now) {
-    let rooms: Vec<RoomId> = (chat.rooms.cutoffs().map(|(room, ..)| room))
-        .filter(|room| chat.rooms.is_deleted(*room) && modes::key(&chat.rooms, *room).is_some())
-        .filter(|room| chat.is_cutoff_setter(node, now, *room))
-        .collect();
-    let by = Author::without_session(AccountId::new(0));
-    for room in rooms {
-        match chat.write_change(node, now, by, registers::room_key(room), &None) {
-            Ok(key) => chat.erase_when_replicated(now, key.event()),
-            Err((_, reason)) => node.log(Severity::Error, reason.into()),
         }
     }
 }

@@ -26,6 +26,15 @@ pub const fn is_layout_control(c: char) -> bool {
         | '\u{2066}'..='\u{2069}' | '\u{feff}')
 }
 
+/// A label on one line, with single spaces between its words. `None` if it has control characters, or only invisible
+/// ones. Joiners and variation selectors are allowed, because emoji and some scripts need them.
+pub fn visible_label(typed: &str) -> Option<String> {
+    let label = Vec::from_iter(typed.split_whitespace()).join(" ");
+    let has_control = label.chars().any(|c| c.is_control() || is_layout_control(c));
+    let is_blank = !label.is_empty() && label.chars().all(is_invisible);
+    (!has_control && !is_blank).then_some(label)
+}
+
 #[cfg(test)]
 mod tests {
     use crate::wire::session::{check_nick, check_room, check_text};

@@ -234,9 +234,15 @@ fn rules_object(
     }
 }
 
+/// The rules in the words of the options. The JSON keeps its older values.
 fn describe(rules: &DoneObject<'_>) -> String {
-    let writers = rules.writers.map(|who| format!("writable by {who}"));
-    let parts = [rules.door, rules.listing, writers.as_deref()];
+    let visibility = rules.door.map(|door| if door == "open" { "public" } else { "private" });
+    let writers = rules.writers.map(|who| match who {
+        "ops" => "writable by moderators".to_owned(),
+        "registered" => "writable by registered users".to_owned(),
+        who => format!("writable by {who}"),
+    });
+    let parts = [visibility, rules.listing, writers.as_deref()];
     Vec::from_iter(parts.into_iter().flatten()).join(", ")
 }
 

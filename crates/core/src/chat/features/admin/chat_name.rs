@@ -14,7 +14,7 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::AccountId;
-use crate::types::strings::invisible::{is_invisible, is_layout_control};
+use crate::types::strings::invisible::visible_label;
 use crate::types::translatable::Text;
 use crate::wire::session::{Item, Why};
 
@@ -35,20 +35,17 @@ pub(crate) fn name(rooms: &Rooms) -> Option<String> {
 
 /// The name as it is stored: on one line, with single spaces between its words.
 fn normalize(name: &str) -> Result<String, Text> {
-    let name = name.split_whitespace().collect::<Vec<_>>().join(" ");
+    let Some(name) = visible_label(name) else {
+        return Err(text!(
+            "chat-name-invisible",
+            "The chat's name can't contain control or invisible characters."
+        ));
+    };
     if name.chars().count() > CHAT_NAME_CHARS_MAX {
         return Err(text!(
             "chat-name-too-long",
             "The chat's name can have at most {max} characters.",
             max = CHAT_NAME_CHARS_MAX
-        ));
-    }
-    // Joiners and variation selectors are allowed: emoji and some scripts need them.
-    let has_control = name.chars().any(|c| c.is_control() || is_layout_control(c));
-    if has_control || !name.is_empty() && name.chars().all(is_invisible) {
-        return Err(text!(
-            "chat-name-invisible",
-            "The chat's name can't contain control or invisible characters."
         ));
     }
     Ok(name)

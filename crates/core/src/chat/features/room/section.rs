@@ -9,15 +9,12 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::types::audit::AuditAction;
-use crate::types::strings::invisible::{is_invisible, is_layout_control};
+use crate::types::strings::invisible::visible_label;
 use crate::wire::session::Why;
 
 /// The name as it is stored, with single spaces between its words, if it is valid.
 pub(crate) fn normalize(typed: &str) -> Option<String> {
-    let name = Vec::from_iter(typed.split_whitespace()).join(" ");
-    let has_control = name.chars().any(|c| c.is_control() || is_layout_control(c));
-    let is_visible = name.is_empty() || !name.chars().all(is_invisible);
-    (is_visible && !has_control && name.chars().count() <= SECTION_CHARS_MAX).then_some(name)
+    visible_label(typed).filter(|name| name.chars().count() <= SECTION_CHARS_MAX)
 }
 
 impl FeatureHandler for SetSection {

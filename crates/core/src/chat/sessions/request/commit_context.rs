@@ -219,7 +219,7 @@ impl<What> CommitContext<'_, What> {
         }
     }
 
-    /// Has the topic and the key of the event's room erased, if that is deleted.
+    /// Has the topic, the key and the section of the event's room erased, if that is deleted.
     pub(crate) fn erase_if_room_is_deleted(&mut self) {
         if self.rooms().is_deleted(self.event.room) {
             self.erase_superseded();

@@ -15,6 +15,7 @@ use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::group::CreateGroup;
 use crate::chat::features::room::naming::{DeleteRoom, RenameRoom};
 use crate::chat::features::room::policy::{Door, RoomRules, SetRoom};
+use crate::chat::features::room::section::SetSection;
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
 use crate::chat::features::timeline::conversations::{ConversationsUpdate, FollowAccount};
 use crate::chat::features::timeline::search::{Search, SearchResults};
@@ -180,10 +181,13 @@ fn second_import_writes_nothing_and_undoes_nothing() {
     };
     assert_eq!(cluster.request(&olga, kick), "done");
     cluster.succeeds(&olga, &RenameRoom { room: id(&tea), name: "coffee".into() });
+    cluster.succeeds(&olga, &SetSection::new(id(&gone), "Layoffs".into()));
+    assert!(cluster.is_stored("Layoffs"));
     cluster.succeeds(&olga, &DeleteRoom { room: id(&gone) });
     // One hourly pass replaces a deleted room's topic, and the next erases it on the other servers.
     (0..7300).for_each(|_| cluster.servers.advance(Duration::from_secs(1)));
     assert!(!cluster.is_stored("forget me"));
+    assert!(!cluster.is_stored("Layoffs"));
 
     let before = cluster.events();
     let outcomes = cluster.import(2, &[&tea, &gone]);
