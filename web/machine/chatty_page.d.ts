@@ -12,6 +12,7 @@ export type Step =
 | ["cache_retain", string[]]
 | ["keep_token", Uint8Array<ArrayBuffer>]
 | ["changed"]
+| ["composer_changed"]
 | ["pick_file"]
 | ["call", string]
 | ["ended", "goodbye" | "refused" | "stranger" | "locked" | "unrecorded" | "deleted" | "name_taken" | "expired" | "factor_required", string];

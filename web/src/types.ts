@@ -727,6 +727,8 @@ title: string,
 reason: string,
 /** Whether to offer [`PromptAction::Retry`]. */
 can_retry: boolean,
+/** The conversation that has the refused message. Opening it removes this failure. */
+conversation: ConversationId | null,
 };
 
 export type FileMessage = {
@@ -1574,6 +1576,8 @@ prompts: PromptsState,
 unread: Array<[ConversationId, Array<TimelineEntry>]>,
 /** Whether the chat's settings admit nobody without an invitation. */
 requires_invitation: boolean,
+/** Whether the chat's settings allow no new files, so that none should be offered. */
+are_files_off: boolean,
 };
 
 export type TextSpan = { "text": string }

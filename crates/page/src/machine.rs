@@ -89,6 +89,9 @@ pub enum HostCommand {
     KeepToken(Vec<u8>),
     /// Something on the screen has changed.
     Changed,
+    /// A composer's conversation or text has changed. Draw it before the next keystroke, which would otherwise carry the old
+    /// text over.
+    ComposerChanged,
     /// Open the file picker, because the user submitted `/upload`.
     PickFile,
     /// A mention in a conversation that is not visible, as a [`chatty_view::Notification`] in JSON.
@@ -146,6 +149,8 @@ pub struct Machine {
     visibility: Visibility,
     /// The version that [`Self::changed_people`] last returned.
     people_version: Option<u64>,
+    /// The composers as the web app knows them.
+    composers: view::Composers<'static>,
     todo: VecDeque<HostCommand>,
 }
 
@@ -195,6 +200,7 @@ impl Machine {
             ping_behind: None,
             visibility: Visibility::Visible,
             people_version: None,
+            composers: view::Composers::default(),
             todo: VecDeque::new(),
         };
         if left.is_some_and(|left| left.len() > 1) {
@@ -209,6 +215,10 @@ impl Machine {
     /// The JSON is not a valid action.
     pub fn act(&mut self, now_ms: f64, json: &str) -> Result<(), String> {
         let mut action: Action = read(json).map_err(|error| error.to_string())?;
+        let is_typing = match &action {
+            Action::InThread(action) => matches!(**action, Action::SetDraft(_)),
+            action => matches!(action, Action::SetDraft(_)),
+        };
         if matches!(action, Action::Submit | Action::SubmitConfirmed)
             && let Some(caption) = self.upload_command()
         {
@@ -218,6 +228,9 @@ impl Machine {
         let now = self.at(now_ms);
         self.busy_until = now + ACTIVE_AFTER_INPUT;
         self.view.handle(now, view::Input::Action(action));
+        if is_typing {
+            self.composers = self.view.composers().into_owned();
+        }
         Ok(())
     }
 
@@ -416,6 +429,10 @@ impl Machine {
         }
         if self.now.since(self.token_at) >= TOKEN_SAVE_PERIOD {
             self.save_token();
+        }
+        if self.todo.is_empty() && self.view.composers() != self.composers {
+            self.composers = self.view.composers().into_owned();
+            return Some(HostCommand::ComposerChanged);
         }
         self.todo.pop_front().or_else(|| self.view.poll_cache_write().map(HostCommand::Cache))
     }

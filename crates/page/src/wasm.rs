@@ -28,6 +28,7 @@ export type Step =
     | ["cache_retain", string[]]
     | ["keep_token", Uint8Array<ArrayBuffer>]
     | ["changed"]
+    | ["composer_changed"]
     | ["pick_file"]
     | ["call", string]
     | ["ended", "goodbye" | "refused" | "stranger" | "locked" | "unrecorded" | "deleted" | "name_taken" | "expired" | "factor_required", string];
@@ -245,6 +246,7 @@ impl Machine {
             HostCommand::Cache(_) => return self.poll(),
             HostCommand::KeepToken(token) => ("keep_token", vec![bytes(token)]),
             HostCommand::Changed => ("changed", vec![]),
+            HostCommand::ComposerChanged => ("composer_changed", vec![]),
             HostCommand::PickFile => ("pick_file", vec![]),
             HostCommand::Notify(notification) => ("call", vec![notification.into()]),
             HostCommand::Ended(end) => {

@@ -196,6 +196,11 @@ impl Calls {
         Some(conversation)
     }
 
+    /// Gives up on a link whose conversation is not listed yet, and returns its room.
+    pub(crate) const fn cancel_link(&mut self) -> Option<RoomId> {
+        self.linked.take()
+    }
+
     pub(crate) const fn is_in_call(&self) -> bool {
         self.own.is_some()
     }

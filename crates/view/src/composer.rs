@@ -5,12 +5,14 @@ pub(crate) mod modes;
 pub(crate) mod thread_drafts;
 pub(crate) mod type_ahead;
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use chatty_protocol::features::timeline::flags::FlagChange;
 use chatty_protocol::id::AccountId;
 use chatty_protocol::time::Time;
 use chatty_protocol::types::id::RoomId;
+use chatty_protocol::types::message::MessageRef;
 
 use crate::commands::grammar::password_at;
 use crate::composer::type_ahead::TypeAhead;
@@ -25,6 +27,27 @@ use crate::session::Session;
 const SAVE_DELAY: Duration = Duration::from_secs(1);
 /// The maximum number of conversation partners whose names are saved.
 const PEOPLE_MAX: usize = 100;
+
+/// See [`View::composers`](crate::View::composers).
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Composers<'a> {
+    pub(crate) conversation: Option<ConversationId>,
+    pub(crate) thread: Option<MessageRef>,
+    pub(crate) draft: Cow<'a, str>,
+    pub(crate) thread_draft: Cow<'a, str>,
+}
+
+impl Composers<'_> {
+    /// A copy to compare with later.
+    pub fn into_owned(self) -> Composers<'static> {
+        Composers {
+            conversation: self.conversation,
+            thread: self.thread,
+            draft: self.draft.into_owned().into(),
+            thread_draft: self.thread_draft.into_owned().into(),
+        }
+    }
+}
 
 /// Decides which draft the user's input goes to, and when drafts are saved.
 #[derive(Clone, Debug, Default)]
@@ -97,8 +120,9 @@ impl Composer {
         session: &Session,
     ) -> SavedState {
         self.save_at = None;
-        let name = |conv: &ConversationId| conversations.get(conv).map(|c| c.name.clone());
-        let active = conversations.active_id().and_then(|active| Some((active, name(&active)?)));
+        let active = conversations.active_id().zip(conversations.active());
+        let active = active.filter(|(_, c)| !c.was_never_opened());
+        let active = active.map(|(conv, c)| (conv, c.name.clone()));
         // Never save a password that is being typed.
         let is_saved = |draft: &str| !draft.is_empty() && password_at(draft).is_none();
         // Until a server has a text that is being scheduled, a restart brings it back as a draft.
@@ -158,6 +182,7 @@ impl Composer {
             replies,
             closed_groups,
             flags,
+            refused: Vec::new(),
         }
     }
 }

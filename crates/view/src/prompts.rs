@@ -42,6 +42,10 @@ pub(crate) fn offline_text() -> String {
     tr!("view-offline", "You're offline. Try again when you are connected.")
 }
 
+pub(crate) fn command_failure() -> String {
+    tr!("failed-command", "Couldn't run the command.")
+}
+
 impl Prompts {
     pub(crate) fn reset(&mut self) {
         *self = Self { is_wanted: self.is_wanted, last_id: self.last_id, ..Self::default() };
@@ -62,10 +66,10 @@ impl Prompts {
 
     /// Removes the failure of an action that the user is repeating.
     pub(crate) fn forget(&mut self, attempt: &Attempt) {
-        let title = if let Offline::Disabled(subject) = attempt.action.row().offline {
-            Some(subject.failure())
-        } else {
-            None
+        let title = match attempt.action.row().offline {
+            Offline::Disabled(subject) => Some(subject.failure()),
+            Offline::Typed => Some(command_failure()),
+            _ => None,
         };
         self.failures.retain(|(shown, failed)| {
             failed.as_ref().map_or(Some(&shown.title) != title.as_ref(), |failed| failed != attempt)
@@ -78,10 +82,30 @@ impl Prompts {
         });
         self.last_id += 1;
         self.failures.push((
-            FailedAction { id: self.last_id, title, reason, can_retry: retry.is_some() },
+            FailedAction {
+                id: self.last_id,
+                title,
+                reason,
+                can_retry: retry.is_some(),
+                conversation: None,
+            },
             retry,
         ));
         self.failures.drain(..self.failures.len().saturating_sub(FAILURES_MAX));
+    }
+
+    /// Points to a failure that a conversation's timeline shows.
+    pub(crate) fn fail_in(&mut self, conv: ConversationId, title: String, reason: String) {
+        self.on_opened(conv);
+        self.fail(title, reason, None);
+        if let Some((failure, _)) = self.failures.last_mut() {
+            failure.conversation = Some(conv);
+        }
+    }
+
+    /// Removes the failure that points to a conversation.
+    pub(crate) fn on_opened(&mut self, conv: ConversationId) {
+        self.failures.retain(|(failure, _)| failure.conversation != Some(conv));
     }
 
     /// Removes a failure, and returns what can be retried.

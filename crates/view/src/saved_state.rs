@@ -33,6 +33,24 @@ pub(crate) struct SavedState {
     pub(crate) closed_groups: Vec<RoomId>,
     /// What the user saved, followed or marked, and no server has accepted.
     pub(crate) flags: Vec<(RoomId, FlagChange)>,
+    /// Absent up to 0.4.0.
+    pub(crate) refused: Vec<RefusedMessage>,
+}
+
+/// A message that a server has refused, and that the user has neither retried nor discarded.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RefusedMessage {
+    pub(crate) conversation: SavedConversationId,
+    pub(crate) name: String,
+    pub(crate) has_its_id: bool,
+    pub(crate) text: String,
+    /// Whether it is ordinary text, even if it looks like a poll or a forward.
+    pub(crate) is_text: bool,
+    pub(crate) reply: Option<Reply>,
+    pub(crate) is_thread_only: bool,
+    pub(crate) is_urgent: bool,
+    pub(crate) time_ms: u64,
+    pub(crate) reason: String,
 }
 
 /// What a conversation's draft replies to, and the drafts of its threads.
@@ -97,7 +115,8 @@ impl SavedState {
         let (closed_directs, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let (opened_groups, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let (replies, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
-        let (closed_groups, flags) = postcard::from_bytes(rest).unwrap_or_default();
+        let ((closed_groups, flags), rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+        let refused = postcard::from_bytes(rest).unwrap_or_default();
         Self {
             active: active.map(|(conv, name)| (conv.into(), name)),
             drafts: drafts
@@ -110,6 +129,7 @@ impl SavedState {
             replies,
             closed_groups,
             flags,
+            refused,
         }
     }
 
@@ -126,6 +146,7 @@ impl SavedState {
             self.replies,
             self.closed_groups,
             self.flags,
+            self.refused,
         ))
     }
 }
@@ -147,6 +168,7 @@ mod tests {
             closed_groups: vec![RoomId::new(5)],
             flags: vec![(RoomId::new(1), FlagChange::ClearUnread)],
             replies: vec![],
+            refused: vec![],
         };
         assert_eq!(SavedState::read(&saved.clone().write()), saved);
     }

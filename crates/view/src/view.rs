@@ -17,6 +17,7 @@ mod people;
 mod plans;
 mod capabilities;
 mod prompts;
+mod refused;
 mod unread;
 mod drafts;
 mod outgoing;
@@ -41,6 +42,7 @@ use crate::apps::Apps;
 use crate::attention::Attention;
 use crate::calls::Calls;
 use crate::composer::Composer;
+pub use crate::composer::Composers;
 use crate::conversations::Conversations;
 use crate::files::Destination;
 use crate::files::Files;
@@ -384,6 +386,9 @@ impl View {
             &self.conversations,
             &self.session,
         );
+        if self.prompts.is_wanted {
+            saved.refused = self.refused_messages();
+        }
         if let Some(shared) = &mut self.shared_drafts {
             shared.save(take_drafts(&mut saved));
         }
@@ -409,6 +414,20 @@ impl View {
     /// The composer's text, even while there is no conversation yet.
     pub fn draft(&self) -> &str {
         self.composer.draft(&self.conversations)
+    }
+
+    /// Where the composers send to, and their texts. A front end that draws later than it is told must not let a keystroke
+    /// come between a change of these and its next drawing.
+    pub fn composers(&self) -> Composers<'_> {
+        let active = self.conversations.active();
+        let thread = active.and_then(|active| active.thread.as_ref()).map(|thread| thread.root);
+        let thread_draft = active.zip(thread).and_then(|(c, root)| c.thread_drafts.get(root));
+        Composers {
+            conversation: self.conversations.active_id(),
+            thread,
+            draft: self.draft().into(),
+            thread_draft: thread_draft.map_or("", |draft| &draft.text).into(),
+        }
     }
 
     /// Labels a notification's author if their profile is loaded, and is that of an external member.
@@ -518,7 +537,9 @@ impl View {
         for (room, change) in std::mem::take(&mut saved.flags) {
             self.attention.items.flags.set(room, change);
         }
+        let refused = std::mem::take(&mut saved.refused);
         self.conversations.restore(saved);
+        refused.into_iter().for_each(|message| self.restore_refused(message));
         for (&nth, message) in journal.messages() {
             let to = match (&message.to, journal.room(nth)) {
                 (Target::Room(name), Some(room)) => Target::Room(named(room, name)),

@@ -42,7 +42,7 @@ scheduled-cancel = Geplante Nachricht zurückziehen
 scheduled-delete = Nicht gesendete Nachricht löschen
 scheduled-cancel-effect = Ihr Text wird gelöscht. Bis das bestätigt ist, kann sie noch gesendet werden.
 scheduled-pending = Warten auf Bestätigung. Bis dahin kann eine zurückgezogene Nachricht noch gesendet werden.
-scheduled-unconfirmed = Ein Server hat das Zurückziehen nicht bestätigt, daher kann die Nachricht noch gesendet werden. Sie wird dann gelöscht, sobald er wieder erreichbar ist.
+scheduled-unconfirmed = Ein Server hat diese Änderung nicht bestätigt, daher kann die ursprüngliche Nachricht noch gesendet werden. Sie wird dann gelöscht, sobald er wieder erreichbar ist.
 
 poll-title = Umfrage
 poll-question = Frage

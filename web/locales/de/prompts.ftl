@@ -17,3 +17,7 @@ failed-favourite = Die Favoriten wurden nicht geändert.
 failed-retry = Wiederholen
 question-title = Bist du sicher?
 question-confirm = Fortfahren
+failed-command = Der Befehl wurde nicht ausgeführt.
+failed-message = Die Nachricht an { $name } wurde nicht gesendet.
+failed-while-typing = Der Link wurde nicht geöffnet, weil inzwischen Text eingegeben wurde.
+failed-show = Anzeigen

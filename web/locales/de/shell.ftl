@@ -98,7 +98,6 @@ shell-member-count =
 shell-room-is-private = Dieser Raum ist privat. Nur Mitglieder können mitlesen.
 shell-added-by = { $name } hat dich hinzugefügt.
 shell-topic = Thema
-shell-save-topic = Thema speichern
 shell-view-profile = Profil ansehen
 shell-add-people = Personen hinzufügen
 shell-invite-to-room = In diesen Raum einladen
@@ -127,7 +126,6 @@ shell-hide-room = Im Raumverzeichnis ausblenden
 shell-moderated = Nur Moderatoren dürfen schreiben
 shell-restrict-mentions = Nur Moderatoren dürfen @channel und @here verwenden
 shell-webhooks = Webhooks
-shell-rename-room = Raum umbenennen
 shell-archive = Raum archivieren
 shell-archive-question = { $name } archivieren?
 shell-archive-effect = Der Raum verschwindet bei allen aus der Seitenleiste und niemand kann mehr darin schreiben. Die Nachrichten bleiben erhalten und du kannst ihn später reaktivieren.
@@ -194,7 +192,6 @@ section-rooms =
        *[other] { $count } Räume
     }
 section-label = Abschnitt in der Seitenleiste aller Mitglieder
-section-save = Abschnitt speichern
 offline-page = Du bist offline. Hier fehlt vielleicht etwas, und manche Schaltflächen brauchen eine Verbindung.
 welcome-title = Willkommen bei { $chat }, { $name }
 welcome-trial = Dieser Test-Chat gehört dir. Fang mit diesen drei Dingen an.

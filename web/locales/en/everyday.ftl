@@ -42,7 +42,7 @@ scheduled-cancel = Cancel scheduled message
 scheduled-delete = Delete unsent message
 scheduled-cancel-effect = Its text is deleted. Until the cancellation is confirmed, it may still go out.
 scheduled-pending = Waiting for confirmation. Until then, a cancelled message may still go out.
-scheduled-unconfirmed = A server has not confirmed the cancellation, so the message may still go out. If it does, it is deleted once that server is back.
+scheduled-unconfirmed = A server has not confirmed this change, so the original message may still go out. If it does, it is deleted once that server is back.
 
 poll-title = Poll
 poll-question = Question

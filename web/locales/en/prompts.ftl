@@ -17,3 +17,7 @@ failed-favourite = Couldn't change your favourites.
 failed-retry = Retry
 question-title = Are you sure?
 question-confirm = Continue
+failed-command = Couldn't run the command.
+failed-message = Your message to { $name } was not sent.
+failed-while-typing = The link was not opened, because you started typing.
+failed-show = Show

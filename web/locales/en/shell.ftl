@@ -112,7 +112,6 @@ shell-member-count =
 shell-room-is-private = This room is private. Only its members can read it.
 shell-added-by = { $name } added you.
 shell-topic = Topic
-shell-save-topic = Save topic
 shell-view-profile = View profile
 shell-add-people = Add people
 shell-invite-to-room = Invite to this room
@@ -141,7 +140,6 @@ shell-hide-room = Hide from the room directory
 shell-moderated = Only moderators can post
 shell-restrict-mentions = Only moderators can use @channel and @here
 shell-webhooks = Webhooks
-shell-rename-room = Rename room
 shell-archive = Archive room
 shell-archive-question = Archive { $name }?
 shell-archive-effect = It leaves everyone's sidebar, and nobody can post in it. Its messages stay, and you can unarchive it later.
@@ -219,7 +217,6 @@ section-rooms =
        *[other] { $count } rooms
     }
 section-label = Section in everyone's sidebar
-section-save = Save section
 offline-page = You're offline. This may be incomplete, and some buttons need a connection.
 welcome-title = Welcome to { $chat }, { $name }
 welcome-trial = You own this trial chat. Here are three things to do first.

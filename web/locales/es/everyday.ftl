@@ -42,7 +42,7 @@ scheduled-cancel = Cancelar el mensaje programado
 scheduled-delete = Eliminar el mensaje no enviado
 scheduled-cancel-effect = Su texto se elimina. Hasta que se confirme la cancelación, aún puede enviarse.
 scheduled-pending = Esperando confirmación. Hasta entonces, un mensaje cancelado aún puede enviarse.
-scheduled-unconfirmed = Un servidor no ha confirmado la cancelación, así que el mensaje aún puede enviarse. En ese caso, se eliminará cuando ese servidor vuelva.
+scheduled-unconfirmed = Un servidor no ha confirmado este cambio, así que el mensaje original aún puede enviarse. En ese caso, se eliminará cuando ese servidor vuelva.
 
 poll-title = Encuesta
 poll-question = Pregunta

@@ -17,3 +17,7 @@ failed-favourite = No se pudieron cambiar tus favoritos.
 failed-retry = Reintentar
 question-title = ¿Quieres continuar?
 question-confirm = Continuar
+failed-command = No se pudo ejecutar el comando.
+failed-message = Tu mensaje a { $name } no se envió.
+failed-while-typing = El enlace no se abrió porque empezaste a escribir.
+failed-show = Mostrar

@@ -98,7 +98,6 @@ shell-member-count =
 shell-room-is-private = Esta sala es privada. Solo sus miembros pueden leerla.
 shell-added-by = { $name } te añadió.
 shell-topic = Tema
-shell-save-topic = Guardar tema
 shell-view-profile = Ver perfil
 shell-add-people = Añadir personas
 shell-invite-to-room = Invitar a esta sala
@@ -127,7 +126,6 @@ shell-hide-room = Ocultar de la lista de salas
 shell-moderated = Solo los moderadores pueden publicar
 shell-restrict-mentions = Solo los moderadores pueden usar @channel y @here
 shell-webhooks = Webhooks
-shell-rename-room = Renombrar sala
 shell-archive = Archivar sala
 shell-archive-question = ¿Archivar { $name }?
 shell-archive-effect = Desaparecerá de la barra lateral de todos y nadie podrá publicar en ella. Sus mensajes se conservan y podrás desarchivarla después.
@@ -197,7 +195,6 @@ section-rooms =
        *[other] { $count } salas
     }
 section-label = Sección en la barra lateral de todos
-section-save = Guardar sección
 offline-page = No tienes conexión. Puede faltar contenido, y algunos botones necesitan conexión.
 welcome-title = Te damos la bienvenida a { $chat }, { $name }
 welcome-trial = Este chat de prueba es tuyo. Empieza por estas tres cosas.

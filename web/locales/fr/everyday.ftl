@@ -42,7 +42,7 @@ scheduled-cancel = Annuler le message programmé
 scheduled-delete = Supprimer le message non envoyé
 scheduled-cancel-effect = Son texte est supprimé. Tant que l’annulation n’est pas confirmée, il peut encore partir.
 scheduled-pending = En attente de confirmation. D’ici là, un message annulé peut encore partir.
-scheduled-unconfirmed = Un serveur n’a pas confirmé l’annulation, le message peut donc encore partir. Il sera alors supprimé au retour de ce serveur.
+scheduled-unconfirmed = Un serveur n’a pas confirmé cette modification, le message d’origine peut donc encore partir. Il sera alors supprimé au retour de ce serveur.
 
 poll-title = Sondage
 poll-question = Question

@@ -17,3 +17,7 @@ failed-favourite = Impossible de modifier vos favoris.
 failed-retry = Réessayer
 question-title = Voulez-vous continuer ?
 question-confirm = Continuer
+failed-command = Impossible d’exécuter la commande.
+failed-message = Votre message à { $name } n’a pas été envoyé.
+failed-while-typing = Le lien n’a pas été ouvert, car vous avez commencé à écrire.
+failed-show = Afficher

@@ -94,7 +94,6 @@ shell-member-count =
 shell-room-is-private = Ce salon est privé. Seuls ses membres peuvent le lire.
 shell-added-by = Vous êtes ici à l’invitation de { $name }.
 shell-topic = Sujet
-shell-save-topic = Enregistrer le sujet
 shell-view-profile = Voir le profil
 shell-add-people = Ajouter des personnes
 shell-invite-to-room = Inviter dans ce salon
@@ -123,7 +122,6 @@ shell-hide-room = Masquer dans la liste des salons
 shell-moderated = Seuls les modérateurs peuvent écrire
 shell-restrict-mentions = Seuls les modérateurs peuvent utiliser @channel et @here
 shell-webhooks = Webhooks
-shell-rename-room = Renommer le salon
 shell-archive = Archiver le salon
 shell-archive-question = Archiver { $name } ?
 shell-archive-effect = Il disparaîtra de la barre latérale pour tout le monde et personne ne pourra y écrire. Ses messages sont conservés et vous pourrez le désarchiver.
@@ -190,7 +188,6 @@ section-rooms =
        *[other] { $count } salons
     }
 section-label = Section dans la barre latérale de tous
-section-save = Enregistrer la section
 offline-page = Vous êtes hors ligne. Ceci peut être incomplet, et certains boutons nécessitent une connexion.
 welcome-title = Bienvenue sur { $chat }, { $name }
 welcome-trial = Ce chat d’essai vous appartient. Voici trois choses à faire d’abord.

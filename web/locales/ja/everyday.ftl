@@ -34,7 +34,7 @@ scheduled-cancel = 送信予約を取り消す
 scheduled-delete = 未送信のメッセージを削除
 scheduled-cancel-effect = 本文は削除されます。取り消しが確認されるまでは、送信される可能性があります。
 scheduled-pending = 確認を待っています。それまでは、取り消したメッセージが送信される可能性があります。
-scheduled-unconfirmed = 取り消しを確認していないサーバーがあるため、メッセージが送信される可能性があります。その場合は、サーバーの復帰後に削除されます。
+scheduled-unconfirmed = この変更を確認していないサーバーがあるため、元のメッセージが送信される可能性があります。その場合は、サーバーの復帰後に削除されます。
 
 poll-title = 投票
 poll-question = 質問

@@ -17,3 +17,7 @@ failed-favourite = お気に入りを変更できませんでした。
 failed-retry = 再試行
 question-title = よろしいですか？
 question-confirm = 続ける
+failed-command = コマンドを実行できませんでした。
+failed-message = { $name } へのメッセージは送信されませんでした。
+failed-while-typing = 入力が始まったため、リンクは開きませんでした。
+failed-show = 表示

@@ -197,6 +197,11 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     if (wasEditingInThread.current && !isEditingInThread && hasKeys) threadComposer.current?.focus();
     wasEditingInThread.current = isEditingInThread;
   }, [isEditingInThread]);
+  // A link or an address can open a thread, too. A reply must not start in the conversation's composer.
+  useLayoutEffect(() => {
+    const isInOtherField = document.activeElement?.matches("input, dialog *") ?? false;
+    if (thread && hasKeys && !isInOtherField && !composer.current?.isInUse) focusField(true);
+  }, [thread !== null]);
   useShortcuts(runShortcut);
 
   /** Switches conversations. A page would hide that. */
@@ -268,6 +273,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         isInThread={handle === threadComposer}
         canBeUrgent={activity !== null && handle === composer}
         hasPlans={snapshot.plans !== null}
+        hasFiles={!snapshot.are_files_off}
         redraw={draw}
         onPoll={() => setOpen({ kind: "poll" })}
         onSent={() => (handle === threadComposer ? draw() : scrollToEnd())}
@@ -327,7 +333,13 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             handle={timeline}
             intro={
               isOwner && localSettings.checklist[0] === key ? (
-                <Checklist {...{ session, snapshot }} redraw={draw} />
+                <Checklist
+                  {...{ session, snapshot }}
+                  onClosed={() => {
+                    draw();
+                    focusComposer();
+                  }}
+                />
               ) : (
                 <RoomIntro conversation={conversation} chat={snapshot.chat} />
               )

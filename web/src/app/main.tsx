@@ -364,8 +364,12 @@ async function follow(session: ChatSession, link: Link): Promise<void> {
   if ("person" in link) {
     const key = conversationKey(link);
     const isListed = () => snapshot().conversations.some((entry) => conversationKey(entry.id) === key);
-    await until(session, isListed, LIST_MS);
-    if (isListed()) session.act({ open: link });
+    const typing = new Promise<"typed">((resolve) =>
+      addEventListener("input", () => resolve("typed"), { capture: true, once: true }),
+    );
+    // The rest of a sentence must not go to another conversation.
+    const outcome = await Promise.race([until(session, isListed, LIST_MS), typing]);
+    if (outcome !== "typed" && isListed()) session.act({ open: link });
     return;
   }
   // Requests only work once the first conversation is open.

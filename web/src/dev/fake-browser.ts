@@ -56,6 +56,7 @@ export class Browser {
     );
     this.#pages.push(page);
     page.announce_drafts = () => {
+      if (!page.is_open) return;
       for (const other of this.#pages) if (other !== page) other.listener?.drafts_changed();
     };
     return page;
@@ -73,9 +74,9 @@ export class Page implements BrowserEnv {
   reloads = 0;
   build = "first";
   load_machine = (): Promise<void> => Promise.resolve();
+  is_open = true;
   readonly #servers: FakeServers;
   readonly #databases: IDBDatabase[] = [];
-  #is_open = true;
 
   constructor(
     readonly origin: string,
@@ -88,7 +89,7 @@ export class Page implements BrowserEnv {
     const ended = new Promise((resolve) => {
       this.close = () => {
         this.listener?.ends();
-        this.#is_open = false;
+        this.is_open = false;
         this.close_database();
         resolve(undefined);
       };
@@ -96,7 +97,7 @@ export class Page implements BrowserEnv {
     this.database = {
       open: (name: string, version: number) => {
         // A closed tab's request never completes.
-        if (!this.#is_open) return {};
+        if (!this.is_open) return {};
         const opening = database.open(name, version);
         opening.addEventListener("success", () => this.#databases.push(opening.result));
         return opening;
@@ -121,7 +122,7 @@ export class Page implements BrowserEnv {
   }
 
   fetch(url: string): Promise<Response> {
-    return this.#is_open ? this.#servers.fetch(url) : new Promise(() => undefined);
+    return this.is_open ? this.#servers.fetch(url) : new Promise(() => undefined);
   }
 
   socket(url: string): WebSocket {

@@ -82,6 +82,7 @@ function initialState(): State {
     prompts: { failures: [], question: null, has_unconfirmed: false },
     unread: [],
     requires_invitation: false,
+    are_files_off: false,
     user_groups: { names: [], groups: [], status: "idle" },
     account: initialAccount(),
     people: {

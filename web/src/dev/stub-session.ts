@@ -153,6 +153,7 @@ export class StubSession implements ChatSession {
       prompts: rest.prompts,
       unread: rest.unread,
       requires_invitation: rest.requires_invitation,
+      are_files_off: rest.are_files_off,
       conversations: Object.values(this.state.conversations).map((one) => {
         const { id, name, is_private, is_favourite, is_archived, group, can_add_people } = one;
         const shared = { id, name, is_private, is_favourite, is_archived, group, can_add_people };

@@ -20,7 +20,7 @@ export interface PageListener {
   ends(): void;
   /** Another window has the focus. */
   blurred(): void;
-  /** Another tab has changed the stored drafts. */
+  /** Another tab may have changed the stored drafts. */
   drafts_changed(): void;
 }
 
@@ -128,6 +128,8 @@ export async function browser(): Promise<BrowserEnv> {
         else watch.seen();
       });
       addEventListener("blur", () => watch.blurred());
+      // A window that was closed could not announce its last write.
+      addEventListener("focus", () => watch.drafts_changed());
       if (document.hidden) watch.hidden();
       for (const [where, name] of [
         [window, "online"],

@@ -266,7 +266,7 @@ export class Session {
     throw new Error(`no server has ${path}`);
   }
 
-  /** Calls back when the snapshot has changed, at most once per frame. Returns a function that unsubscribes. */
+  /** Calls back when the snapshot has changed: once per frame, and at once if a composer has. Returns a function that unsubscribes. */
   onChange(callback: () => void): () => void {
     this.#change_listeners.add(callback);
     return () => this.#change_listeners.delete(callback);
@@ -440,7 +440,7 @@ export class Session {
     for (const action of stand_in?.actions ?? []) this.act(action);
     this.#adopt_closed_tabs();
     // Before the next frame, a keystroke would overwrite the new draft.
-    if (!is_draft_unchanged) for (const callback of this.#change_listeners) callback();
+    if (!is_draft_unchanged) this.#notify_change();
   }
 
   async #restart(): Promise<void> {
@@ -583,6 +583,10 @@ export class Session {
       case "changed":
         this.#change();
         break;
+      case "composer_changed":
+        // Before the next frame, a keystroke would carry the old text over, perhaps into another conversation.
+        queueMicrotask(() => this.#notify_change());
+        break;
       case "pick_file":
         for (const callback of this.#pick_listeners) callback();
         break;
@@ -641,7 +645,11 @@ export class Session {
     this.#is_drawing = true;
     this.#env.next_frame(() => {
       this.#is_drawing = false;
-      for (const callback of this.#change_listeners) callback();
+      this.#notify_change();
     });
+  }
+
+  #notify_change(): void {
+    for (const callback of this.#change_listeners) callback();
   }
 }

@@ -110,6 +110,8 @@ export class SessionStore {
       stored.read_shared_drafts(),
     ]);
     await stored.#take_over();
+    // A tab that reloads ends before it can announce its last write.
+    env.announce_drafts();
     return stored;
   }
 

@@ -130,7 +130,10 @@ impl Page {
                     self.machine().outbox_saved(now, batch);
                 }
                 HostCommand::KeepToken(token) => self.token = token,
-                HostCommand::Changed | HostCommand::Notify(_) | HostCommand::Cache(_) => {}
+                HostCommand::Changed
+                | HostCommand::ComposerChanged
+                | HostCommand::Notify(_)
+                | HostCommand::Cache(_) => {}
                 HostCommand::PickFile => self.file_pickers += 1,
                 HostCommand::Ended(end) => self.ended = Some(end),
             }

@@ -216,10 +216,10 @@ impl Conversations {
         }
     }
 
-    /// Whether a conversation is active, or has a draft or an outgoing message.
+    /// Whether a conversation is active, or has unsent text or an outgoing message.
     pub(super) fn is_used(&self, conv: ConversationId) -> bool {
-        let has_draft = self.listed.get(&conv).is_some_and(|c| !c.draft.is_empty());
-        has_draft || self.active == Some(conv) || self.outbox.iter().any(|(_, of)| of == conv)
+        let has_text = self.listed.get(&conv).is_some_and(Conversation::has_unsent_text);
+        has_text || self.active == Some(conv) || self.outbox.iter().any(|(_, of)| of == conv)
     }
 
     /// The nickname of a member or author in the active conversation.

@@ -133,6 +133,21 @@ impl Conversation {
         self.join_policy == Door::Invited && self.rank != Some(Rank::Founder) && self.last.is_none()
     }
 
+    /// Whether it has a draft or a refused message, of which there is no other copy.
+    pub(crate) fn has_unsent_text(&self) -> bool {
+        !self.draft.is_empty()
+            || !self.thread_drafts.is_empty()
+            || self.timeline.refused().next().is_some()
+    }
+
+    /// Whether the servers have refused to open it, and it is not in the user's list.
+    pub(crate) fn was_never_opened(&self) -> bool {
+        matches!(self.status, ConversationStatus::Removed(_))
+            && self.listed_at.is_none()
+            && self.rules.is_none()
+            && self.timeline.newest().is_none()
+    }
+
     pub(crate) fn new(name: String) -> Self {
         Self {
             name,

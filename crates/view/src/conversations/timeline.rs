@@ -94,6 +94,8 @@ pub(crate) struct Timeline {
     /// Outgoing messages, in the order sent.
     outgoing: VecDeque<(Ticket, RawEntry)>,
     ids: BTreeMap<EntryId, EntryPosition>,
+    /// The user's messages that a server has refused. They are never evicted.
+    refused: BTreeSet<EntryId>,
     by_identity: BTreeMap<(AccountId, Mid), EntryPosition>,
     last_note: u64,
     above: OlderEntries,
@@ -294,6 +296,11 @@ impl Timeline {
         failed.chain(self.outgoing.iter().map(|(_, entry)| entry))
     }
 
+    /// The user's messages that a server has refused, oldest first.
+    pub(crate) fn refused(&self) -> impl Iterator<Item = &RawEntry> {
+        self.refused.iter().filter_map(|id| self.get(*id))
+    }
+
     /// What its replies reply to.
     pub(crate) fn replies(&self) -> impl Iterator<Item = Reply> {
         let all = self.positioned.values().chain(self.outgoing.iter().map(|(_, entry)| entry));
@@ -317,6 +324,9 @@ impl Timeline {
     fn put(&mut self, position: EntryPosition, entry: RawEntry) {
         self.had_replies |= entry.reply.is_some();
         self.ids.insert(entry.id, position);
+        if entry.key.is_none() && matches!(entry.state, DeliveryState::Rejected(_)) {
+            self.refused.insert(entry.id);
+        }
         if let (Some((account, _)), Some(mid)) = (&entry.who, entry.mid) {
             self.by_identity.insert((*account, mid), position);
         }
@@ -326,6 +336,7 @@ impl Timeline {
     fn take(&mut self, position: EntryPosition) -> Option<RawEntry> {
         let entry = self.positioned.remove(&position)?;
         self.ids.remove(&entry.id);
+        self.refused.remove(&entry.id);
         if let (Some((account, _)), Some(mid)) = (&entry.who, entry.mid) {
             self.by_identity.remove(&(*account, mid));
         }
@@ -453,9 +464,11 @@ impl Timeline {
             self.stop_paging();
         }
         while self.positioned.len() > max {
+            let mut evictable =
+                self.positioned.iter().filter(|(_, entry)| !self.refused.contains(&entry.id));
             let end = match keep {
-                KeepEnd::Newest => self.positioned.first_key_value(),
-                KeepEnd::Oldest => self.positioned.last_key_value(),
+                KeepEnd::Newest => evictable.next(),
+                KeepEnd::Oldest => evictable.next_back(),
             };
             let Some(position) = end.map(|(position, _)| *position) else { return };
             self.take(position);

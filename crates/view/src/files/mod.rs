@@ -17,6 +17,8 @@ pub use uploads::Destination;
 pub(crate) struct Files {
     pub(crate) tickets: Tickets,
     pub(crate) uploads: Uploads,
+    /// Whether the chat's settings allow no new files.
+    pub(crate) are_off: bool,
 }
 
 impl Files {

@@ -28,6 +28,8 @@ pub struct FailedAction {
     pub reason: String,
     /// Whether to offer [`PromptAction::Retry`].
     pub can_retry: bool,
+    /// The conversation that has the refused message. Opening it removes this failure.
+    pub conversation: Option<super::ConversationId>,
 }
 
 /// The user's response to a prompt.

@@ -69,6 +69,8 @@ pub struct Snapshot {
     pub unread: Vec<(super::ConversationId, Vec<super::TimelineEntry>)>,
     /// Whether the chat's settings admit nobody without an invitation.
     pub requires_invitation: bool,
+    /// Whether the chat's settings allow no new files, so that none should be offered.
+    pub are_files_off: bool,
 }
 
 /// The state of the connection to the cluster.

@@ -76,6 +76,12 @@ impl Navigation {
         }
     }
 
+    /// Cancels a jump that has yet to reach its conversation, and returns its link.
+    pub(crate) fn cancel_switch(&mut self) -> Option<String> {
+        let is_early = |jump: &mut Jump| matches!(jump.stage, Stage::Starting | Stage::Finding(..));
+        self.jump.take_if(is_early).map(|jump| link::format(jump.message))
+    }
+
     /// Redirects the jump that has just started to its message's thread.
     pub(crate) const fn jump_to_its_thread(&mut self) {
         if let Some(jump) = &mut self.jump {

@@ -14,7 +14,7 @@ use chatty_protocol::features::room::imported_direct::ImportedDirect;
 use chatty_protocol::features::room::policy::RoomDetails;
 use chatty_protocol::features::timeline::annotations::MessagesStale;
 use chatty_protocol::features::timeline::conversations::{ConversationsUpdate, LastMessage};
-use chatty_protocol::features::timeline::files::FileTickets;
+use chatty_protocol::features::timeline::files::{FileSetting, FileTickets};
 use chatty_protocol::features::timeline::pins::PinCount;
 use chatty_protocol::features::timeline::search::SearchResults;
 use chatty_protocol::features::timeline::typing::Typing;
@@ -358,6 +358,8 @@ impl View {
             self.search.on_results(results, &self.messages, &self.conversations, &self.session);
         } else if let Some(tickets) = FileTickets::read(received) {
             self.files.tickets.on_tickets(self.session.now(), tickets);
+        } else if let Some(setting) = FileSetting::read(received) {
+            self.files.are_off = setting.is_off;
         } else {
             return false;
         }

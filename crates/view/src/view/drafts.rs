@@ -18,18 +18,19 @@ impl View {
         self.shared_drafts.as_mut()?.writes.pop_first()
     }
 
-    /// Takes over the drafts and unsent flags in the state of a view that has ended. If it had any, returns the rest, which must
+    /// Takes over the drafts, refused messages and unsent flags in the state of a view that has ended. If it had any, returns the rest, which must
     /// replace it once this view's outputs are stored.
     pub fn adopt_state(&mut self, state: &[u8]) -> Option<Vec<u8>> {
         let mut left = SavedState::read(state);
         let drafts = take_drafts(&mut left);
-        if drafts.is_empty() && left.flags.is_empty() {
+        if drafts.is_empty() && left.flags.is_empty() && left.refused.is_empty() {
             return None;
         }
         adopt(drafts, &self.own_drafts(), &mut self.conversations);
         for (room, change) in left.flags.drain(..) {
             self.attention.items.flags.set(room, change);
         }
+        left.refused.drain(..).for_each(|message| self.restore_refused(message));
         self.keep();
         Some(left.write())
     }

@@ -53,6 +53,9 @@ impl View {
             Action::Rooms(action) => self.act_on_rooms(action),
             Action::People(action) => self.people.act(action, &mut self.session),
             Action::SetDraft(text) => {
+                if text != self.composer.draft(&self.conversations) {
+                    self.stay_for_typing();
+                }
                 if text.starts_with('/')
                     && !self.composer.draft(&self.conversations).starts_with('/')
                 {
@@ -173,6 +176,7 @@ impl View {
                     && conversation.timeline.get(id).is_some_and(|entry| entry.key.is_none())
                 {
                     conversation.timeline.remove(id);
+                    self.composer.save_later(&self.session);
                 }
             }
             Action::StartEdit(id) if self.unsent(id).is_some() => self.start_unsent_edit(id),

@@ -39,6 +39,7 @@ impl View {
     pub(super) fn activate(&mut self, conv: ConversationId) {
         let conv = self.resolve_imported(conv);
         self.navigation.visit(conv, &mut self.conversations);
+        self.prompts.on_opened(conv);
         #[cfg(chatty_bugs)]
         take_draft_along(conv, &mut self.conversations);
         let was_active = self.conversations.active_id() == Some(conv);

@@ -7,9 +7,10 @@ use chatty_protocol::session::Code;
 
 use super::View;
 use crate::messages::refresh::is_temporary;
-use crate::model::{Action, ConversationId, EntryKind, PromptAction};
+use crate::model::{Action, CallAction, ConversationId, EntryKind, PromptAction};
 use crate::offline::table::{Offline, Subject};
-use crate::prompts::{Attempt, offline_text};
+use crate::prompts::{Attempt, command_failure, offline_text};
+use crate::tr;
 use crate::translation::translate;
 
 /// For this long, a view that has just started counts as connecting rather than as offline.
@@ -64,8 +65,12 @@ impl View {
         self.act(action);
         self.session.withholds_requests = false;
         let refused = self.session.single_attempts_from(first);
-        for ticket in &refused {
-            self.on_failed(*ticket, &Failure::Refused(Code::Busy, offline_text()));
+        let failure = Failure::Refused(Code::Busy, offline_text());
+        let errors = self.catch_errors(|view| {
+            refused.iter().for_each(|ticket| view.on_failed(*ticket, &failure));
+        });
+        if errors.is_some() {
+            self.prompts.fail(command_failure(), offline_text(), None);
         }
         if !refused.is_empty()
             && let Some((draft, thread_drafts)) = typed
@@ -96,6 +101,21 @@ impl View {
         // By now the user may have closed the form, or left the conversation.
         if *failure == Failure::TimedOut {
             self.prompts.fail(Subject::Change.failure(), translate(failure), None);
+        }
+    }
+
+    /// Cancels the links that are still being opened. Otherwise the rest of a sentence would go to another conversation.
+    pub(super) fn stay_for_typing(&mut self) {
+        if !self.prompts.is_wanted {
+            return;
+        }
+        let message = self.navigation.cancel_switch().map(Action::OpenMessage);
+        let call = self.calls.cancel_link().map(|room| CallAction::Open(room.to_string()));
+        if let Some(action) = message.or(call.map(Action::Call)) {
+            let reason =
+                tr!("failed-while-typing", "The link was not opened, because you started typing.");
+            self.prompts.fail(String::new(), reason, Some(Attempt { action, conv: None }));
+            self.changed = true;
         }
     }
 

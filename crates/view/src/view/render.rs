@@ -62,6 +62,7 @@ impl View {
             prompts: self.prompts.render(self.conversations.active_id()),
             unread: if viewport.count == 0 { Vec::new() } else { self.render_unread() },
             requires_invitation: self.rooms.requires_invitation,
+            are_files_off: self.files.are_off,
         }
     }
 
@@ -97,6 +98,10 @@ impl View {
         let mut all: Vec<(&ConversationId, &Conversation)> = self.conversations.iter().collect();
         let imported = &self.session.imported;
         all.retain(|(conv, _)| imported.shown_in(**conv).is_none());
+        // It is only on screen to show why the user couldn't join.
+        all.retain(|(_, c)| {
+            !self.prompts.is_wanted || !c.was_never_opened() || c.has_unsent_text()
+        });
         let dormant = imported.dormant(&self.conversations);
         all.sort_by_cached_key(|(conv, c)| match conv {
             ConversationId::Room(room)
@@ -143,7 +148,7 @@ impl View {
                 is_new: c.is_empty_group() && !is_opened && !is_imported,
                 is_muted: self.preferences.is_muted(*conv, &self.session),
                 is_active: self.conversations.active_id() == Some(*conv),
-                has_draft: !c.draft.is_empty() || !c.thread_drafts.is_empty(),
+                has_draft: c.has_unsent_text(),
                 is_favourite,
                 is_archived,
                 group,

@@ -440,13 +440,14 @@ impl View {
 
     pub(super) fn on_failed(&mut self, ticket: Ticket, failure: &Failure) {
         if let Some(conv) = self.conversations.outbox.fail(ticket, failure) {
-            return self.conversations.on_send_failed(
+            self.conversations.on_send_failed(
                 conv,
                 ticket,
                 failure,
                 &mut self.files,
                 &self.session,
             );
+            return self.on_message_failed(conv, failure);
         }
         let Some((conv, mut pending)) = self.session.take_request(ticket) else { return };
         let unsent =

@@ -130,6 +130,8 @@ impl View {
             let text = entry_text::as_typed(entry.kind, &entry.text);
             conversation.is_draft_urgent &= !entry.is_urgent;
             self.send_part(active, &text, SendOptions::of_entry(&entry), entry.file);
+            // A restart must not bring it back as refused.
+            self.keep();
         }
     }
 

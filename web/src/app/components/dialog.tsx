@@ -78,9 +78,10 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
       onClick={(event) =>
         isBackdropPress.current && event.target === event.currentTarget && !hasInput() && onClose()
       }
-      onInput={({ target }) => {
+      onInput={({ target, currentTarget }) => {
         if (target instanceof Element && target.matches(TEXT_FIELD))
           editedFields.current.add(target as HTMLInputElement);
+        currentTarget.toggleAttribute("data-has-input", hasInput());
       }}
     >
       <div class="dialog-body">{children}</div>

@@ -18,7 +18,7 @@ export function Failures({ skipsEarlier = false }: { skipsEarlier?: boolean }): 
   const [lastSkipped] = useState(skipsEarlier ? (failures.at(-1)?.id ?? 0) : 0);
   return failures
     .filter(({ id }) => id > lastSkipped)
-    .map(({ id, title, reason, can_retry: canRetry }) => (
+    .map(({ id, title, reason, can_retry: canRetry, conversation }) => (
       <div key={id} class="failure" role="alert">
         <Icon name="urgent" />
         <p>
@@ -27,6 +27,11 @@ export function Failures({ skipsEarlier = false }: { skipsEarlier?: boolean }): 
         {canRetry && (
           <button type="button" class="secondary" onClick={() => navigation?.act({ prompt: { retry: id } })}>
             {t("failed-retry")}
+          </button>
+        )}
+        {conversation && (
+          <button type="button" class="secondary" onClick={() => navigation?.go({ open: conversation })}>
+            {t("failed-show")}
           </button>
         )}
         <IconButton

@@ -34,6 +34,7 @@ interface Props {
   canBeUrgent: boolean;
   /** Whether the servers support scheduled messages and polls. */
   hasPlans: boolean;
+  hasFiles: boolean;
   session: ChatSession;
   redraw: () => void;
   /** Called after a message or command was submitted. */
@@ -79,6 +80,8 @@ export class Composer extends Component<Props, State> {
   /** The draft that was last synced to the session. */
   #syncedText = "";
   #syncedAt = 0;
+  /** Whether the user has changed the draft since it was loaded. */
+  #isTouched = false;
   #flushTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(props: Props) {
@@ -89,6 +92,11 @@ export class Composer extends Component<Props, State> {
 
   focus(): void {
     this.#field.current?.focus();
+  }
+
+  /** Whether the user is in the middle of a message here. */
+  get isInUse(): boolean {
+    return this.#isTouched && this.#field.current?.text !== "";
   }
 
   /** Syncs pending edits to the session. Call it before any action that may switch conversations. */
@@ -140,6 +148,7 @@ export class Composer extends Component<Props, State> {
     clearTimeout(this.#flushTimer);
     this.#flushTimer = undefined;
     this.#syncedText = active.draft;
+    this.#isTouched = false;
     this.#field.current?.mask(active.draft_has_password);
     this.#field.current?.load(active.draft);
   }
@@ -147,6 +156,7 @@ export class Composer extends Component<Props, State> {
   #onInput = () => {
     const field = this.#field.current;
     if (!field) return;
+    this.#isTouched = true;
     const intent = editedEntry(this.props.conversation) === null ? passwordIntentOf(field.text) : null;
     if (intent) {
       field.load("");
@@ -249,16 +259,17 @@ export class Composer extends Component<Props, State> {
 
   /** What can be added to a new message. */
   #menu(): MenuItem[] {
-    const { conversation, isInThread, canBeUrgent, hasPlans, onAttach, onPoll } = this.props;
+    const { conversation, isInThread, canBeUrgent, hasPlans, hasFiles, onAttach, onPoll } = this.props;
     const record = () => this.setState({ recordings: [...this.state.recordings, this.#destination()] });
     const items: (MenuItem | false)[] = [
-      { icon: "file", label: t("composer-attach"), run: () => onAttach("files") },
-      matchMedia("(hover: none)").matches && {
-        icon: "camera",
-        label: t("composer-camera"),
-        run: () => onAttach("camera"),
-      },
-      { icon: "microphone", label: t("voice-record"), run: record },
+      hasFiles && { icon: "file", label: t("composer-attach"), run: () => onAttach("files") },
+      hasFiles &&
+        matchMedia("(hover: none)").matches && {
+          icon: "camera",
+          label: t("composer-camera"),
+          run: () => onAttach("camera"),
+        },
+      hasFiles && { icon: "microphone", label: t("voice-record"), run: record },
       hasPlans && !isInThread && { icon: "poll", label: t("poll-title"), run: onPoll },
       canBeUrgent &&
         !conversation.is_draft_urgent && {

@@ -1,5 +1,6 @@
 // The order of the sidebar: favourites, direct messages, the rooms without a section, and then each section.
 
+import { t } from "../../i18n";
 import type { ConversationSummary } from "../../types";
 import { localSettings } from "../local-settings";
 import { isDirect } from "../util/unread-counts";
@@ -21,16 +22,20 @@ export interface Groups {
   sections: Section[];
 }
 
+const keyOf = (name: string): string => name.normalize().toLowerCase();
+
 export function groupConversations(all: ConversationSummary[]): Groups {
   const groups: Groups = { favourites: [], direct: [], rooms: [], sections: [] };
   const collapsed = localSettings.collapsedSections;
+  // A section with the name of a fixed heading would look like a second one.
+  const headings = [t("shell-rooms"), t("shell-direct-messages"), t("shell-favourites")].map(keyOf);
   for (const entry of all) {
+    const key = keyOf(entry.section);
     if (!entry.is_active && (entry.is_archived || entry.is_dormant)) continue;
     if (entry.is_favourite) groups.favourites.push(entry);
     else if (isDirect(entry)) groups.direct.push(entry);
-    else if (!entry.section) groups.rooms.push(entry);
+    else if (!key || headings.includes(key)) groups.rooms.push(entry);
     else {
-      const key = entry.section.normalize().toLowerCase();
       let section = groups.sections.find((other) => other.key === key);
       if (!section) {
         section = { key, name: entry.section, isCollapsed: collapsed.includes(key), rooms: [], shown: [] };

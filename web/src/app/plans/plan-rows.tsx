@@ -243,7 +243,13 @@ export function DraftRow({ item }: { item: DraftItem }): JSX.Element {
 
 /** What became of the latest change. */
 export function PlanStatus({ plans: { status, may_still_be_sent } }: { plans: PlansState }) {
-  if (may_still_be_sent) return <p class="panel-note warning plan-pending">{t("scheduled-unconfirmed")}</p>;
+  // The key restarts the delay, within which most changes are confirmed.
+  if (may_still_be_sent)
+    return (
+      <p key="unconfirmed" class="panel-note warning plan-pending">
+        {t("scheduled-unconfirmed")}
+      </p>
+    );
   return status === "pending" ? <p class="panel-note plan-pending">{t("scheduled-pending")}</p> : null;
 }
 

@@ -1,7 +1,7 @@
 // The new owner's first steps. They stay at the start of the first room until the owner closes them.
 
 import type { ComponentChildren, JSX } from "preact";
-import { useEffect } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 
 import { t, tx } from "../../i18n";
 import type { Snapshot } from "../../types";
@@ -26,11 +26,11 @@ function trialCommand(origins: string[]): string | null {
 export function Checklist({
   session,
   snapshot,
-  redraw,
+  onClosed,
 }: {
   session: ChatSession;
   snapshot: Snapshot;
-  redraw: () => void;
+  onClosed: () => void;
 }): JSX.Element {
   const { openDialog } = useNavigation();
   const { servers, chat, active } = snapshot;
@@ -47,8 +47,15 @@ export function Checklist({
     localSettings.checklist = [...new Set([...localSettings.checklist, ...finished])];
   }, [holds.invite, holds.failure]);
   const isDone = (step: Step): boolean => holds[step] || localSettings.checklist.includes(step);
+  /** The step whose dialog is open. Its button may be gone when that closes, so the step gets the focus. */
+  const opened = useRef<HTMLElement | null>(null);
+  useLayoutEffect(() => {
+    if (document.querySelector("dialog")) return;
+    if (document.activeElement === document.body) opened.current?.focus();
+    opened.current = null;
+  });
   const item = (step: Step, title: string, details: ComponentChildren, dialog?: "invite" | "account") => (
-    <li class={isDone(step) ? "done" : undefined}>
+    <li class={isDone(step) ? "done" : undefined} tabIndex={-1}>
       <Icon name="check" />
       <div>
         <h3>
@@ -61,7 +68,10 @@ export function Checklist({
         <button
           class={step === "invite" || isDone("invite") ? "primary" : "secondary"}
           aria-haspopup="dialog"
-          onClick={() => openDialog({ kind: dialog })}
+          onClick={({ currentTarget }) => {
+            opened.current = currentTarget.parentElement;
+            openDialog({ kind: dialog });
+          }}
         >
           {title}
         </button>
@@ -83,7 +93,7 @@ export function Checklist({
           label={t("welcome-close")}
           onClick={() => {
             localSettings.checklist = [];
-            redraw();
+            onClosed();
           }}
         />
       </header>

@@ -1,5 +1,6 @@
-// A room's topic, and who can enter it and post.
+// A room's name, topic and section, and who can enter it and post.
 
+import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { SECTION_CHARS_MAX, TOPIC_BYTES_MAX } from "../../limits";
@@ -10,6 +11,7 @@ import { Dialog } from "../components/dialog";
 import { groupConversations } from "../layout/sections";
 import { useNavigation } from "../navigation";
 import { usePeople } from "../people/use-people";
+import { deepEqual } from "../util/deep-equal";
 import { useRoomRequest } from "./use-room-request";
 import { DialogButton } from "./room-card";
 import { toRoomName } from "./room-name";
@@ -21,34 +23,12 @@ interface Props {
 }
 
 export function RoomSettingsDialog({ conversation, snapshot, onClose }: Props) {
-  const { send } = useNavigation();
-  const [topic, setTopic] = useState(conversation.topic);
   if (!("room" in conversation.id) || conversation.is_group_conversation) return null;
   const isModerator = conversation.role !== "member";
   return (
     <Dialog name={t("shell-room-settings")} variant="centered room-settings" onClose={onClose}>
       <h2>{t("shell-room-settings")}</h2>
-      {!conversation.is_archived && (
-        <form
-          onSubmit={(event) => {
-            event.preventDefault();
-            onClose();
-            send({ set_topic: topic.trim() });
-          }}
-        >
-          <label>
-            <small>{t("shell-topic")}</small>
-            <input
-              value={topic}
-              onInput={(event) => setTopic(event.currentTarget.value)}
-              maxLength={TOPIC_BYTES_MAX}
-              autocomplete="off"
-            />
-          </label>
-          {topic !== conversation.topic && <button class="primary">{t("shell-save-topic")}</button>}
-        </form>
-      )}
-      {isModerator && !conversation.is_archived && <SectionForm {...{ conversation, snapshot, onClose }} />}
+      <TextsForm {...{ conversation, snapshot, onClose }} />
       <div class="menu">
         {isModerator && !conversation.is_archived && (
           <DialogButton kind="invite_to_room" label={t("shell-invite-to-room")} />
@@ -63,38 +43,62 @@ export function RoomSettingsDialog({ conversation, snapshot, onClose }: Props) {
   );
 }
 
-function SectionForm({ snapshot: { conversations, rooms }, onClose }: Props) {
-  const current = conversations.find((entry) => entry.is_active)?.section ?? "";
-  const [section, setSection] = useState(current);
-  const request = useRoomRequest(rooms.status, onClose);
+interface Texts {
+  name: string;
+  topic: string;
+  section: string;
+}
+
+/** The name, the topic and the section. Only what the user has changed is saved. */
+function TextsForm({ conversation, snapshot: { conversations, rooms }, onClose }: Props): JSX.Element {
+  const { send } = useNavigation();
+  const sectionRequest = useRoomRequest(rooms.status, onClose);
+  const [edits, setEdits] = useState<Partial<Texts>>({});
+  const current: Texts = {
+    name: conversation.name,
+    topic: conversation.topic,
+    section: conversations.find((entry) => entry.is_active)?.section ?? "",
+  };
+  const texts = { ...current, ...edits };
+  const isChanged = (field: keyof Texts): boolean => texts[field] !== current[field];
+  const isModerator = conversation.role !== "member";
+  const save = (event: Event): void => {
+    event.preventDefault();
+    if (sectionRequest.isPending) return;
+    if (isChanged("topic")) send({ set_topic: texts.topic.trim() });
+    if (isChanged("name")) send({ rename_room: toRoomName(texts.name) });
+    if (isChanged("section")) sectionRequest.submit({ set_section: texts.section });
+    else onClose();
+  };
+  const field = (name: keyof Texts, label: string, maxLength?: number): JSX.Element => (
+    <label>
+      <small>{label}</small>
+      <input
+        value={texts[name]}
+        onInput={(event) => setEdits({ ...edits, [name]: event.currentTarget.value })}
+        list={name === "section" ? "sections" : undefined}
+        required={name === "name"}
+        maxLength={maxLength}
+        autocomplete="off"
+      />
+    </label>
+  );
   return (
-    <form
-      onSubmit={(event) => {
-        event.preventDefault();
-        request.submit({ set_section: section });
-      }}
-    >
-      <label>
-        <small>{t("section-label")}</small>
-        <input
-          list="sections"
-          value={section}
-          onInput={(event) => setSection(event.currentTarget.value)}
-          maxLength={SECTION_CHARS_MAX}
-          autocomplete="off"
-        />
-      </label>
+    <form onSubmit={save}>
+      {!conversation.is_archived && field("topic", t("shell-topic"), TOPIC_BYTES_MAX)}
+      {isModerator && !conversation.is_archived && field("section", t("section-label"), SECTION_CHARS_MAX)}
+      {isModerator && field("name", t("shell-room-name"))}
       <datalist id="sections">
         {groupConversations(conversations).sections.map(({ key, name }) => (
           <option key={key} value={name} />
         ))}
       </datalist>
-      {section !== current && (
-        <button class="primary" aria-disabled={request.isPending}>
-          {t("section-save")}
+      {!deepEqual(texts, current) && (
+        <button class="primary" aria-disabled={sectionRequest.isPending}>
+          {t("composer-save")}
         </button>
       )}
-      {request.error}
+      {sectionRequest.error}
     </form>
   );
 }
@@ -105,7 +109,6 @@ function ModeratorSettings({ conversation, snapshot, onClose }: Props) {
   const archiving = useRoomRequest(snapshot.rooms.status, onClose);
   const { rules } = conversation;
   const shownName = usePeople().conversationName(conversation);
-  const [name, setName] = useState(conversation.name);
   // Servers report settings at most once a second, so switches update optimistically.
   const [toggled, setToggled] = useState<string[]>([]);
   useEffect(() => setToggled([]), [rules.join()]);
@@ -145,20 +148,6 @@ function ModeratorSettings({ conversation, snapshot, onClose }: Props) {
         />
       )}
       <DialogButton kind="webhooks" label={t("shell-webhooks")} />
-      <form
-        onSubmit={(event) => {
-          event.preventDefault();
-          handlerFor({ rename_room: toRoomName(name) })();
-        }}
-      >
-        <label>
-          <small>{t("shell-room-name")}</small>
-          <input value={name} onInput={(event) => setName(event.currentTarget.value)} autocomplete="off" />
-        </label>
-        {name.trim() && name !== conversation.name && (
-          <button class="primary">{t("shell-rename-room")}</button>
-        )}
-      </form>
       {conversation.can_archive && !conversation.is_archived && (
         <ConfirmButton
           title={t("shell-archive-question", { name: shownName })}

@@ -3,7 +3,18 @@
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { entry } from "../../dev/conversation-fixtures";
-import { composer, receive, rendered, reply, sentActions, site, submitted, texts } from "./helpers";
+import {
+  button,
+  composer,
+  receive,
+  rendered,
+  reply,
+  sentActions,
+  site,
+  submitted,
+  texts,
+  update,
+} from "./helpers";
 
 const chatty = await site();
 
@@ -249,4 +260,13 @@ test("Enter can start a new line instead, and Ctrl-Enter still sends", async () 
   await composer(page).pressSequentially("a\nb");
   await page.keyboard.press("Control+Enter");
   expect(await submitted(page)).toEqual(["a\nb"]);
+});
+
+test("files and voice messages are not offered while they are turned off", async () => {
+  const page = await chatty.open();
+  await button(page, "Attach or format").click();
+  const items = page.getByRole("dialog").getByRole("button", { name: /file|voice/i });
+  await expect.poll(() => items.count()).toBe(2);
+  await update(page, { are_files_off: true });
+  await expect.poll(() => items.count()).toBe(0);
 });

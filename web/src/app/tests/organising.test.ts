@@ -14,6 +14,7 @@ import {
   PHONE,
   rendered,
   reply,
+  sent,
   sentActions,
   site,
   update,
@@ -181,4 +182,23 @@ test("external members can be invited as soon as the chat requires invitations",
   await expect.poll(() => external.isDisabled()).toBe(true);
   await update(page, { requires_invitation: true });
   await external.check();
+});
+
+test("a section with the name of a fixed heading makes no second one", async () => {
+  const page = await chatty.open();
+  await update(page, { conversations: { deck: { sidebar: { section: "ROOMS" } } } });
+  await rendered(page);
+  expect(await page.locator(".room-section").count()).toBe(0);
+  await page.getByRole("list", { name: "Rooms" }).getByText("deck").waitFor();
+});
+
+test("room settings save every changed field, and no other", async () => {
+  const page = await chatty.open(`${OWNER}#/room/room-deck?dialog=room_settings`);
+  await page.getByLabel("Room name").fill("bridge");
+  await page.getByLabel("Section").fill("Ship");
+  await update(page, { here: { topic: "changed by someone else" } });
+  await button(page, "Save").click();
+  await sent(page, { rooms: { set_section: "Ship" } });
+  const requests = (await sentActions(page)).filter((action) => JSON.stringify(action).includes('"request"'));
+  expect(requests).toEqual([{ request: { rename_room: "bridge" } }]);
 });

@@ -54,5 +54,17 @@ test("a notification opens the scheduled messages, where a cancellation says tha
   await button(page, "Delete").click();
   await sent(page, { plans: { cancel: "message/soup" } });
   await update(page, { plans: { scheduled: [], status: "done", may_still_be_sent: true } });
-  await page.getByText("the message may still go out").waitFor();
+  await page.getByText("the original message may still go out").waitFor();
+});
+
+test("the browser asks before a reload discards the edit of a scheduled message", async () => {
+  const page = await chatty.open("/#/room/room-deck?saved=scheduled");
+  await update(page, { plans: { scheduled: [scheduled("soup", null)] } });
+  await button(page, "Edit scheduled message").click();
+  const asks = () => page.evaluate(() => !dispatchEvent(new Event("beforeunload", { cancelable: true })));
+  expect(await asks()).toBe(false);
+  await page.getByRole("dialog").getByRole("textbox").fill("stew");
+  expect(await asks()).toBe(true);
+  await page.keyboard.press("Escape");
+  await expect.poll(asks).toBe(false);
 });

@@ -73,6 +73,7 @@ test("a thread and a search return with Back, Forward and a reload", async () =>
   await go(page, -1, "deck", "Thread");
   await page.reload();
   await expectShown(page, "deck", "Thread");
+  await page.locator(".panel textarea:focus").waitFor();
   await go(page, -1, "deck");
   await go(page, 3, "galley", "Search");
   await button(page, "Close search").click();

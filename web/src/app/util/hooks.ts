@@ -3,6 +3,7 @@
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { ConnectionState } from "../../types";
 import { type Shortcut, shortcutFor, shortcutKey } from "../input/shortcuts";
+import { UNSTORED } from "../screen";
 
 /** Whether a media query holds. */
 export function useMedia(query: string): boolean {
@@ -91,11 +92,11 @@ export function useOutage(connectionState: ConnectionState): number {
   return performance.now() - since.current;
 }
 
-/** Has the browser ask before it leaves the page, while that would lose an action, an edit or a recording. */
+/** Has the browser ask before it leaves the page, while that would lose an action or unstored work. */
 export function useUnloadWarning(hasUnconfirmed: boolean): void {
   useEffect(() => {
     const warn = (event: Event) => {
-      if (hasUnconfirmed || document.querySelector(".edit-bar, .voice-recorder")) event.preventDefault();
+      if (hasUnconfirmed || document.querySelector(UNSTORED)) event.preventDefault();
     };
     addEventListener("beforeunload", warn);
     return () => removeEventListener("beforeunload", warn);

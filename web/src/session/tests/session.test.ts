@@ -300,6 +300,29 @@ test("a second tab's draft outlives both tabs, and an idle tab doesn't bring it 
   expect(draft_in(await open(browser.open(S1, idle)))).toBe("");
 });
 
+test("a draft's last change before a reload reaches the other tabs", async () => {
+  const watching = await open(browser.open(S1));
+  const before = browser.open(S1);
+  (await open(before)).act({ set_draft: "half a sen" });
+  await open(browser.open(S1, before));
+  await until(() => expect(draft_in(watching)).toBe("half a sen"));
+});
+
+test("a switch of conversations is drawn before the next keystroke, and typing is not", async () => {
+  const page = browser.open(S1);
+  const session = await open(page);
+  page.next_frame = () => undefined;
+  await new Promise((resolve) => setImmediate(resolve));
+  const drawn: (string | undefined)[] = [];
+  session.onChange(() => drawn.push(session.show(viewport).active?.name));
+  session.act({ set_draft: "a secr" });
+  await Promise.resolve();
+  expect(drawn).toEqual([]);
+  session.act({ open_by_name: "galley" });
+  await Promise.resolve();
+  expect(drawn).toEqual(["galley"]);
+});
+
 test("two tabs that change one draft keep both texts", async () => {
   const first = browser.open(S1);
   const sessions = [await open(first), await open(browser.open(S1))];

@@ -243,6 +243,7 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
     updates.extend(chat.emails.refused_for(account).map(|refused| refused.to_fact()));
     let warning = account::second_factor::wrong_codes(&chat.rooms, now_ms, account);
     updates.extend(warning.map(|it| it.to_fact()));
+    updates.extend(timeline::files::file_setting(&chat.rooms).map(|setting| setting.to_fact()));
     updates.extend(admin::offline::offline_policy(&chat.rooms).map(|it| it.to_fact()));
     updates.extend(
         members::user_groups::names(&chat.rooms).filter(|_| is_internal).map(|it| it.to_fact()),

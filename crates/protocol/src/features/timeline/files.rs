@@ -87,3 +87,13 @@ pub struct FileAccess {
     /// How far the file has got.
     pub state: FileState,
 }
+
+/// Whether `limits.file_size` allows files. If it has ever been set, sessions that follow their account get this at the start and
+/// after each change.
+#[update(152)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct FileSetting {
+    /// Whether the size is 0.
+    pub is_off: bool,
+}

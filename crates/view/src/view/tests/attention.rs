@@ -9,6 +9,7 @@ mod threads;
 mod unread;
 mod offline_table;
 mod waiting;
+mod typed_text;
 
 use std::time::Duration;
 

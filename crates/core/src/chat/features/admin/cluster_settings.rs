@@ -15,7 +15,7 @@ use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::node::setting_table::{
-    ALL, AUDIT_DAYS, GUESTS, REQUIRE_SECOND_FACTOR, Setting, SettingValues,
+    ALL, AUDIT_DAYS, FILE_SIZE, GUESTS, REQUIRE_SECOND_FACTOR, Setting, SettingValues,
 };
 use crate::store::Query;
 use crate::text;
@@ -25,7 +25,9 @@ use crate::wire::session::{Item, Why};
 
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.apply_settings();
-    if context.change.about == registers::cluster_setting(GUESTS).key.about {
+    let is_changed =
+        |setting| context.change.about == registers::cluster_setting(setting).key.about;
+    if is_changed(GUESTS) || is_changed(FILE_SIZE) {
         context.changed_for_all_devices();
     }
     super::offline::setting_changed(context);

@@ -1,7 +1,7 @@
 //! Attachments: sending a file's message, storage limits, and tickets for transferring the bytes.
 
 pub use chatty_protocol::features::timeline::files::{
-    CheckUpload, FileAccess, FileTickets, GetFileTickets, SendFile,
+    CheckUpload, FileAccess, FileSetting, FileTickets, GetFileTickets, SendFile,
 };
 
 use crate::bugs::bug;
@@ -10,9 +10,11 @@ use crate::chat::features::timeline::read_messages::SELECTED_MAX;
 use crate::chat::features::timeline::replies::message_texts;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes, check_credential};
+use crate::chat::rooms::Rooms;
 use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::node::files::Usage;
+use crate::node::setting_table::FILE_SIZE;
 use crate::text;
 use crate::types::event::Msg;
 use crate::types::file::{Attachment, FileState};
@@ -79,6 +81,11 @@ impl FeatureHandler for CheckUpload {
         context.done();
         Ok(())
     }
+}
+
+pub(crate) fn file_setting(rooms: &Rooms) -> Option<FileSetting> {
+    let is_off = rooms.cluster_setting(FILE_SIZE) == FILE_SIZE.kind.normalize("0");
+    rooms.was_ever_set(FILE_SIZE).then(|| FileSetting::new(is_off))
 }
 
 /// An account's files that it can't delete, because it can no longer read their rooms.

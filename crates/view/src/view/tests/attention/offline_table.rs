@@ -281,9 +281,12 @@ fn command_that_needs_a_server_stays_in_the_composer() {
     let mut team = Team::on_the_web();
     team.set_offline(ANN, true);
     team.types(ANN, "/status 🍜 lunch");
-    assert!(team.last_text(ANN).contains("offline"));
+    let failure = team.snapshot(ANN).prompts.failures.remove(0);
+    assert_eq!(failure.title, "Couldn't run the command.");
+    assert!(failure.reason.contains("offline"));
     team.set_offline(ANN, false);
     team.act(ANN, Action::Submit);
+    assert_eq!(team.snapshot(ANN).prompts.failures, []);
     let status = team.users[ANN].view.people().me.unwrap().status.unwrap();
     assert_eq!([status.emoji, status.text], ["🍜", "lunch"]);
 }

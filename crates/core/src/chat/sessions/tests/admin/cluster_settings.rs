@@ -6,6 +6,7 @@ use crate::chat::features::admin::cluster_settings::{
 };
 use crate::chat::features::admin::offline::OfflinePolicy;
 use crate::chat::features::admin::owner::ClaimOwnership;
+use crate::chat::features::timeline::files::FileSetting;
 use crate::chat::features::{Tell as _, account_updates};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
@@ -76,5 +77,17 @@ fn offline_policy_is_sent_once_it_has_been_set() {
     {
         assert_eq!(submit(&mut world, ann, &set("offline_days", value)), "done");
         assert_eq!(policy(&world), Some(expected));
+    }
+}
+
+#[test]
+fn clients_learn_whether_files_are_turned_off() {
+    let (mut world, ann) = owned();
+    for (size, is_off) in
+        [(Some("0MB"), true), (Some("1MB"), false), (Some("0"), true), (None, false)]
+    {
+        assert_eq!(submit(&mut world, ann, &set("limits.file_size", size)), "done");
+        let updates = account_updates(&world.replica.chat, 0, AccountId::new(1));
+        assert_eq!(updates.iter().find_map(FileSetting::read), Some(FileSetting::new(is_off)));
     }
 }

@@ -1,0 +1,84 @@
+//! Messages that a server has refused. With [prompts](View::with_prompts), the user learns of them wherever they are, and
+//! they survive a restart until they are retried or discarded.
+
+use chatty_protocol::client::Failure;
+use chatty_protocol::types::content::Kind;
+
+use super::View;
+use crate::attention::sending::SendOptions;
+use crate::conversations::entry_text;
+use crate::model::{ConversationId, DeliveryState};
+use crate::saved_state::RefusedMessage;
+use crate::tr;
+
+/// The most refused messages that are saved. A user who was offline for days writes far fewer.
+const SAVED_MAX: usize = 1000;
+
+impl View {
+    /// Follows up on a failed message that is now in its conversation's timeline.
+    pub(super) fn on_message_failed(&mut self, conv: ConversationId, failure: &Failure) {
+        let Failure::Refused(_, reason) = failure else { return };
+        if !self.prompts.is_wanted {
+            return;
+        }
+        if self.conversations.active_id() != Some(conv) || self.reading.is_covered {
+            self.point_to_refusal(conv, reason.clone());
+        }
+        // It has just left the stored outbox.
+        self.keep();
+    }
+
+    fn point_to_refusal(&mut self, conv: ConversationId, reason: String) {
+        let Some(conversation) = self.conversations.get(&conv) else { return };
+        let mut name = conversation.name.clone();
+        self.rooms.apply_title(conv, &mut name, &self.session);
+        let title = tr!("failed-message", "Your message to {name} was not sent.", name);
+        self.prompts.fail_in(conv, title, reason);
+    }
+
+    /// Of a message with a file, only the caption is saved.
+    pub(super) fn refused_messages(&self) -> Vec<RefusedMessage> {
+        let mut all = Vec::new();
+        for (conv, conversation) in self.conversations.iter() {
+            for entry in conversation.timeline.refused().filter(|entry| !entry.text.is_empty()) {
+                let DeliveryState::Rejected(reason) = &entry.state else { continue };
+                let options = SendOptions::of_entry(entry);
+                all.push(RefusedMessage {
+                    conversation: (*conv).into(),
+                    name: conversation.name.clone(),
+                    has_its_id: conversation.has_its_id,
+                    text: entry_text::as_typed(entry.kind, &entry.text),
+                    is_text: options.kind == Kind::Text,
+                    reply: options.reply,
+                    is_thread_only: options.is_thread_only,
+                    is_urgent: options.is_urgent,
+                    time_ms: entry.time_ms,
+                    reason: reason.clone(),
+                });
+            }
+        }
+        all.truncate(SAVED_MAX);
+        all
+    }
+
+    pub(super) fn restore_refused(&mut self, message: RefusedMessage) {
+        let conv = ConversationId::from(message.conversation);
+        let options = SendOptions {
+            reply: message.reply,
+            is_thread_only: message.is_thread_only,
+            is_urgent: message.is_urgent,
+            kind: if message.is_text { Kind::Text } else { Kind::of_form(&message.text) },
+        };
+        let id = self.conversations.next_entry_id();
+        let me = (self.session.me(), self.session.my_name().to_owned());
+        let mut entry = entry_text::outgoing(id, me, &message.text, message.time_ms, options, None);
+        entry.state = DeliveryState::Rejected(message.reason.clone());
+        let conversation = self.conversations.get_or_insert(conv, &message.name);
+        conversation.has_its_id |= message.has_its_id;
+        conversation.timeline.note(entry);
+        self.changed = true;
+        if self.conversations.active_id() != Some(conv) {
+            self.point_to_refusal(conv, message.reason);
+        }
+    }
+}
