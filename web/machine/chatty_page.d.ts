@@ -33,6 +33,10 @@ export class Machine {
      */
     act(now_ms: number, json: string): void;
     /**
+     * Takes over a closed tab's outbox, and returns whether that was possible.
+     */
+    adopt_outbox(now: number, messages: Uint8Array | number[], changes: Uint8Array | number[]): boolean;
+    /**
      * Takes over what a closed tab has left. Returns what remains of its state, if that has changed.
      */
     adopt_state(state: Uint8Array | number[]): Uint8Array | undefined;
@@ -153,6 +157,7 @@ export interface InitOutput {
     readonly hash_file: (a: number, b: number) => [number, number];
     readonly hash_piece: (a: number, b: number, c: number, d: number) => [number, number];
     readonly machine_act: (a: number, b: number, c: number, d: number) => [number, number];
+    readonly machine_adopt_outbox: (a: number, b: number, c: number, d: number, e: number, f: number) => number;
     readonly machine_adopt_state: (a: number, b: number, c: number) => [number, number];
     readonly machine_affairs: (a: number) => [number, number, number, number];
     readonly machine_bytes_in: (a: number, b: number, c: number, d: number, e: number) => void;

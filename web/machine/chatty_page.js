@@ -32,6 +32,29 @@ export class Machine {
         }
     }
     /**
+     * Takes over a closed tab's outbox, and returns whether that was possible.
+     * @param {number} now
+     * @param {Uint8Array | number[]} messages
+     * @param {Uint8Array | number[]} changes
+     * @returns {boolean}
+     */
+    adopt_outbox(now, messages, changes) {
+        const val3 = +now;
+        let ptr0, len0, ptr1, len1;
+        try {
+            ptr0 = passArray8ToWasm0(messages, wasm.__wbindgen_malloc);
+            len0 = WASM_VECTOR_LEN;
+            ptr1 = passArray8ToWasm0(changes, wasm.__wbindgen_malloc);
+            len1 = WASM_VECTOR_LEN;
+        } catch (e) {
+            if (ptr1) { wasm.__wbindgen_free(ptr1, len1 * 1, 1); }
+            if (ptr0) { wasm.__wbindgen_free(ptr0, len0 * 1, 1); }
+            throw e;
+        }
+        const ret = wasm.machine_adopt_outbox(this.__wbg_ptr, val3, ptr0, len0, ptr1, len1);
+        return ret !== 0;
+    }
+    /**
      * Takes over what a closed tab has left. Returns what remains of its state, if that has changed.
      * @param {Uint8Array | number[]} state
      * @returns {Uint8Array | undefined}

@@ -1029,7 +1029,7 @@ export type PlanAction = "load"
   | { "remind": [string, number | null] }
   | { "send_later": number }
   | { "replace": [string, string, number | null] }
-  | { "cancel": string };
+  | { "cancel": string } | { "open_thread_draft": [ConversationId, string] };
 
 export type PlansState = {
 /** The reminders, earliest first. */
@@ -1152,7 +1152,7 @@ failures: Array<FailedAction>,
 /** What the user must confirm before the draft is submitted. */
 question: string | null,
 /** Whether a server has yet to confirm an action that a restart would forget. */
-has_unconfirmed: boolean,
+has_unconfirmed: boolean, has_unsent_text: boolean,
 };
 
 export type ProviderAccount = "existing" | "current" | "create" | "link_guest";

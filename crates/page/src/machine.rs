@@ -289,6 +289,15 @@ impl Machine {
         self.view.adopt_state(state)
     }
 
+    /// Takes over what a closed tab had saved with [`HostCommand::KeepOutbox`], if it is this account's. The next such command
+    /// includes it.
+    pub fn adopt_outbox(&mut self, now_ms: f64, messages: Vec<u8>, changes: Vec<u8>) -> bool {
+        let now = self.at(now_ms);
+        self.busy_until = now + ACTIVE_AFTER_INPUT;
+        let journal = outbox::merge_journals(&[messages]);
+        self.outbox.is_some() && self.view.adopt_outbox(now, &journal, changes)
+    }
+
     /// The completions for the word before the cursor.
     pub fn complete(&self, before: &str) -> Vec<String> {
         self.view.complete(before)

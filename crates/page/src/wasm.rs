@@ -162,6 +162,11 @@ impl Machine {
         self.0.adopt_state(state)
     }
 
+    /// Takes over a closed tab's outbox, and returns whether that was possible.
+    pub fn adopt_outbox(&mut self, now: f64, messages: Vec<u8>, changes: Vec<u8>) -> bool {
+        self.0.adopt_outbox(now, messages, changes)
+    }
+
     /// The completions for the word before the cursor.
     pub fn complete(&self, before: &str) -> Vec<String> {
         self.0.complete(before)

@@ -173,6 +173,8 @@ impl Composer {
             })
         });
         let replies = replies.collect();
+        let urgent =
+            conversations.iter().filter(|(_, c)| c.is_draft_urgent && is_saved(c.lasting_draft()));
         SavedState {
             active,
             drafts,
@@ -183,6 +185,7 @@ impl Composer {
             closed_groups,
             flags,
             refused: Vec::new(),
+            urgent: urgent.map(|(conv, _)| (*conv).into()).collect(),
         }
     }
 }

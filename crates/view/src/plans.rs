@@ -128,6 +128,12 @@ impl Plans {
         }
     }
 
+    /// The waiting messages, or `None` until a server has listed them.
+    pub(crate) fn waiting(&self) -> Option<impl Iterator<Item = (ConversationId, &str)>> {
+        let waiting = self.scheduled.as_ref()?.iter().filter(|message| message.failure.is_none());
+        Some(waiting.map(|message| (conversation_of(message), message.content.text.as_str())))
+    }
+
     /// The conversation of the scheduled message with this link.
     pub(crate) fn conversation(&self, link: &str) -> Option<ConversationId> {
         self.find(link).map(conversation_of)

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use chatty_protocol::client::Ticket;
 
+use crate::conversations::Conversations;
 use crate::model::{Action, ConversationId, FailedAction, PromptsState};
 use crate::offline::table::Offline;
 
@@ -113,12 +114,16 @@ impl Prompts {
         self.failures.extract_if(.., |(failure, _)| failure.id == id).next()?.1
     }
 
-    pub(crate) fn render(&self, active: Option<ConversationId>) -> PromptsState {
+    pub(crate) fn render(&self, conversations: &Conversations) -> PromptsState {
+        let active = conversations.active_id();
+        let has_unsent_text = conversations.outbox.iter().next().is_some()
+            || conversations.iter().any(|(_, conversation)| conversation.has_unsent_text());
         let question = self.question.as_ref().filter(|question| Some(question.conv) == active);
         PromptsState {
             failures: self.failures.iter().map(|(failure, _)| failure.clone()).collect(),
             question: question.map(|question| question.text.clone()),
             has_unconfirmed: !self.attempts.is_empty(),
+            has_unsent_text: self.is_wanted && has_unsent_text,
         }
     }
 }

@@ -4,7 +4,7 @@
 //! Unacknowledged messages are stored by the client state machine, in its journal.
 
 use chatty_protocol::features::timeline::flags::FlagChange;
-use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::id::{AccountId, Mid, RoomId};
 use chatty_protocol::types::message::Reply;
 use serde::{Deserialize, Serialize};
 
@@ -33,8 +33,10 @@ pub(crate) struct SavedState {
     pub(crate) closed_groups: Vec<RoomId>,
     /// What the user saved, followed or marked, and no server has accepted.
     pub(crate) flags: Vec<(RoomId, FlagChange)>,
-    /// Absent up to 0.4.0.
+    /// Absent up to 0.4.0, like the next.
     pub(crate) refused: Vec<RefusedMessage>,
+    /// The conversations whose drafts are urgent.
+    pub(crate) urgent: Vec<SavedConversationId>,
 }
 
 /// A message that a server has refused, and that the user has neither retried nor discarded.
@@ -43,6 +45,7 @@ pub(crate) struct RefusedMessage {
     pub(crate) conversation: SavedConversationId,
     pub(crate) name: String,
     pub(crate) has_its_id: bool,
+    pub(crate) author: (AccountId, String),
     pub(crate) text: String,
     /// Whether it is ordinary text, even if it looks like a poll or a forward.
     pub(crate) is_text: bool,
@@ -51,6 +54,9 @@ pub(crate) struct RefusedMessage {
     pub(crate) is_urgent: bool,
     pub(crate) time_ms: u64,
     pub(crate) reason: String,
+    /// Whether no server has accepted it. Otherwise it may still appear, under this ID.
+    pub(crate) is_certain: bool,
+    pub(crate) mid: Option<Mid>,
 }
 
 /// What a conversation's draft replies to, and the drafts of its threads.
@@ -116,7 +122,7 @@ impl SavedState {
         let (opened_groups, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let (replies, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let ((closed_groups, flags), rest) = postcard::take_from_bytes(rest).unwrap_or_default();
-        let refused = postcard::from_bytes(rest).unwrap_or_default();
+        let (refused, urgent) = postcard::from_bytes(rest).unwrap_or_default();
         Self {
             active: active.map(|(conv, name)| (conv.into(), name)),
             drafts: drafts
@@ -130,6 +136,7 @@ impl SavedState {
             closed_groups,
             flags,
             refused,
+            urgent,
         }
     }
 
@@ -147,6 +154,7 @@ impl SavedState {
             self.closed_groups,
             self.flags,
             self.refused,
+            self.urgent,
         ))
     }
 }
@@ -169,6 +177,7 @@ mod tests {
             flags: vec![(RoomId::new(1), FlagChange::ClearUnread)],
             replies: vec![],
             refused: vec![],
+            urgent: vec![person.into()],
         };
         assert_eq!(SavedState::read(&saved.clone().write()), saved);
     }

@@ -201,6 +201,10 @@ impl Session {
         self.client.rewrite_unsent(ticket, text);
     }
 
+    pub(crate) fn adopt_journal(&mut self, journal: &client::Journal) -> Vec<Ticket> {
+        self.client.adopt_journal(self.now, journal)
+    }
+
     pub(crate) fn withdraw_unsent(&mut self, ticket: Ticket) {
         self.client.withdraw_unsent(ticket);
     }

@@ -24,6 +24,7 @@ pub(crate) struct Draft {
     thread: Option<MessageRef>,
     text: String,
     reply: Option<Reply>,
+    is_urgent: bool,
 }
 
 /// Drafts by their keys in storage.
@@ -52,6 +53,7 @@ impl Draft {
         Self {
             text: join_drafts(self.text, other.text.clone()),
             reply: self.reply.or(other.reply),
+            is_urgent: self.is_urgent || other.is_urgent,
             ..self
         }
     }
@@ -64,7 +66,10 @@ impl Draft {
                 root,
                 ThreadDraft { text: self.text, reply: self.reply, is_confirming: false },
             ),
-            None => conversation.set_lasting_draft(self.text, self.reply),
+            None => {
+                conversation.set_lasting_draft(self.text, self.reply);
+                conversation.is_draft_urgent = self.is_urgent;
+            }
         }
         conversations.mark_changed(true);
     }
@@ -73,8 +78,9 @@ impl Draft {
 /// The keys whose drafts differ.
 fn differences(one: &Drafts, other: &Drafts) -> BTreeSet<String> {
     let differs = |key: &&String| {
-        let [one, other] =
-            [one, other].map(|drafts| drafts.get(*key).map(|draft| (&draft.text, draft.reply)));
+        let [one, other] = [one, other].map(|drafts| {
+            drafts.get(*key).map(|draft| (&draft.text, draft.reply, draft.is_urgent))
+        });
         one != other
     };
     one.keys().chain(other.keys()).filter(differs).cloned().collect()
@@ -89,10 +95,12 @@ pub(crate) fn take_drafts(saved: &mut SavedState) -> Drafts {
         thread: None,
         text: String::new(),
         reply: None,
+        is_urgent: false,
     };
     let mut drafts = Drafts::new();
+    let urgent = std::mem::take(&mut saved.urgent);
     for (conv, name, text) in saved.drafts.drain(..) {
-        let draft = Draft { text, ..empty(conv, name) };
+        let draft = Draft { text, is_urgent: urgent.contains(&conv.into()), ..empty(conv, name) };
         drafts.insert(draft.key(), draft);
     }
     for replies in saved.replies.drain(..) {
@@ -150,6 +158,7 @@ impl SharedDrafts {
             let emptied = own.get(&key).map(|draft| Draft {
                 text: String::new(),
                 reply: None,
+                is_urgent: false,
                 ..draft.clone()
             });
             if let Some(draft) = theirs.get(&key).cloned().or(emptied) {

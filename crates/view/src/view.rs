@@ -28,9 +28,9 @@ mod render;
 
 use std::collections::VecDeque;
 
-use chatty_protocol::client::{self, Client, ClientEvent, Journal, Ticket, named};
+use chatty_protocol::client::{self, Client, ClientEvent, Journal, Ticket};
 use chatty_protocol::id::Mid;
-use chatty_protocol::session::Target;
+use chatty_protocol::session::{Target, by_id};
 use chatty_protocol::time::{Key, Time};
 use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::secret::Secret;
@@ -531,6 +531,17 @@ impl View {
         self.conversations.show_in_active(kind, text, &self.session);
     }
 
+    /// Shows a journal's messages as outgoing, each with its ticket.
+    fn show_journal(&mut self, journal: &Journal, tickets: impl Iterator<Item = Ticket>) {
+        for ((&nth, message), ticket) in journal.messages().iter().zip(tickets) {
+            let to = match (&message.to, journal.room(nth)) {
+                (Target::Room(name), Some(room)) => Target::Room(by_id(room, name)),
+                (to, _) => to.clone(),
+            };
+            self.restore(ticket, &to, &message.text, journal.extras(nth));
+        }
+    }
+
     /// Restores the previous run's state and its unsent messages.
     fn restore_state(&mut self, mut saved: SavedState, journal: &Journal) {
         let people = std::mem::take(&mut saved.names.people);
@@ -540,13 +551,7 @@ impl View {
         let refused = std::mem::take(&mut saved.refused);
         self.conversations.restore(saved);
         refused.into_iter().for_each(|message| self.restore_refused(message));
-        for (&nth, message) in journal.messages() {
-            let to = match (&message.to, journal.room(nth)) {
-                (Target::Room(name), Some(room)) => Target::Room(named(room, name)),
-                (to, _) => to.clone(),
-            };
-            self.restore(Ticket::restored(nth), &to, &message.text, journal.extras(nth));
-        }
+        self.show_journal(journal, journal.messages().keys().map(|nth| Ticket::restored(*nth)));
         for (account, name) in people {
             if let Some(conversation) = self.conversations.get_mut(&ConversationId::Person(account))
             {

@@ -21,3 +21,4 @@ failed-command = Der Befehl wurde nicht ausgeführt.
 failed-message = Die Nachricht an { $name } wurde nicht gesendet.
 failed-while-typing = Der Link wurde nicht geöffnet, weil inzwischen Text eingegeben wurde.
 failed-show = Anzeigen
+failed-message-unsure = Die Nachricht an { $name } wurde möglicherweise nicht gesendet.

@@ -21,3 +21,4 @@ failed-command = No se pudo ejecutar el comando.
 failed-message = Tu mensaje a { $name } no se envió.
 failed-while-typing = El enlace no se abrió porque empezaste a escribir.
 failed-show = Mostrar
+failed-message-unsure = Puede que tu mensaje a { $name } no se haya enviado.

@@ -21,3 +21,4 @@ failed-command = Impossible d’exécuter la commande.
 failed-message = Votre message à { $name } n’a pas été envoyé.
 failed-while-typing = Le lien n’a pas été ouvert, car vous avez commencé à écrire.
 failed-show = Afficher
+failed-message-unsure = Votre message à { $name } n’a peut-être pas été envoyé.

@@ -21,3 +21,4 @@ failed-command = コマンドを実行できませんでした。
 failed-message = { $name } へのメッセージは送信されませんでした。
 failed-while-typing = 入力が始まったため、リンクは開きませんでした。
 failed-show = 表示
+failed-message-unsure = { $name } へのメッセージは送信されていない可能性があります。

@@ -3,7 +3,7 @@
 import { type ComponentChild, render } from "preact";
 
 /** Matches work in progress that a reload would lose. */
-export const UNSTORED = ".edit-bar, .composer-mode.urgent, .voice-recorder, dialog.compose[data-has-input]";
+export const UNSTORED = ".edit-bar, .voice-recorder, dialog.compose[data-has-input]";
 
 let current: () => ComponentChild = () => null;
 

@@ -79,7 +79,7 @@ function initialState(): State {
     plans: { reminders: [], scheduled: [], drafts: [], status: "idle", may_still_be_sent: false },
     reports: { queue: [], choices: ["both", "administrators"], filing: "idle" },
     email: null,
-    prompts: { failures: [], question: null, has_unconfirmed: false },
+    prompts: { failures: [], question: null, has_unconfirmed: false, has_unsent_text: false },
     unread: [],
     requires_invitation: false,
     are_files_off: false,

@@ -18,9 +18,11 @@ export interface PageListener {
   woke(): void;
   /** The tab is about to be closed or frozen. */
   ends(): void;
+  /** The window has got the focus, perhaps because another one was closed. */
+  focused(): void;
   /** Another window has the focus. */
   blurred(): void;
-  /** Another tab may have changed the stored drafts. */
+  /** Another tab has changed the stored drafts. */
   drafts_changed(): void;
 }
 
@@ -128,8 +130,7 @@ export async function browser(): Promise<BrowserEnv> {
         else watch.seen();
       });
       addEventListener("blur", () => watch.blurred());
-      // A window that was closed could not announce its last write.
-      addEventListener("focus", () => watch.drafts_changed());
+      addEventListener("focus", () => watch.focused());
       if (document.hidden) watch.hidden();
       for (const [where, name] of [
         [window, "online"],

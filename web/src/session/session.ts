@@ -112,6 +112,7 @@ export class Session {
       {
         connected: (conn, page) => {
           if (this.#was_connected || page !== tab.origin) void this.#learn_pages(page);
+          void this.#take_over();
           this.#was_connected = true;
           clearTimeout(this.#reload_timer);
           this.#reload_timer = undefined;
@@ -306,10 +307,11 @@ export class Session {
     void fetched.then((pages) => this.#note_new_pages(pages));
     this.#env.watch({
       drafts_changed: () => void this.#merge_drafts(),
+      focused: () => void this.#take_over(),
       blurred: () => this.#drive((machine) => machine.save_drafts()),
       seen: () => {
-        // A frozen tab may have missed an announcement.
-        void this.#merge_drafts();
+        // A frozen tab may have missed an announcement, and a closed one has made none.
+        void this.#take_over();
         this.#is_hidden = false;
         this.#drive((machine, now) => {
           machine.seen(now);
@@ -407,6 +409,19 @@ export class Session {
     }
     this.#drive((machine) => machine.merge_drafts(store.shared_drafts));
     this.#adopt_closed_tabs();
+  }
+
+  /** Sends what was still unsent in tabs that were closed after this one had started. */
+  async #take_over(): Promise<void> {
+    if (this.#token.length === 0) return;
+    const adopt = (outbox: Uint8Array, changes: Uint8Array) => {
+      // The store must know of the slot before the machine's next output is saved.
+      queueMicrotask(() => this.#drive(() => undefined));
+      return this.#machine.adopt_outbox(performance.now(), outbox, changes);
+    };
+    // Without storage there is nothing to take over.
+    await this.#store?.take_over(adopt).catch(() => undefined);
+    await this.#merge_drafts();
   }
 
   #adopt_closed_tabs(): void {

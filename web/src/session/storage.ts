@@ -3,7 +3,8 @@
  *
  * All tabs share the account and its drafts, which are under `draft ACCOUNT CONVERSATION`. The outbox and the rest of a
  * tab's state belong to a numbered slot, which it holds with a lock until it closes. That state is under `drafts N`, where
- * versions up to 0.4.0 also kept the drafts. A reloaded tab takes the same slot again. A new tab also takes over the outboxes of free slots.
+ * versions up to 0.4.0 also kept the drafts. A reloaded tab takes the same slot again. Tabs also take over the outboxes of free slots: at their
+ * start, and whenever they connect or get the focus.
  *
  * An outbox has two keys, which are written together: `outbox N` for messages, and `changes N` for edits, deletions and
  * reactions. Version 0.2.0 knows only the first, and leaves the second for a newer app.
@@ -109,7 +110,11 @@ export class SessionStore {
       stored.read(),
       stored.read_shared_drafts(),
     ]);
-    await stored.#take_over();
+    await stored.take_over((outbox, changes) => {
+      stored.unsent.push(outbox);
+      stored.changes.push(changes);
+      return true;
+    });
     // A tab that reloads ends before it can announce its last write.
     env.announce_drafts();
     return stored;
@@ -369,7 +374,8 @@ export class SessionStore {
     return reading.result as T | undefined;
   }
 
-  async #take_over(): Promise<void> {
+  /** Reads what closed tabs have left. An outbox that `adopt` accepts is deleted with the next write of this tab's own. */
+  async take_over(adopt: (outbox: Bytes, changes: Bytes) => boolean): Promise<void> {
     const releases = new Map<string, () => void>();
     const keys = await this.#database.transact_or_retry("readonly", (store) => store.getAllKeys());
     for (const key of keys.result) {
@@ -389,9 +395,10 @@ export class SessionStore {
         releases.get(slot) ?? (await acquire_lock(this.#locks, lock_of(slot), { ifAvailable: true }));
       releases.delete(slot);
       if (release === undefined) continue;
-      this.unsent.push((await this.#get<Bytes>(`outbox ${slot}`)) ?? NONE);
-      this.changes.push((await this.#get<Bytes>(`changes ${slot}`)) ?? NONE);
-      this.#taken_over.push({ slot, release });
+      const outbox = (await this.#get<Bytes>(`outbox ${slot}`)) ?? NONE;
+      const changes = (await this.#get<Bytes>(`changes ${slot}`)) ?? NONE;
+      if (adopt(outbox, changes)) this.#taken_over.push({ slot, release });
+      else release();
     }
     for (const release of releases.values()) release();
   }

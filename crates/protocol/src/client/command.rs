@@ -85,6 +85,19 @@ impl Client {
         self.outbox.is_draft(ticket)
     }
 
+    /// Takes over the unsent messages of a client of the same account that has ended, and returns their tickets.
+    pub fn adopt_journal(&mut self, now: Time, journal: &super::Journal) -> Vec<Ticket> {
+        let tickets = self.outbox.adopt(now, journal);
+        journal
+            .messages()
+            .values()
+            .filter_map(|message| message.mid)
+            .for_each(|mid| self.tip.used(mid));
+        self.pump(now);
+        self.flush_journal();
+        tickets
+    }
+
     /// Replaces a message's text, if it [is unsent](Self::is_unsent).
     pub fn rewrite_unsent(&mut self, ticket: Ticket, text: String) {
         self.outbox.rewrite(ticket, text);

@@ -12,9 +12,7 @@ use crate::types::extension::Extensions;
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::message::{Extras, Reply};
 use crate::types::strings::hex;
-use crate::wire::session::{Level, Target, id_and_name};
-
-use super::room_ref::named;
+use crate::wire::session::{Level, Target, by_id, id_and_name};
 
 /// The highest valid message number. The next client continues from the highest number that it
 /// finds.
@@ -114,10 +112,11 @@ pub struct Journal {
 /// prefix, followed by the encoded recipient and extras. No real name contains a control character.
 const EXTRAS_PREFIX: &str = "\0extras ";
 
-/// The target as it is stored in the journal, bound to `room` if that is known.
+/// The target as it is stored in the journal, bound to `room` if that is known. By the time that it is sent, its
+/// name may belong to another room.
 pub(super) fn journal_target(to: &Target, room: Option<RoomId>, extras: &Extras) -> Target {
     let to = match (to, room) {
-        (Target::Room(name), Some(room)) => Target::Room(named(room, name)),
+        (Target::Room(name), Some(room)) => Target::Room(by_id(room, name)),
         _ => to.clone(),
     };
     if extras.is_empty() && extras.kind.is_none() {

@@ -228,6 +228,7 @@ fn after_slash(after: &str) -> Option<ParsedInput> {
             Some(
                 ParsedInput::Marked(..)
                     | ParsedInput::Person(..)
+                    | ParsedInput::Status
                     | ParsedInput::Message(
                         MessageCommand::Edit(_)
                             | MessageCommand::Reply { .. }

@@ -143,6 +143,11 @@ impl Conversations {
             self.get_or_insert(conv, &name);
             self.active = Some(conv);
         }
+        for conv in saved.urgent {
+            if let Some(conversation) = self.listed.get_mut(&conv.into()) {
+                conversation.is_draft_urgent = true;
+            }
+        }
         for room in saved.names.rooms {
             if let Some(conversation) = self.listed.get_mut(&ConversationId::Room(room)) {
                 conversation.has_its_id = true;

@@ -77,7 +77,7 @@ pub(crate) struct RawEntry {
     pub(crate) is_urgent: bool,
     /// The first message of the thread for which it is a placeholder.
     pub(crate) stands_for: Option<MessageRef>,
-    /// Whether it is a note with the only copy of something that the user wrote.
+    /// Whether it is a note or a failed message with the only copy of something that the user wrote.
     pub(crate) has_unsaved_text: bool,
     /// Whom its text names with `@`.
     pub(crate) mentioned: MentionedUsers,
@@ -94,7 +94,7 @@ pub(crate) struct Timeline {
     /// Outgoing messages, in the order sent.
     outgoing: VecDeque<(Ticket, RawEntry)>,
     ids: BTreeMap<EntryId, EntryPosition>,
-    /// The user's messages that a server has refused. They are never evicted.
+    /// The user's messages that a server has refused, or that were given up. They are never evicted.
     refused: BTreeSet<EntryId>,
     by_identity: BTreeMap<(AccountId, Mid), EntryPosition>,
     last_note: u64,
@@ -296,7 +296,7 @@ impl Timeline {
         failed.chain(self.outgoing.iter().map(|(_, entry)| entry))
     }
 
-    /// The user's messages that a server has refused, oldest first.
+    /// The user's messages that a server has refused, or that were given up, oldest first.
     pub(crate) fn refused(&self) -> impl Iterator<Item = &RawEntry> {
         self.refused.iter().filter_map(|id| self.get(*id))
     }
@@ -324,7 +324,7 @@ impl Timeline {
     fn put(&mut self, position: EntryPosition, entry: RawEntry) {
         self.had_replies |= entry.reply.is_some();
         self.ids.insert(entry.id, position);
-        if entry.key.is_none() && matches!(entry.state, DeliveryState::Rejected(_)) {
+        if entry.has_unsaved_text && entry.state != DeliveryState::Replicated {
             self.refused.insert(entry.id);
         }
         if let (Some((account, _)), Some(mid)) = (&entry.who, entry.mid) {

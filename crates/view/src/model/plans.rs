@@ -97,4 +97,6 @@ pub enum PlanAction {
     Replace(String, String, Option<u64>),
     /// Cancels a scheduled message.
     Cancel(String),
+    /// Opens the thread of a [draft](DraftItem), even if its first message is gone.
+    OpenThreadDraft(ConversationId, String),
 }

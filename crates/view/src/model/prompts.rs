@@ -13,6 +13,8 @@ pub struct PromptsState {
     pub question: Option<String>,
     /// Whether a server has yet to confirm an action that a restart would forget.
     pub has_unconfirmed: bool,
+    /// Whether there is a draft or an unsent message, which logging out would delete.
+    pub has_unsent_text: bool,
 }
 
 /// An action that has failed.

@@ -59,6 +59,12 @@ impl ChangeQueue {
         Self { queued: queues.flatten().collect(), version: 0, stored: stored.map(|_| 0) }
     }
 
+    /// Adds the stored queue of a view that has ended.
+    pub(crate) fn adopt(&mut self, stored: Vec<u8>) {
+        self.queued.extend(Self::restore(Some(&[stored])).queued);
+        self.version += 1;
+    }
+
     pub(crate) fn encode(&self) -> Vec<u8> {
         chatty_protocol::types::to_bytes(&(VERSION, &self.queued))
     }

@@ -82,7 +82,7 @@ table! {
             SetRequiresAt, SetSilencesUrgent;
     }
     PlanAction {
-        Waits => Load;
+        Waits => Load, OpenThreadDraft;
         Queued => Remind;
         Disabled(Subject::Schedule) => SendLater;
         Disabled(Subject::Cancel) => Cancel;

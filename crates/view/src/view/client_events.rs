@@ -185,12 +185,7 @@ impl View {
             && !self.push.on_update(update)
             && !self.calls.on_update(update, &self.session)
             && !self.apps.on_update(update, &mut self.conversations, &self.session)
-            && !self.plans.on_update(
-                update,
-                &self.preferences,
-                &self.conversations,
-                &mut self.session,
-            )
+            && !self.on_plans_update(update)
             && !self.reports.on_update(update, &mut self.session)
             && !self.on_user_group_update(update)
             && !self.polls.on_update(update)

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use chatty_protocol::client::{Failure, Ticket};
+use chatty_protocol::client::{Failure, Journal, Ticket};
 use chatty_protocol::session::Line;
 use chatty_protocol::time::{Key, Time};
 
@@ -34,6 +34,24 @@ impl View {
         self.cache = Some(cache);
         self.advance_offline();
         self
+    }
+
+    /// Takes over the unsent messages and the queued changes of a view that has ended. Returns false, and takes nothing, unless
+    /// they are known to be this account's.
+    pub fn adopt_outbox(&mut self, now: Time, journal: &Journal, changes: Vec<u8>) -> bool {
+        let Some(me) = self.session.account() else { return false };
+        if self.client().is_ended() || journal.account().is_some_and(|account| account != me) {
+            return false;
+        }
+        self.session.set_now(now);
+        let tickets = self.session.adopt_journal(journal);
+        self.show_journal(journal, tickets.into_iter());
+        if let Some(queue) = &mut self.session.changes {
+            queue.adopt(changes);
+        }
+        self.changed = true;
+        self.drain();
+        true
     }
 
     /// The next change to the stored cache.

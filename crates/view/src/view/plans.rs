@@ -2,6 +2,7 @@
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::timeline::plans::ScheduleMessage;
+use chatty_protocol::session::Fact;
 
 use super::View;
 use crate::account::NO_CONVERSATION;
@@ -38,6 +39,14 @@ impl View {
                 let replacement = Some((self.prepare_and_warn(conv, &text), at_ms.unwrap_or(0)));
                 self.composer.save_later(&self.session);
                 self.plans.cancel(&link, replacement, &self.conversations, &mut self.session);
+            }
+            PlanAction::OpenThreadDraft(conv, link) => {
+                self.go_to(conv);
+                if let Some(root) = link::parse(&link)
+                    && self.conversations.active_id() == Some(conv)
+                {
+                    self.open_thread_at(root.into(), None);
+                }
             }
             PlanAction::Cancel(link) => {
                 self.plans.cancel(&link, None, &self.conversations, &mut self.session)
@@ -127,6 +136,24 @@ impl View {
             }
             _ => {}
         }
+    }
+
+    /// Handles an update if it is about plans, and returns whether it was.
+    pub(super) fn on_plans_update(&mut self, update: &Fact) -> bool {
+        let is_first = self.plans.waiting().is_none();
+        let is_handled =
+            self.plans.on_update(update, &self.preferences, &self.conversations, &mut self.session);
+        // A restart brings back a text that was being scheduled. The first list shows whether a server had got it.
+        for (conv, text) in self.plans.waiting().filter(|_| is_first).into_iter().flatten() {
+            if let Some(conversation) = self.conversations.get_mut(&conv)
+                && conversation.composer_mode.is_none()
+                && conversation.draft.trim() == text
+            {
+                conversation.draft.clear();
+                self.composer.save_later(&self.session);
+            }
+        }
+        is_handled
     }
 
     fn warn_of_both_versions(&mut self) {

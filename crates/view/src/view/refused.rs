@@ -1,8 +1,9 @@
-//! Messages that a server has refused. With [prompts](View::with_prompts), the user learns of them wherever they are, and
+//! Messages that a server has refused, even if another may have accepted them. With [prompts](View::with_prompts), the user learns of them wherever they are, and
 //! they survive a restart until they are retried or discarded.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::types::content::Kind;
+use chatty_protocol::types::message::MessageRef;
 
 use super::View;
 use crate::attention::sending::SendOptions;
@@ -10,6 +11,7 @@ use crate::conversations::entry_text;
 use crate::model::{ConversationId, DeliveryState};
 use crate::saved_state::RefusedMessage;
 use crate::tr;
+use crate::translation::translate;
 
 /// The most refused messages that are saved. A user who was offline for days writes far fewer.
 const SAVED_MAX: usize = 1000;
@@ -17,22 +19,25 @@ const SAVED_MAX: usize = 1000;
 impl View {
     /// Follows up on a failed message that is now in its conversation's timeline.
     pub(super) fn on_message_failed(&mut self, conv: ConversationId, failure: &Failure) {
-        let Failure::Refused(_, reason) = failure else { return };
-        if !self.prompts.is_wanted {
+        if !self.prompts.is_wanted || *failure == Failure::Ended {
             return;
         }
         if self.conversations.active_id() != Some(conv) || self.reading.is_covered {
-            self.point_to_refusal(conv, reason.clone());
+            self.point_to_refusal(conv, translate(failure), failure.is_certain());
         }
         // It has just left the stored outbox.
         self.keep();
     }
 
-    fn point_to_refusal(&mut self, conv: ConversationId, reason: String) {
+    fn point_to_refusal(&mut self, conv: ConversationId, reason: String, is_certain: bool) {
         let Some(conversation) = self.conversations.get(&conv) else { return };
         let mut name = conversation.name.clone();
         self.rooms.apply_title(conv, &mut name, &self.session);
-        let title = tr!("failed-message", "Your message to {name} was not sent.", name);
+        let title = if is_certain {
+            tr!("failed-message", "Your message to {name} was not sent.", name)
+        } else {
+            tr!("failed-message-unsure", "Your message to {name} may not have been sent.", name)
+        };
         self.prompts.fail_in(conv, title, reason);
     }
 
@@ -41,12 +46,17 @@ impl View {
         let mut all = Vec::new();
         for (conv, conversation) in self.conversations.iter() {
             for entry in conversation.timeline.refused().filter(|entry| !entry.text.is_empty()) {
-                let DeliveryState::Rejected(reason) = &entry.state else { continue };
+                let (reason, is_certain) = match &entry.state {
+                    DeliveryState::Rejected(reason) => (reason, true),
+                    DeliveryState::Unconfirmed(reason) => (reason, false),
+                    _ => continue,
+                };
                 let options = SendOptions::of_entry(entry);
                 all.push(RefusedMessage {
                     conversation: (*conv).into(),
                     name: conversation.name.clone(),
                     has_its_id: conversation.has_its_id,
+                    author: entry.who.clone().unwrap_or_default(),
                     text: entry_text::as_typed(entry.kind, &entry.text),
                     is_text: options.kind == Kind::Text,
                     reply: options.reply,
@@ -54,6 +64,8 @@ impl View {
                     is_urgent: options.is_urgent,
                     time_ms: entry.time_ms,
                     reason: reason.clone(),
+                    is_certain,
+                    mid: entry.mid,
                 });
             }
         }
@@ -70,15 +82,28 @@ impl View {
             kind: if message.is_text { Kind::Text } else { Kind::of_form(&message.text) },
         };
         let id = self.conversations.next_entry_id();
-        let me = (self.session.me(), self.session.my_name().to_owned());
-        let mut entry = entry_text::outgoing(id, me, &message.text, message.time_ms, options, None);
-        entry.state = DeliveryState::Rejected(message.reason.clone());
+        let mut entry =
+            entry_text::outgoing(id, message.author, &message.text, message.time_ms, options, None);
+        let reason = message.reason.clone();
+        entry.state = if message.is_certain {
+            DeliveryState::Rejected(reason)
+        } else {
+            DeliveryState::Unconfirmed(reason)
+        };
+        entry.mid = message.mid;
+        entry.has_unsaved_text = true;
         let conversation = self.conversations.get_or_insert(conv, &message.name);
         conversation.has_its_id |= message.has_its_id;
+        // It may have turned out to be sent.
+        if entry.who.as_ref().zip(entry.mid).is_some_and(|((author, _), mid)| {
+            conversation.timeline.message(MessageRef::new(*author, mid)).is_some()
+        }) {
+            return;
+        }
         conversation.timeline.note(entry);
         self.changed = true;
         if self.conversations.active_id() != Some(conv) {
-            self.point_to_refusal(conv, message.reason);
+            self.point_to_refusal(conv, message.reason, message.is_certain);
         }
     }
 }

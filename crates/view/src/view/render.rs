@@ -59,7 +59,7 @@ impl View {
             upload_checks: self.files.uploads.checks().to_vec(),
             activity: self.render_activity(),
             rooms: self.rooms.render(),
-            prompts: self.prompts.render(self.conversations.active_id()),
+            prompts: self.prompts.render(&self.conversations),
             unread: if viewport.count == 0 { Vec::new() } else { self.render_unread() },
             requires_invitation: self.rooms.requires_invitation,
             are_files_off: self.files.are_off,

@@ -155,7 +155,8 @@ impl View {
 
     /// Executes `/status` with a text, which may start with an emoji.
     fn set_status(&mut self, conv: ConversationId, typed: &str) {
-        let typed = crate::emoji::replace_shortcodes(if typed == "clear" { "" } else { typed });
+        let line = Vec::from_iter(typed.split_whitespace()).join(" ");
+        let typed = crate::emoji::replace_shortcodes(if line == "clear" { "" } else { &line });
         let (first, rest) = typed.split_once(' ').unwrap_or((&typed, ""));
         let is_emoji = !first.starts_with(':') && check_reaction(first).is_ok();
         let (emoji, text) = if is_emoji { (first, rest) } else { ("", typed.as_str()) };

@@ -132,9 +132,11 @@ function lines(
   const from = text.slice(0, at).lastIndexOf("\n") + 1;
   const to = `${text}\n`.indexOf("\n", Math.max(at, end - 1));
   const old = text.slice(from, to).split("\n");
+  // An empty item would end a list.
+  const filled = old.length > 1 && !mark.test("> ") ? old.filter((line) => line.trim()) : old;
   const changed = old.every((line) => mark.test(line))
     ? old.map((line) => line.replace(mark, ""))
-    : old.map(add);
+    : filled.map(add);
   const next = replace({ text, at: from, end: to }, "", changed.join("\n"), "");
   return at === end ? { ...next, at: next.end } : next;
 }

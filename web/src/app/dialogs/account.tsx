@@ -56,6 +56,7 @@ export function AccountDialog({ session, me, now, email, intent, leave, openToke
   useEffect(() => session.act({ account: "load_account" }), [session]);
   const { devices, resets, security, is_guest: isGuest } = session.accountState();
   const hasPassword = security.status?.has_password ?? devices.length > 0;
+  const canLogInAgain = devices.length > 0 && !isGuest;
   const provider = security.status?.provider;
   const login = intent?.to === "log_in" ? intent : undefined;
   // The form may open before it is known whether the account has a password.
@@ -97,7 +98,7 @@ export function AccountDialog({ session, me, now, email, intent, leave, openToke
       <button class="link" aria-haspopup="dialog" onClick={openTokens}>
         {t("account-api-tokens")}
       </button>
-      {devices.length > 0 && !isGuest ? (
+      {canLogInAgain && !session.show({ count: 0, last: null }).prompts.has_unsent_text ? (
         <button class="link" onClick={leave}>
           {t("account-log-out-browser")}
         </button>
@@ -105,11 +106,11 @@ export function AccountDialog({ session, me, now, email, intent, leave, openToke
         <ConfirmButton
           label={t("account-log-out-browser-button")}
           variant="link"
-          title={t("account-log-out-without-password")}
+          title={canLogInAgain ? t("account-log-out-browser") : t("account-log-out-without-password")}
           action={t("app-log-out")}
           onConfirm={leave}
         >
-          {t("account-log-out-warning")}
+          {canLogInAgain ? t("signin-log-out-warning") : t("account-log-out-warning")}
         </ConfirmButton>
       )}
       <DeleteOwnAccount session={session} />

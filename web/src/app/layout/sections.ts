@@ -11,7 +11,7 @@ export interface Section {
   name: string;
   isCollapsed: boolean;
   rooms: ConversationSummary[];
-  /** A collapsed section keeps the open room and those with mentions. */
+  /** A collapsed section keeps the open room and those with mentions or unsent text. */
   shown: ConversationSummary[];
 }
 
@@ -44,7 +44,7 @@ export function groupConversations(all: ConversationSummary[]): Groups {
       // Of several spellings, the one with capitals is the most deliberate.
       if (section.name === key) section.name = entry.section;
       section.rooms.push(entry);
-      if (!section.isCollapsed || entry.is_active || entry.is_new || entry.mentions > 0)
+      if (!section.isCollapsed || entry.is_active || entry.is_new || entry.has_draft || entry.mentions > 0)
         section.shown.push(entry);
     }
   }

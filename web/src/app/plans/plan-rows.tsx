@@ -18,7 +18,6 @@ import { Icon, IconButton, type IconName } from "../components/icon";
 import { IsConnected } from "../components/offline";
 import { useNavigation } from "../navigation";
 import { usePeople } from "../people/use-people";
-import { router } from "../routing/router";
 import { MessageText, withoutLinks } from "../timeline/message-text";
 import { useAfterRender } from "../util/hooks";
 import { formatWhen } from "../util/time-format";
@@ -233,9 +232,9 @@ export function DraftRow({ item }: { item: DraftItem }): JSX.Element {
       }
       text={<bdi>{item.text}</bdi>}
       open={() =>
-        thread === null
-          ? go({ open: conversation })
-          : router.open({ conversation, panel: { kind: "thread", value: thread } })
+        go(
+          thread === null ? { open: conversation } : { plans: { open_thread_draft: [conversation, thread] } },
+        )
       }
     />
   );

@@ -43,10 +43,16 @@ export function Checklist({
     failure: isConnected && servers.some((server) => !server.is_up),
   };
   useEffect(() => {
-    const finished = (["invite", "failure"] as const).filter((step) => holds[step]);
-    localSettings.checklist = [...new Set([...localSettings.checklist, ...finished])];
-  }, [holds.invite, holds.failure]);
-  const isDone = (step: Step): boolean => holds[step] || localSettings.checklist.includes(step);
+    if (!isConnected) return;
+    // A new connection shows no need of a password at first, so that step can become open again.
+    const earlier = localSettings.checklist.filter((step) => step !== "password");
+    const finished = (["invite", "password", "failure"] as const).filter((step) => holds[step]);
+    localSettings.checklist = [...new Set([...earlier, ...finished])];
+  }, [isConnected, holds.invite, holds.password, holds.failure]);
+  const isDone = (step: Step): boolean =>
+    step === "password" && isConnected
+      ? holds.password
+      : holds[step] || localSettings.checklist.includes(step);
   /** The step whose dialog is open. Its button may be gone when that closes, so the step gets the focus. */
   const opened = useRef<HTMLElement | null>(null);
   useLayoutEffect(() => {
@@ -78,7 +84,9 @@ export function Checklist({
       )}
     </li>
   );
-  const victim = servers.find((server) => !server.is_up) ?? servers.find((server) => server.is_current);
+  // Without a connection, nothing is known about the servers.
+  const known = isConnected ? servers : [];
+  const victim = known.find((server) => !server.is_up) ?? known.find((server) => server.is_current);
   return (
     <section class="checklist" aria-live="off">
       <header>

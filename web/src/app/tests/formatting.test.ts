@@ -49,6 +49,7 @@ test.each<[Format, string, string]>([
   ["code_block", "```\n‹a›\n```", "‹a›"],
   ["link", "‹plan›", "[plan](‹https://›)"],
   ["numbered_list", "- ‹a\n- b\n›c", "‹1. a\n2. b›\nc"],
+  ["numbered_list", "‹a\n\nb›", "‹1. a\n2. b›"],
   ["quote", "> a‹›", "a‹›"],
   ["table", "‹a\tb\n1|2\t3›", "| a | b |\n| --- | --- |\n| 1\\|2 | 3 |‹›"],
 ])("%s turns %j into %j", (format, before, after) => {

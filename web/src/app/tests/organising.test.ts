@@ -161,6 +161,8 @@ test("sections ignore case, and a collapsed one keeps the open room and its ment
   await expect.poll(rows).toEqual(["deck", "galley", "lobby"]);
   await button(page, "Ship").click();
   await expect.poll(rows).toEqual(["deck", "galley"]);
+  await update(page, { conversations: { lobby: { draft: "unsent" } } });
+  await expect.poll(rows).toEqual(["deck", "galley", "lobby"]);
 });
 
 test("the quick switcher starts with the previous conversation", async () => {

@@ -300,6 +300,21 @@ test("a second tab's draft outlives both tabs, and an idle tab doesn't bring it 
   expect(draft_in(await open(browser.open(S1, idle)))).toBe("");
 });
 
+test("an open tab sends what a closed one has left, once", async () => {
+  const [first, second] = [browser.open(S1), browser.open(S1)];
+  const remaining = await open(first);
+  const closing = await open(second);
+  for (const page of servers.pages) servers.kill(page);
+  send_message(closing, "left behind");
+  await closing.save();
+  second.close();
+  servers.dead.clear();
+  await until(() => expect(sent()).toEqual(["left behind"]));
+  await remaining.save();
+  send_message(await open(browser.open(S1)), "next");
+  await until(() => expect(sent()).toEqual(["left behind", "next"]));
+});
+
 test("a draft's last change before a reload reaches the other tabs", async () => {
   const watching = await open(browser.open(S1));
   const before = browser.open(S1);

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use super::{Outbox, OutboxMessage};
 use crate::client::io::Ticket;
-use crate::client::journal::{Journal, Note};
+use crate::client::journal::{Journal, Note, journal_target};
 use crate::types::id::{AccountId, Mid};
 use crate::types::time::Time;
 
@@ -53,22 +53,53 @@ impl Outbox {
     /// restored id.
     pub(in crate::client) fn restore(&mut self, at: Time, journal: &Journal) -> Option<Mid> {
         self.notes.wanted = Journaling::Yes;
-        for (nth, message) in journal.messages() {
+        for nth in journal.messages().keys() {
             self.last_nth = self.last_nth.max(*nth);
-            let mut retained = OutboxMessage::new(*nth, Ticket::restored(*nth), at, message.level);
-            (retained.to, retained.room) = (message.to.clone(), journal.room(*nth));
-            (retained.text, retained.extras) = (message.text.clone(), journal.extras(*nth));
-            match message.mid {
-                Some(mid) => {
-                    retained.maybe_accepted = true;
-                    self.unanswered += 1;
-                    self.unsent.insert(mid);
-                    self.retained.insert(mid, retained);
-                }
-                None => self.drafts.push_back(retained),
-            }
+            self.insert(at, *nth, journal, *nth);
         }
         self.retained.last_key_value().map(|(mid, _)| *mid)
+    }
+
+    /// Adds the messages of another client's journal to this one's, and returns their tickets. They keep their IDs.
+    pub(in crate::client) fn adopt(&mut self, at: Time, journal: &Journal) -> Vec<Ticket> {
+        let mut tickets = Vec::new();
+        for (theirs, message) in journal.messages() {
+            self.last_nth += 1;
+            let nth = self.last_nth;
+            self.notes.add(|| Note::Said {
+                nth,
+                to: journal_target(&message.to, journal.room(*theirs), &journal.extras(*theirs)),
+                text: message.text.clone(),
+                level: message.level,
+            });
+            if let Some(mid) = message.mid {
+                self.notes.add(|| Note::Named { nth, mid });
+            }
+            self.insert(at, nth, journal, *theirs);
+            tickets.push(Ticket::restored(nth));
+        }
+        tickets
+    }
+
+    /// Queues the journal's message with the number `theirs` under the number `nth`.
+    fn insert(&mut self, at: Time, nth: u64, journal: &Journal, theirs: u64) {
+        let Some(message) = journal.messages().get(&theirs) else { return };
+        let mut queued = OutboxMessage {
+            to: message.to.clone(),
+            room: journal.room(theirs),
+            text: message.text.clone(),
+            extras: journal.extras(theirs),
+            ..OutboxMessage::new(nth, Ticket::restored(nth), at, message.level)
+        };
+        match message.mid {
+            Some(mid) => {
+                queued.maybe_accepted = true;
+                self.unanswered += 1;
+                self.unsent.insert(mid);
+                self.retained.insert(mid, queued);
+            }
+            None => self.drafts.push_back(queued),
+        }
     }
 
     pub(in crate::client) fn note_account(&mut self, account: AccountId) {

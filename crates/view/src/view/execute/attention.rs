@@ -127,6 +127,7 @@ impl View {
             AttentionAction::SetUrgent(is_urgent) => {
                 if let Some(conversation) = self.conversations.active_mut() {
                     conversation.is_draft_urgent = is_urgent;
+                    self.composer.save_later(&self.session);
                 }
             }
             AttentionAction::Acknowledge(id) => {

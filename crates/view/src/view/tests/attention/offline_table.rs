@@ -280,7 +280,7 @@ fn failure_names_its_action_and_is_retried_in_its_conversation() {
 fn command_that_needs_a_server_stays_in_the_composer() {
     let mut team = Team::on_the_web();
     team.set_offline(ANN, true);
-    team.types(ANN, "/status 🍜 lunch");
+    team.types(ANN, "/status 🍜 lunch\ntill two");
     let failure = team.snapshot(ANN).prompts.failures.remove(0);
     assert_eq!(failure.title, "Couldn't run the command.");
     assert!(failure.reason.contains("offline"));
@@ -288,7 +288,7 @@ fn command_that_needs_a_server_stays_in_the_composer() {
     team.act(ANN, Action::Submit);
     assert_eq!(team.snapshot(ANN).prompts.failures, []);
     let status = team.users[ANN].view.people().me.unwrap().status.unwrap();
-    assert_eq!([status.emoji, status.text], ["🍜", "lunch"]);
+    assert_eq!([status.emoji, status.text], ["🍜", "lunch till two"]);
 }
 
 #[test]

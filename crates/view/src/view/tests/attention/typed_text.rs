@@ -2,7 +2,9 @@
 
 use super::{ANN, BOB, Team, deck};
 use crate::view::tests::room;
-use crate::{Action, DeliveryState, Input, PromptAction, Request, RoomAction};
+use crate::{
+    Action, AttentionAction, DeliveryState, Input, PlanAction, PromptAction, Request, RoomAction,
+};
 
 /// Bob writes to `deck` while offline, and goes on to `galley`. Ann makes `deck` refuse him meanwhile.
 fn refused_after(change: impl Fn(&mut Team)) -> Team {
@@ -103,4 +105,78 @@ fn room_that_refuses_a_join_is_not_listed_or_reopened() {
     let bob = team.restart(BOB);
     assert_eq!(names(&team, bob), ["deck", "galley"]);
     assert_ne!(team.active(bob).name, "cabin");
+}
+
+#[test]
+fn message_for_a_room_that_is_lost_during_a_reload_is_refused_and_kept() {
+    let commands = ["/kick bob", "/delete deck"];
+    for (command, has_id) in
+        commands.into_iter().flat_map(|command| [(command, false), (command, true)])
+    {
+        let mut team = Team::on_the_web();
+        team.act(BOB, Action::Open(deck()));
+        if has_id {
+            // The connection is dead, but Bob doesn't know yet, so he can't tell whether the message has arrived.
+            let connections = std::mem::take(&mut team.users[BOB].connections);
+            for action in [Action::SetDraft("my report".into()), Action::Submit] {
+                team.users[BOB].view.handle(team.servers.now.time, Input::Action(action));
+            }
+            team.exchange();
+            team.users[BOB].connections = connections;
+            team.set_offline(BOB, true);
+        } else {
+            team.set_offline(BOB, true);
+            team.types(BOB, "my report");
+        }
+        team.act(BOB, Action::Open(room("galley")));
+        team.types(ANN, command);
+        team.act(ANN, Action::Prompt(PromptAction::Confirm));
+        let bob = team.restart(BOB);
+        let failures = team.snapshot(bob).prompts.failures;
+        assert_eq!(failures.len(), 1, "{command}, {has_id}");
+        assert!(!failures[0].reason.contains("new room"), "{failures:?}");
+        team.act(bob, Action::Open(deck()));
+        let bob = team.restart(bob);
+        assert!(team.entry(bob, "my report").author.unwrap().is_me);
+    }
+}
+
+#[test]
+fn draft_of_a_thread_opens_after_its_first_message_is_deleted() {
+    let mut team = Team::on_the_web();
+    team.types(ANN, "root");
+    team.act(BOB, Action::Open(deck()));
+    team.act(BOB, Action::OpenThread(team.entry(BOB, "root").id));
+    team.act(BOB, Action::InThread(Box::new(Action::SetDraft("my answer".into()))));
+    team.act(BOB, Action::Open(room("galley")));
+    team.act(ANN, Action::DeleteMessage(team.entry(ANN, "root").id));
+    let draft = team.snapshot(BOB).plans.unwrap().drafts.remove(0);
+    let open = PlanAction::OpenThreadDraft(draft.conversation, draft.thread.unwrap());
+    team.act(BOB, Action::Plans(open));
+    assert_eq!(team.thread(BOB).draft, "my answer");
+    assert!(team.snapshot(BOB).prompts.has_unsent_text);
+    team.act(BOB, Action::InThread(Box::new(Action::SetDraft(String::new()))));
+    assert!(!team.snapshot(BOB).prompts.has_unsent_text);
+}
+
+#[test]
+fn urgent_draft_stays_urgent_after_a_reload() {
+    let mut team = Team::on_the_web();
+    team.act(ANN, Action::SetDraft("@bob fire".into()));
+    team.attend(ANN, AttentionAction::SetUrgent(true));
+    let ann = team.restart(ANN);
+    assert!(team.active(ann).is_draft_urgent);
+}
+
+#[test]
+fn scheduled_text_whose_confirmation_was_lost_is_no_draft_after_a_reload() {
+    let mut team = Team::on_the_web();
+    team.act(ANN, Action::SetDraft("later".into()));
+    let later = Action::Plans(PlanAction::SendLater(team.snapshot(ANN).clock_ms + 3_600_000));
+    team.users[ANN].view.handle(team.servers.now.time, Input::Action(later));
+    team.send_requests(ANN);
+    team.servers.settle();
+    let ann = team.restart(ANN);
+    assert_eq!(team.snapshot(ann).plans.unwrap().scheduled.len(), 1);
+    assert_eq!(team.active(ann).draft, "");
 }

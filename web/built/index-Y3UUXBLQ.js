@@ -1,1 +1,0 @@
-import"./part-chunk-GCYGFQRI.js";import"./part-chunk-4FAIWJA3.js";
