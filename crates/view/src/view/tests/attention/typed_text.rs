@@ -135,8 +135,8 @@ fn message_for_a_room_that_is_lost_during_a_reload_is_refused_and_kept() {
         let failures = team.snapshot(bob).prompts.failures;
         assert_eq!(failures.len(), 1, "{command}, {has_id}");
         assert!(!failures[0].reason.contains("new room"), "{failures:?}");
-        team.act(bob, Action::Open(deck()));
         let bob = team.restart(bob);
+        team.act(bob, Action::Open(deck()));
         assert!(team.entry(bob, "my report").author.unwrap().is_me);
     }
 }
