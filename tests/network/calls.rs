@@ -30,7 +30,64 @@ fn chromium_calls_in_a_local_cluster() {
 }
 
 mod long {
-    use super::run;
+    use chatty_tests::Release;
+
+    use super::{Browser, run};
+    use crate::https;
+
+    /// Each machine has its own name on a loopback line, as Debian writes it.
+    const DEBIAN_HOSTS: &str = r#"
+printf '10.0.0.%s s%s.chat.lan\n' 1 1 2 2 3 3 >hosts
+mount --bind hosts /etc/hosts
+for i in 1 2 3; do sed "s/^10.0.0.$i /127.0.1.1 /" hosts | on $i 'cat >/etc/hosts'; done
+on 1 chatty-server new s1.chat.lan --guests yes >links
+on 2 chatty-server join --address s2.chat.lan <links
+curl -sf --noproxy '*' http://10.0.0.1:443/chatty.crt | openssl x509 -inform der -out root.pem
+trust_root
+for i in 1 2; do eventually serial $i s$i.chat.lan; done
+node "${driver%/*}/calls/deployed.js" grown https://s1.chat.lan/ https://s2.chat.lan/ >call
+echo '=== result'
+cat call
+on 1 chatty-server check 2>&1 | grep -o 'to a loopback address'
+"#;
+
+    #[test]
+    #[ignore = "long"]
+    fn call_works_with_debians_hosts_file_and_after_a_server_was_added() {
+        if Browser::is_available() {
+            let out = https::run(&[DEBIAN_HOSTS]);
+            assert_eq!(https::result(&out), ["the call has gone on", "to a loopback address"]);
+        }
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn direct_call_releases_the_microphone_only_when_it_ends() {
+        for browser in ["chromium", "firefox"] {
+            run(&["--browser", browser, "--part", "direct"]);
+        }
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn tab_and_server_of_the_previous_release_take_part() {
+        let earlier = Release::Fifth.programs();
+        run(&[
+            "--browser",
+            "chromium",
+            "--part",
+            "failures",
+            "--earlier",
+            earlier.to_str().unwrap(),
+        ]);
+    }
+
+    /// A benchmark: audio and a shared screen over a link that loses packets or is slow.
+    #[test]
+    #[ignore = "long"]
+    fn weak_link_gets_less() {
+        run(&["--browser", "chromium", "--part", "weak"]);
+    }
 
     #[test]
     #[ignore = "long"]

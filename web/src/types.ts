@@ -444,6 +444,9 @@ export type CallAction = { "join": { conversation: ConversationId, origin: strin
   | { "decline": ConversationId }
   | { "open": string };
 
+export type CallEnding = "unanswered"
+  | { "lasted": number };
+
 export type CallMedia = { has_voice: boolean, has_camera: boolean, has_screen: boolean,
 };
 
@@ -456,7 +459,7 @@ speaker: number,
 can_speak: boolean,
 /** What they send. */
 media: CallMedia,
-/** Whether their connection is lost. */
+/** Whether their connection is lost, or is taking long to be established. */
 is_lost: boolean,
 /** Their site, if it is another. */
 site: string | null,
@@ -498,6 +501,10 @@ attachment: number | null,
 calls: Array<CallSummary>,
 /** The server's response to the latest offer. */
 connection: CallResponse | null,
+/** Whether this device's own link is too slow for cameras, so that the server leaves them out. */
+lacks_cameras: boolean,
+/** The same for a shared screen. */
+lacks_screen: boolean,
 };
 
 export type ChatNotification = {
@@ -1029,7 +1036,8 @@ export type PlanAction = "load"
   | { "remind": [string, number | null] }
   | { "send_later": number }
   | { "replace": [string, string, number | null] }
-  | { "cancel": string } | { "open_thread_draft": [ConversationId, string] };
+  | { "cancel": string }
+  | { "open_thread_draft": [ConversationId, string] };
 
 export type PlansState = {
 /** The reminders, earliest first. */
@@ -1152,7 +1160,9 @@ failures: Array<FailedAction>,
 /** What the user must confirm before the draft is submitted. */
 question: string | null,
 /** Whether a server has yet to confirm an action that a restart would forget. */
-has_unconfirmed: boolean, has_unsent_text: boolean,
+has_unconfirmed: boolean,
+/** Whether there is a draft or an unsent message, which logging out would delete. */
+has_unsent_text: boolean,
 };
 
 export type ProviderAccount = "existing" | "current" | "create" | "link_guest";
@@ -1720,6 +1730,8 @@ summary?: string,
 poll?: PollSummary,
 /** Whether it says that a call has started. Its text then has the link to join. */
 is_call?: boolean,
+/** How that call has ended, if a server has recorded it. */
+call_ending?: CallEnding,
 /** The preview of its first link. */
 preview?: PagePreviewCard,
 /** The message that it forwards or links to, if the view has [quotations](crate::Capability::Quotations). */

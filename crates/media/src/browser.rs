@@ -3,12 +3,12 @@
 //! Its offer has these media sections, in this order: the microphone, the screen and the camera that it sends, and then
 //! the slots in which it receives voices, a screen and cameras.
 
-use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
+use chatty_net::media::Datagram;
 use chatty_protocol::types::call::{
-    CAMERA_SLOTS, CallEnd, ConnectionPlan, StreamId, Track, VOICE_SLOTS,
+    CAMERA_SLOTS, CallEnd, ConnectionPlan, StreamId, Throttle, Track, VOICE_SLOTS,
 };
 use str0m::change::SdpOffer;
 use str0m::format::Codec;
@@ -17,8 +17,9 @@ use str0m::net::{Protocol, Receive, TcpType, Transmit};
 use str0m::rtp::{Extension, ExtensionValues, RtpPacket, RtpWrite};
 use str0m::{Candidate, Event, IceConnectionState, Input, Output, Rtc, RtcConfig, RtcError};
 
-use crate::pace::Pace;
+use crate::pace::{Pace, Resends};
 use crate::packet::{Packet, without_picture_id};
+use crate::redundancy::Redundancy;
 use crate::slots::{Numbering, Voices};
 use crate::{Addresses, crypto};
 
@@ -29,6 +30,10 @@ pub(crate) const SECTIONS: usize = SENT_TRACKS.len() + VOICE_SLOTS + 1 + CAMERA_
 const LARGE_RID: &str = "h";
 /// The share of video packets whose loss means that the browser's link is too slow.
 const LOSS_MAX: f32 = 0.15;
+/// How often loss and resends are checked.
+const STATISTICS_PERIOD: Duration = Duration::from_millis(400);
+/// How many packets of video are kept for sending again, for how long, and what share of a slot's bytes they may take.
+const RESENDING: (usize, Duration, f32) = (1024, Duration::from_secs(3), 0.35);
 /// What a browser may send per second: several times what a screen and a camera need.
 const BYTES_PER_SECOND_MAX: usize = 2 << 20;
 /// The largest payload that is forwarded. Browsers stay under 1,200 bytes.
@@ -46,13 +51,19 @@ pub(crate) struct Browser {
     addresses: Addresses,
     sections: Vec<Mid>,
     opus: Pt,
+    /// The payload type of redundant audio, if the browser has offered it.
+    red: Option<Pt>,
+    redundancy: [Redundancy; VOICE_SLOTS],
     vp8: Pt,
     pub(crate) plan: ConnectionPlan,
     voices: Voices,
     voice_slots: [Numbering; VOICE_SLOTS],
     /// Each with the stream that it is to show.
     video_slots: [(Numbering, Option<StreamId>); 1 + CAMERA_SLOTS],
+    resends: [Resends; 1 + CAMERA_SLOTS],
     pub(crate) pace: Pace,
+    pub(crate) reported_throttle: Throttle,
+    pub(crate) is_reported_delayed: bool,
     /// The start of the current second, and the bytes received in it.
     received: (Instant, usize),
     pub(crate) created_at: Instant,
@@ -62,7 +73,7 @@ pub(crate) struct Browser {
 }
 
 /// Only Opus and VP8, in RTP mode. Without the extension for orientation, senders rotate their video themselves.
-pub(crate) fn config() -> RtcConfig {
+pub(crate) fn config(has_red: bool) -> RtcConfig {
     let extensions = [
         Extension::AudioLevel,
         Extension::AbsoluteSendTime,
@@ -78,7 +89,7 @@ pub(crate) fn config() -> RtcConfig {
     let config = (1..)
         .zip(extensions)
         .fold(config, |config, (id, extension)| config.set_extension(id, extension));
-    config.clear_codecs().enable_opus(true, false).enable_vp8(true)
+    config.clear_codecs().enable_opus(true, has_red).enable_vp8(true)
 }
 
 pub(crate) fn payload_type(rtc: &Rtc, codec: Codec) -> Option<Pt> {
@@ -103,10 +114,12 @@ impl Browser {
         let sections = Vec::from_iter(
             offer.lines().filter_map(|line| line.strip_prefix("a=mid:")).map(|mid| mid.trim_end()),
         );
+        // Browsers name it only in the sections in which they receive, so nothing redundant arrives.
+        let has_red = offer.contains(" red/48000");
         let accept = AssertUnwindSafe(|| {
-            let mut rtc = config()
+            let mut rtc = config(has_red)
                 .set_ice_lite(true)
-                .set_stats_interval(Some(Duration::from_secs(2)))
+                .set_stats_interval(Some(STATISTICS_PERIOD))
                 .build(now);
             candidates.into_iter().for_each(|candidate| _ = rtc.add_local_candidate(candidate));
             let offer = SdpOffer::from_sdp_string(offer)
@@ -121,13 +134,18 @@ impl Browser {
                 addresses: addresses.clone(),
                 sections: sections.iter().map(|mid| Mid::from(*mid)).collect(),
                 opus: payload_type(&rtc, Codec::Opus)?,
+                red: rtc.codec_config().find(|params| params.spec().codec == Codec::Opus)?.red(),
+                redundancy: Default::default(),
                 vp8: payload_type(&rtc, Codec::Vp8)?,
                 rtc,
                 plan: ConnectionPlan::default(),
                 voices: Voices::default(),
                 voice_slots: Default::default(),
                 video_slots: Default::default(),
+                resends: Default::default(),
                 pace: Pace::new(now),
+                reported_throttle: Throttle::None,
+                is_reported_delayed: false,
                 received: (now, 0),
                 created_at: now,
                 deadline: now,
@@ -165,21 +183,20 @@ impl Browser {
         &mut self,
         now: Instant,
         protocol: Protocol,
-        from: SocketAddr,
-        bytes: &[u8],
+        datagram: &Datagram,
         out: &mut Vec<Outcome>,
     ) -> bool {
         // Behind port forwarding, the packet has arrived at another address than the one that the browser was given.
         let advertised =
             if protocol == Protocol::Udp { &self.addresses.udp } else { &self.addresses.tcp };
-        let Some(&to) =
-            advertised.iter().find(|to| to.is_ipv4() == from.is_ipv4()).or(advertised.first())
-        else {
-            return false;
-        };
+        let from = datagram.from;
+        let exact =
+            advertised.iter().find(|to| Some(to.ip()) == datagram.to.map(|ip| ip.to_canonical()));
+        let of_family = || advertised.iter().find(|to| to.is_ipv4() == from.is_ipv4());
+        let Some(&to) = exact.or_else(of_family).or(advertised.first()) else { return false };
         // A stranger's packet must not end the connection.
         let accept = AssertUnwindSafe(|| {
-            Receive::new(protocol, from, to, bytes)
+            Receive::new(protocol, from, to, &datagram.bytes)
                 .ok()
                 .map(|packet| Input::Receive(now, packet))
                 .filter(|input| self.rtc.accepts(input))
@@ -215,31 +232,44 @@ impl Browser {
 
     fn on_event(&mut self, now: Instant, event: Event) -> Option<Outcome> {
         match event {
-            Event::Connected => self.is_connected = true,
+            Event::Connected => {
+                self.is_connected = true;
+                let ((packets, age, share), mut api) = (RESENDING, self.rtc.direct_api());
+                for mid in self.sections.iter().skip(SENT_TRACKS.len() + VOICE_SLOTS) {
+                    if let Some(stream) = api.stream_tx_by_mid(*mid, None) {
+                        stream.set_rtx_cache(packets, age, Some(share));
+                    }
+                }
+            }
             Event::IceConnectionStateChange(IceConnectionState::Disconnected) => {
                 self.has_failed |= self.is_connected
             }
             Event::RtpPacket(packet) => return self.admit(now, packet).map(Outcome::Packet),
             Event::KeyframeRequest(request) => {
-                return self.video_in(request.mid).map(Outcome::KeyframeRequest);
+                let (numbering, _) = self.video_slots.get(self.video_slot(request.mid)?)?;
+                return numbering.stream().map(Outcome::KeyframeRequest);
             }
-            Event::MediaEgressStats(stats)
-                if stats.loss > Some(LOSS_MAX) && self.video_in(stats.mid).is_some() =>
-            {
-                self.pace.on_late_video(now);
+            Event::MediaEgressStats(stats) => {
+                let slot = self.video_slot(stats.mid)?;
+                let (numbering, _) = self.video_slots.get(slot)?;
+                numbering.stream()?;
+                if stats.loss > Some(LOSS_MAX) {
+                    self.pace.on_reported_loss(now);
+                }
+                if self.resends[slot].are_many(stats.packets, numbering.count()) {
+                    self.pace.on_many_resends(now);
+                }
             }
             _ => {}
         }
         None
     }
 
-    fn video_in(&self, mid: Mid) -> Option<StreamId> {
-        let slot = self
-            .sections
+    fn video_slot(&self, mid: Mid) -> Option<usize> {
+        self.sections
             .iter()
             .skip(SENT_TRACKS.len() + VOICE_SLOTS)
-            .position(|section| *section == mid)?;
-        self.video_slots.get(slot)?.0.stream()
+            .position(|section| *section == mid)
     }
 
     /// A packet of the browser, if the plan allows its track.
@@ -248,7 +278,9 @@ impl Browser {
             self.received = (now, 0);
         }
         self.received.1 += packet.payload.len();
-        if self.received.1 > BYTES_PER_SECOND_MAX || packet.payload.len() > PAYLOAD_BYTES_MAX {
+        let is_too_much =
+            self.received.1 > BYTES_PER_SECOND_MAX || packet.payload.len() > PAYLOAD_BYTES_MAX;
+        if is_too_much || self.red == Some(packet.header.payload_type) {
             return None;
         }
         let (mid, rid) = self
@@ -261,18 +293,19 @@ impl Browser {
                 Track::LargeCamera if rid != Some(LARGE_RID.into()) => Track::SmallCamera,
                 track => *track,
             };
+        let (payload, loudness) = if track == Track::Voice {
+            let level = packet.header.ext_vals.audio_level.map_or(127, i8::unsigned_abs);
+            (packet.payload, 127_u8.saturating_sub(level))
+        } else {
+            without_picture_id(&packet.payload)?
+        };
         Some(Packet {
             stream: *self.plan.sends.iter().find(|stream| stream.track() == track)?,
             sequence: *packet.seq_no as u32,
             time: packet.header.timestamp,
             marker: packet.header.marker,
-            loudness: 127_u8
-                .saturating_sub(packet.header.ext_vals.audio_level.map_or(127, i8::unsigned_abs)),
-            payload: if track == Track::Voice {
-                packet.payload
-            } else {
-                without_picture_id(&packet.payload)?
-            },
+            loudness,
+            payload,
         })
     }
 
@@ -311,7 +344,13 @@ impl Browser {
             if numbering.stream().map(StreamId::speaker) != chosen.map(StreamId::speaker) {
                 numbering.clear();
             }
-            waiting.extend(chosen.filter(|stream| numbering.stream() != Some(*stream)));
+            let lacks_layers = numbering.is_thinned() && throttle == Throttle::None;
+            waiting.extend(
+                chosen.filter(|stream| lacks_layers || numbering.stream() != Some(*stream)),
+            );
+            if wanted.is_some() && chosen.is_none() {
+                self.pace.hurry();
+            }
         }
         waiting
     }
@@ -345,19 +384,22 @@ impl Browser {
                 }
                 numbering.switch(now, packet);
             }
+            let is_screen = packet.stream.track() == Track::Screen;
+            numbering.thin(packet, is_screen && self.pace.throttle() > Throttle::None);
             (VOICE_SLOTS + at, numbering)
         };
         let Some((sequence, time)) = numbering.number(now, packet).filter(|_| self.is_connected)
         else {
             return false;
         };
-        let write = RtpWrite::new(
-            if is_voice { self.opus } else { self.vp8 },
-            sequence.into(),
-            time,
-            now,
-            packet.payload.clone(),
-        );
+        let (payload_type, payload) = match self.red {
+            _ if !is_voice => (self.vp8, packet.payload.clone()),
+            Some(red) => {
+                (red, self.redundancy[section].wrap(self.opus, sequence, time, &packet.payload))
+            }
+            None => (self.opus, packet.payload.clone()),
+        };
+        let write = RtpWrite::new(payload_type, sequence.into(), time, now, payload);
         let level = ExtensionValues {
             audio_level: Some(packet.loudness.cast_signed() - 127),
             voice_activity: Some(true),

@@ -55,7 +55,7 @@ impl Participant {
     pub fn new(name: u8) -> io::Result<(Self, String)> {
         let socket = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?;
         socket.set_nonblocking(true)?;
-        let mut rtc = config().build(Instant::now());
+        let mut rtc = config(false).build(Instant::now());
         rtc.add_local_candidate(
             Candidate::host(socket.local_addr()?, Protocol::Udp).map_err(io::Error::other)?,
         );

@@ -9,11 +9,12 @@ pub mod kit;
 mod link;
 mod packet;
 mod pace;
+mod redundancy;
 mod router;
 mod slots;
 mod tcp;
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, mpsc};
 use std::thread::JoinHandle;
@@ -38,6 +39,19 @@ pub struct Addresses {
     pub tcp: Vec<SocketAddr>,
 }
 
+impl Addresses {
+    fn with(mut self, more: Self) -> Self {
+        for (own, more) in [(&mut self.udp, more.udp), (&mut self.tcp, more.tcp)] {
+            let new = Vec::from_iter(more.into_iter().filter(|address| !own.contains(address)));
+            own.extend(new);
+        }
+        self
+    }
+}
+
+/// Lists the ports that are open on one of this machine's own addresses.
+type AddressesAt = Box<dyn Fn(IpAddr) -> Addresses + Send>;
+
 /// What has happened in this run. Clones share their values.
 #[derive(Clone, Debug, Default)]
 pub struct Statistics {
@@ -58,6 +72,7 @@ pub struct Statistics {
 enum Input {
     Plan(MediaPlan, Vec<(ConnectionId, String)>),
     Addresses(Addresses),
+    AddressesAt(AddressesAt),
     LinkUp(LinkId, link::Link),
     LinkDown(LinkId),
     TcpOpened(SocketAddr, tcp::Writer),
@@ -112,6 +127,11 @@ impl Media {
     /// Sets the addresses that later answers name.
     pub fn set_addresses(&self, addresses: Addresses) {
         self.send(Input::Addresses(addresses));
+    }
+
+    /// Sets what an answer names besides, for the address at which its browser's session has arrived.
+    pub fn set_addresses_at(&self, list: impl Fn(IpAddr) -> Addresses + Send + 'static) {
+        self.send(Input::AddressesAt(Box::new(list)));
     }
 
     fn send(&self, input: Input) {

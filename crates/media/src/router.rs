@@ -16,7 +16,7 @@ use str0m::net::{Protocol, Transmit};
 use crate::browser::{Browser, Outcome};
 use crate::link::Link;
 use crate::packet::{LinkMessage, Packet};
-use crate::{Addresses, Incoming, Input, Statistics, tcp};
+use crate::{Addresses, AddressesAt, Incoming, Input, Statistics, tcp};
 
 /// How often slots, links and deadlines are checked.
 const CHECK_PERIOD: Duration = Duration::from_millis(100);
@@ -24,6 +24,8 @@ const CHECK_PERIOD: Duration = Duration::from_millis(100);
 const BATCH_MAX: usize = 32;
 /// A connection is closed if it isn't established in this time.
 const CONNECT_LIMIT: Duration = Duration::from_secs(30);
+/// After this long without being established, the others are told. Even a failover takes far less.
+const DELAYED_AFTER: Duration = Duration::from_secs(2);
 /// One that has tried for this long counts as a failure, even if its user gives up.
 const FAILURE_AFTER: Duration = Duration::from_secs(5);
 /// How long failures count without another, and how long a success excuses them.
@@ -59,6 +61,7 @@ pub(crate) struct Router {
     statistics: Statistics,
     report: Box<dyn Fn(MediaEvent) + Send>,
     addresses: Addresses,
+    addresses_at: AddressesAt,
     browsers: BTreeMap<ConnectionId, Browser>,
     links: BTreeMap<LinkId, Link>,
     streams: BTreeMap<StreamId, Stream>,
@@ -84,6 +87,7 @@ impl Router {
             statistics,
             report,
             addresses,
+            addresses_at: Box::new(|_| Addresses::default()),
             browsers,
             links,
             streams,
@@ -119,6 +123,7 @@ impl Router {
                     Input::Stop => return,
                     Input::Plan(plan, offers) => self.set_plan(now, plan, offers),
                     Input::Addresses(addresses) => self.addresses = addresses,
+                    Input::AddressesAt(list) => self.addresses_at = list,
                     Input::LinkUp(id, link) => drop(self.links.insert(id, link)),
                     Input::LinkDown(id) => drop(self.links.remove(&id)),
                     Input::TcpOpened(from, writer) => drop(self.tcp.insert(from, (writer, now))),
@@ -151,11 +156,13 @@ impl Router {
             self.close(now, id);
         }
         for (id, offer) in offers {
-            let accepted =
-                Browser::accept(now, &self.addresses, &offer).map(|(browser, answer)| {
-                    self.browsers.insert(id, browser);
-                    answer
-                });
+            let arrived_at = plan.connections.get(&id).and_then(|own| own.arrived_at);
+            let nearest = arrived_at.map(&self.addresses_at).unwrap_or_default();
+            let addresses = self.addresses.clone().with(nearest);
+            let accepted = Browser::accept(now, &addresses, &offer).map(|(browser, answer)| {
+                self.browsers.insert(id, browser);
+                answer
+            });
             if accepted == Err(CallEnd::NoAddress) {
                 self.count_failure(now);
             }
@@ -221,7 +228,7 @@ impl Router {
     fn receive_from_browser(&mut self, now: Instant, protocol: Protocol, datagram: &Datagram) {
         let (Datagram { from, to, bytes }, mut outcomes) = (datagram, Vec::new());
         let mut takes =
-            |browser: &mut Browser| browser.receive(now, protocol, *from, bytes, &mut outcomes);
+            |browser: &mut Browser| browser.receive(now, protocol, datagram, &mut outcomes);
         let known = self
             .paths
             .get(from)
@@ -327,8 +334,16 @@ impl Router {
                 .is_some_and(|at| now < at + FLOW_GAP)
         };
         let mut waiting = Vec::new();
-        for browser in self.browsers.values_mut() {
+        for (id, browser) in &mut self.browsers {
             browser.pace.recover(now);
+            let throttle = browser.pace.throttle();
+            if std::mem::replace(&mut browser.reported_throttle, throttle) != throttle {
+                (self.report)(MediaEvent::BrowserThrottled(*id, throttle));
+            }
+            let is_delayed = !browser.is_connected && now >= browser.created_at + DELAYED_AFTER;
+            if std::mem::replace(&mut browser.is_reported_delayed, is_delayed) != is_delayed {
+                (self.report)(MediaEvent::Delayed(*id, is_delayed));
+            }
             waiting.extend(browser.choose_videos(is_flowing));
         }
         waiting.into_iter().for_each(|stream| self.request_keyframe(now, stream));

@@ -56,11 +56,28 @@ struct Current {
     /// The slot's number of the stream's first packet.
     first: u64,
     time_offset: u32,
+    /// Bit N is set if the Nth packet before the newest was left out.
+    skipped: u128,
+    /// Whether only the base layer of video is passed on.
+    is_thinned: bool,
+}
+
+impl Current {
+    /// Makes the packet that is this far ahead the newest.
+    fn advance(&mut self, ahead: u32, is_skipped: bool) {
+        self.sequence = self.sequence.wrapping_add(ahead);
+        self.skipped = self.skipped.checked_shl(ahead).unwrap_or(0) | u128::from(is_skipped);
+    }
 }
 
 impl Numbering {
     pub(crate) fn stream(&self) -> Option<StreamId> {
         self.current.map(|current| current.stream)
+    }
+
+    /// How many numbers have been used.
+    pub(crate) fn count(&self) -> u64 {
+        self.last.map_or(0, |(sequence, ..)| sequence)
     }
 
     pub(crate) const fn clear(&mut self) {
@@ -85,22 +102,45 @@ impl Numbering {
             sequence: packet.sequence.wrapping_sub(1),
             first: sequence + 1,
             time_offset,
+            skipped: 0,
+            is_thinned: false,
         });
     }
 
-    /// The sequence number and timestamp of a packet that continues the stream, unless it precedes the switch.
+    pub(crate) fn is_thinned(&self) -> bool {
+        self.current.is_some_and(|current| current.is_thinned)
+    }
+
+    /// Starts or stops thinning video if this packet allows that. The upper layers need a keyframe to come back.
+    pub(crate) fn thin(&mut self, packet: &Packet, is_wanted: bool) {
+        let can_change = if is_wanted { packet.starts_frame() } else { packet.starts_keyframe() };
+        if let Some(current) = self.current.as_mut().filter(|_| can_change) {
+            current.is_thinned = is_wanted;
+        }
+    }
+
+    /// The sequence number and timestamp of a packet that continues the stream, unless it precedes the switch or is left out.
     pub(crate) fn number(&mut self, now: Instant, packet: &Packet) -> Option<(u64, u32)> {
+        let newest = self.count();
         let current = self.current.as_mut()?;
         let ahead = packet.sequence.wrapping_sub(current.sequence).cast_signed();
-        let newest = self.last.map_or(0, |(sequence, ..)| sequence);
-        let sequence = newest
-            .checked_add_signed(ahead.into())
-            .filter(|sequence| *sequence >= current.first)?;
         let time = packet.time.wrapping_add(current.time_offset);
-        if ahead > 0 {
-            (current.sequence, self.last) = (packet.sequence, Some((sequence, time, now)));
-        }
-        Some((sequence, time))
+        let distance = ahead.unsigned_abs();
+        let sequence = if ahead > 0 {
+            // A packet that is left out takes no number, but the missing ones before it keep theirs.
+            let is_skipped = current.is_thinned && packet.is_above_base_layer();
+            let sequence = newest + u64::from(distance) - u64::from(is_skipped);
+            current.advance(distance, is_skipped);
+            self.last = Some((sequence, time, now));
+            (!is_skipped).then_some(sequence)?
+        } else if current.skipped == 0 {
+            newest.checked_sub(distance.into())?
+        } else {
+            let from_here = current.skipped.checked_shr(distance).filter(|bits| bits & 1 == 0)?;
+            let skipped_since = current.skipped.count_ones() - from_here.count_ones();
+            newest.checked_sub((distance - skipped_since).into())?
+        };
+        (sequence >= current.first).then_some((sequence, time))
     }
 }
 
@@ -120,6 +160,33 @@ mod tests {
             [slot(now, 8, 80), slot(now, 4, 60), slot(now + VOICE_IDLE, 4, 10)],
             [Some(1), None, Some(0)]
         );
+    }
+
+    #[test]
+    fn thinned_video_has_no_gaps_and_gets_its_layers_back_at_a_keyframe() {
+        let (mut slot, now) = (Numbering::default(), Instant::now());
+        let mut number = |sequence, layer, is_keyframe: bool, is_thinned| {
+            let packet = Packet {
+                stream: StreamId(1),
+                sequence,
+                time: 7,
+                marker: true,
+                loudness: layer,
+                payload: [0x10, u8::from(!is_keyframe)].into(),
+            };
+            if !slot.continues(&packet) {
+                slot.switch(now, &packet);
+            }
+            slot.thin(&packet, is_thinned);
+            slot.number(now, &packet).map(|(sequence, _)| sequence)
+        };
+        // Packet 12 is late, and packet 13 arrives twice.
+        let arrivals = [(10, 0), (11, 2), (13, 1), (14, 0), (15, 2), (12, 0), (13, 1)];
+        let numbers = arrivals.map(|(sequence, layer)| number(sequence, layer, false, true));
+        assert_eq!(numbers, [Some(1), None, None, Some(3), None, Some(2), None]);
+        let whole = [(16, 2, false), (17, 0, true), (18, 2, false)];
+        let numbers = whole.map(|(sequence, layer, is_key)| number(sequence, layer, is_key, false));
+        assert_eq!(numbers, [None, Some(4), Some(5)]);
     }
 
     #[test]

@@ -1,35 +1,49 @@
 //! Starts the media thread, and keeps telling it at which addresses browsers can reach it.
 
-use std::net::SocketAddr;
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs as _, UdpSocket};
 use std::time::Duration;
 
+use chatty_core::id::Slot;
 use chatty_media::{Addresses, Media, MediaThread, Statistics};
 use chatty_net::Endpoint;
 use chatty_net::endpoint::{can_reach, canonical};
 use chatty_runtime::cluster_state::ClusterWatch;
 use chatty_runtime::inbox::InboxSender;
+use chatty_runtime::links::{Announcements, Topic};
 use tokio::task::JoinSet;
 
 use crate::config::Config;
 
 /// How often the address for clients is looked up again.
 const LOOKUP_PERIOD: Duration = Duration::from_mins(1);
+/// The same while no address is known that works from another machine.
+const RETRY_PERIOD: Duration = Duration::from_secs(5);
 
 pub(crate) fn start(
     config: &Config,
     endpoint: &Endpoint,
     inbox: InboxSender,
     cluster: ClusterWatch,
+    announcements: Announcements,
     statistics: Statistics,
     tasks: &mut JoinSet<()>,
 ) -> std::io::Result<(Media, MediaThread)> {
     let report = move |event| inbox.submit(move |replica, _| replica.on_media(event));
     let (media, thread) = Media::start(endpoint.media_socket(), statistics, report)?;
-    tasks.spawn(follow_address(config.clone(), cluster, media.clone()));
+    let (listen, web) = (config.listen, config.web.listen.clone());
+    media.set_addresses_at(move |ip| addresses_at(listen, &web, ip));
+    tasks.spawn(follow_address(config.clone(), cluster, announcements, media.clone()));
     Ok((media, thread))
 }
 
-async fn follow_address(config: Config, mut cluster: ClusterWatch, media: Media) {
+async fn follow_address(
+    config: Config,
+    mut cluster: ClusterWatch,
+    announcements: Announcements,
+    media: Media,
+) {
+    let mut found = Vec::new();
     loop {
         let own = cluster
             .borrow_and_update()
@@ -40,13 +54,78 @@ async fn follow_address(config: Config, mut cluster: ClusterWatch, media: Media)
             .cloned();
         let address = own.map_or_else(|| config.address().to_owned(), |server| server.addr);
         // If the lookup fails, the last result is still the best guess.
-        if let Ok(found) = tokio::net::lookup_host(address).await {
-            media.set_addresses(addresses(config.listen, &config.web.listen, found.map(canonical)));
+        if let Ok(all) = tokio::net::lookup_host(address).await {
+            found = all.map(canonical).collect();
         }
-        if let Ok(Err(_)) = tokio::time::timeout(LOOKUP_PERIOD, cluster.changed()).await {
+        let mut offered = addresses(config.listen, &config.web.listen, found.iter().copied());
+        // Debian's hosts file gives a machine's own name a loopback address, which means nothing to other machines.
+        if is_only_local(config.listen, &offered.udp) {
+            let seen = seen_by_peers(&announcements, &config.name);
+            let more = addresses(config.listen, &config.web.listen, seen.into_iter());
+            offered.udp.extend(more.udp);
+            offered.tcp.extend(more.tcp);
+        }
+        let is_incomplete = is_only_local(config.listen, &offered.udp);
+        media.set_addresses(offered);
+        let period = if is_incomplete { RETRY_PERIOD } else { LOOKUP_PERIOD };
+        if let Ok(Err(_)) = tokio::time::timeout(period, cluster.changed()).await {
             return;
         }
     }
+}
+
+/// Whether a server that other machines could reach has only addresses that they can't use.
+fn is_only_local(listen: SocketAddr, addresses: &[SocketAddr]) -> bool {
+    !listen.ip().is_loopback() && addresses.iter().all(|address| address.ip().is_loopback())
+}
+
+/// The addresses from which the linked servers get this one's packets.
+fn seen_by_peers(announcements: &Announcements, me: &Slot) -> Vec<SocketAddr> {
+    let peers = announcements.read::<BTreeMap<Slot, SocketAddr>>(Topic::PeerAddresses);
+    let seen = peers.into_iter().filter_map(|peer| peer.document?.remove(me).map(canonical));
+    seen.filter(|address| !address.ip().is_loopback()).collect()
+}
+
+/// This machine's address on a client's network. Behind a proxy on this machine, it is the one that leads to the client.
+pub(crate) fn arrival(local: IpAddr, client: IpAddr) -> Option<IpAddr> {
+    let local = local.to_canonical();
+    if !local.is_loopback() {
+        return Some(local);
+    }
+    if client.is_loopback() {
+        return None;
+    }
+    let any: IpAddr =
+        if client.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
+    // Connecting only chooses a route, and sends nothing.
+    let socket = UdpSocket::bind((any, 0)).ok()?;
+    socket.connect((client, 9)).ok()?;
+    socket.local_addr().ok().map(|address| address.ip()).filter(|ip| !ip.is_loopback())
+}
+
+/// The ports that are open on one of this machine's own addresses.
+fn addresses_at(listen: SocketAddr, web: &[SocketAddr], ip: IpAddr) -> Addresses {
+    let covers = |bound: &SocketAddr| bound.ip().is_unspecified() || bound.ip() == ip;
+    let web = Vec::from_iter(web.iter().copied().filter(covers));
+    let own = covers(&listen).then_some(SocketAddr::new(ip, listen.port()));
+    addresses(listen, &web, own.into_iter())
+}
+
+/// A notice for `check`, if this machine takes the server's name for itself.
+pub(crate) fn loopback_notice(config: &Config) -> Option<String> {
+    let address = config.address();
+    let is_meant = address.parse::<SocketAddr>().is_ok() || address.starts_with("localhost:");
+    if is_meant || config.web.listen.is_empty() {
+        return None;
+    }
+    let found = Vec::from_iter(address.to_socket_addrs().ok()?.map(canonical));
+    is_only_local(config.listen, &found).then(|| {
+        format!(
+            "this machine resolves {address} to a loopback address, so calls use its own network addresses; if users reach it \
+             through a forwarded port, run `chatty-server set-address {} IP:PORT --clients`",
+            config.name
+        )
+    })
 }
 
 /// One address of each family, because a packet doesn't say at which of them a forwarded port received it.
@@ -79,6 +158,18 @@ fn addresses(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn arrival_address_is_offered_only_with_ports_that_are_open_on_it() {
+        let address = |text: &str| text.parse::<SocketAddr>().unwrap();
+        let own = address("192.0.2.1:7700");
+        let at = |listen, web| addresses_at(address(listen), &[address(web)], own.ip());
+        assert_eq!(at("[::]:7700", "[::]:7700"), Addresses { udp: vec![own], tcp: vec![own] });
+        assert_eq!(at("0.0.0.0:7700", "127.0.0.1:8080"), Addresses { udp: vec![own], tcp: vec![] });
+        assert_eq!(at("192.0.2.9:7700", "0.0.0.0:443"), Addresses::default());
+        assert_eq!(arrival("::ffff:192.0.2.1".parse().unwrap(), own.ip()), Some(own.ip()));
+        assert_eq!(arrival(Ipv4Addr::LOCALHOST.into(), Ipv4Addr::LOCALHOST.into()), None);
+    }
 
     #[test]
     fn forwarded_port_is_advertised_and_a_listener_behind_a_proxy_is_not() {

@@ -90,7 +90,8 @@ pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), Chec
 pub fn web_problems(config: &Config) -> Vec<String> {
     let lost = listen_problems(config, &config.web.listen).into_iter();
     let notices = root_notice(config).into_iter().chain(guest_notice(config));
-    lost.chain(web::trust_problem(&config.web)).chain(notices).collect()
+    let calls = crate::calls::loopback_notice(config);
+    lost.chain(web::trust_problem(&config.web)).chain(calls).chain(notices).collect()
 }
 
 /// Like [`web_problems`], for the IRC gateway.

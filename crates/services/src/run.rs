@@ -355,6 +355,7 @@ impl RunningServer {
             &endpoint,
             inbox_sender.clone(),
             cluster.clone(),
+            links.announcements(),
             monitor.call_statistics(),
             &mut sources,
         )?;

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::Tell;
 use chatty_protocol::features::call::{
-    Call, CallConnection, CallDeclined, CallList, CallParticipant, DeclineCall, JoinCall,
-    LeaveCall, TestCall, UpdateCall, WatchCalls,
+    Call, CallConnection, CallDeclined, CallList, CallParticipant, CallThrottled, DeclineCall,
+    JoinCall, LeaveCall, TestCall, UpdateCall, WatchCalls,
 };
 use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::Fact;
 use chatty_protocol::types::call::{
-    CALLS_SINCE, CallEnd, Sending, Throttle, Viewing, announcement,
+    CALLS_SINCE, CallEnd, Sending, Throttle, Track, Viewing, announcement,
 };
 
 use crate::account::NO_CONVERSATION;
@@ -39,6 +39,8 @@ pub(crate) struct Calls {
     /// The call that this device is in, and when it started, once a server has let it in.
     own: Option<(RoomId, Option<u64>)>,
     response: Option<CallResponse>,
+    /// What the server leaves out towards this device.
+    throttle: Throttle,
     /// The conversation of a link that was opened before it was listed.
     linked: Option<RoomId>,
 }
@@ -135,6 +137,8 @@ impl Calls {
         } else if let Some(CallDeclined { room, account, .. }) = CallDeclined::read(update) {
             let known = self.all.get_mut(&room).filter(|known| !known.declined.contains(&account));
             known.into_iter().for_each(|known| known.declined.push(account));
+        } else if let Some(CallThrottled { throttle, .. }) = CallThrottled::read(update) {
+            self.throttle = throttle;
         } else {
             return false;
         }
@@ -147,7 +151,7 @@ impl Calls {
             CallAction::Join { conversation, device, media, attempt, offer, .. } => {
                 let room = room_of(conversation, me);
                 let resumed = self.own.filter(|(own, _)| *own == room);
-
+                self.throttle = Throttle::None;
                 let (_, started_ms) = *self.own.insert(resumed.unwrap_or((room, None)));
                 let request =
                     JoinCall::new(room, device, started_ms, sending(media), attempt, offer);
@@ -279,6 +283,8 @@ impl Calls {
             attachment: session.client().server().map(|_| self.attachment),
             calls: self.all.values().filter_map(summary).collect(),
             connection: self.response.clone(),
+            lacks_cameras: !self.throttle.allows(Track::SmallCamera),
+            lacks_screen: !self.throttle.allows(Track::Screen),
         }
     }
 }

@@ -55,7 +55,8 @@ pub use attention::{
 pub(crate) use author::group_title;
 pub use author::{Author, author_label, author_tag};
 pub use call::{
-    CallAction, CallMedia, CallMember, CallOutcome, CallResponse, CallSummary, CallsState,
+    CallAction, CallEnding, CallMedia, CallMember, CallOutcome, CallResponse, CallSummary,
+    CallsState,
 };
 pub use conversation::{
     ActiveConversation, ConversationId, ConversationSummary, HistoryState, Member, MemberList,

@@ -2,10 +2,12 @@
  * Calls at servers that are already running. Ann is at the first address, and the others at the second.
  *
  *   node deployed.js frozen FIRST SECOND PID    they hear each other after Ann's server is frozen while her tab is hidden
+ *   node deployed.js grown FIRST SECOND         the call survives failures after a third machine has joined
  *   node deployed.js site FIRST SECOND LINK     the second is a site behind this link of tests/slow-link.py
  */
 
 import assert from "node:assert/strict";
+import { execSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 
@@ -23,6 +25,25 @@ async function frozen([ann, bob]) {
   await all_hear([ann, bob]);
   process.kill(Number(argument), "SIGCONT");
   console.log(`${await ann.probe((tone) => window.probe.gaps[tone], bob.tone)} ms of silence`);
+}
+
+async function grown(team) {
+  const on = (n, line) => execSync(`ssh root@10.0.0.${n + 1} ${line}`, { stdio: "pipe" });
+  for (const user of team) await user.probe(() => (window.is_first_load = true));
+  on(2, "chatty-server join --address s3.chat.lan <links");
+  // A tab learns of the new server at the first failure, and would reload at the second.
+  for (let round = 0; round < 2; round += 1) {
+    const victim = await team[0].server();
+    on(victim, "'kill -KILL $(</run/chatty.pid)'");
+    await until("moved", async () => (await team[0].server()) !== victim);
+    await all_hear(team);
+    on(victim, "systemctl start chatty");
+    await until("ready", () =>
+      on(victim, "'chatty-server status --ready && echo is-up; true'").includes("is-up"),
+    );
+  }
+  for (const user of team) assert(await user.probe(() => window.is_first_load), "a tab has reloaded");
+  console.log("the call has gone on");
 }
 
 async function link_rate() {
@@ -96,5 +117,5 @@ await run_steps("chromium", async (new_user) => {
   await team[0].click("Start call");
   await team[1].click("Join call");
   await all_hear(team);
-  await { frozen, site }[part](team, new_user);
+  await { frozen, grown, site }[part](team, new_user);
 });

@@ -28,13 +28,22 @@ export function instrument({ tone, tones }) {
   navigator.mediaDevices.getDisplayMedia = async () => {
     const canvas = Object.assign(document.createElement("canvas"), { width: 1280, height: 720 });
     const pen = canvas.getContext("2d");
-    setInterval(() => {
-      pen.fillStyle = "#11161c";
-      pen.fillRect(0, 0, 1280, 720);
-      Object.assign(pen, { fillStyle: "white", font: "24px monospace" });
-      for (let row = 1; row < 12; row += 1)
-        pen.fillText(`${row}  worker ${row} failed at ${new Date().toISOString()}`, 40, 40 + row * 50);
-    }, 300);
+    let top = 0;
+    setInterval(
+      () => {
+        pen.fillStyle = "#11161c";
+        pen.fillRect(0, 0, 1280, 720);
+        Object.assign(pen, { fillStyle: "white", font: "24px monospace" });
+        if (probe.scrolls) top += 13;
+        for (let row = Math.ceil(top / 50); row * 50 < top + 720; row += 1)
+          pen.fillText(
+            `${row}  worker ${row ** 3} failed at ${new Date().toISOString()}`,
+            40,
+            row * 50 - top,
+          );
+      },
+      probe.scrolls ? 66 : 300,
+    );
     return keep(canvas.captureStream());
   };
 

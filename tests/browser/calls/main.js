@@ -1,11 +1,11 @@
 /**
  * Three people in a call, each at another server. Run it in a network namespace of its own.
  *
- *   node main.js --programs FOLDER --browser chromium|firefox --part local|voices|failures|complaints
+ *   node main.js --programs FOLDER --browser chromium|firefox --part PART [--earlier FOLDER]
  *
  * Bob uses that browser, and the others Chromium. The servers listen on loopback. Except in the part `local`, a port is
  * forwarded to each from its address for clients. If CHATTY_SCREENSHOTS names a folder, the screens that are checked are
- * saved there.
+ * saved there. With --earlier, the third server and its web app are of that release.
  */
 
 import assert from "node:assert/strict";
@@ -18,21 +18,29 @@ import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 
 import { TONES, all_hear, run_steps, until } from "./caller.js";
+import { answer, decline_both_ways, hang_up, leave_unanswered } from "./direct.js";
+import { measure_weak_link, start_link } from "./weak-link.js";
 
 const text = { type: "string" };
-const { values: options } = parseArgs({ options: { programs: text, browser: text, part: text } });
+const { values: options } = parseArgs({
+  options: { programs: text, browser: text, part: text, earlier: text },
+});
 const PUBLIC = "10.0.0.9";
 const folder = mkdtempSync(join(tmpdir(), "chatty-calls-"));
 const run = (line) => execFileSync("sh", ["-ec", line], { encoding: "utf8", cwd: folder, stdio: "pipe" });
 const cluster = (words) =>
-  run(`${new URL("../../../scripts/cluster", import.meta.url).pathname} ${words} --dir cluster`);
-const program = join(options.programs, "chatty-server");
+  run(
+    `CHATTY_BUILT=${options.earlier ?? options.programs} ${new URL("../../../scripts/cluster", import.meta.url).pathname} ${words} --dir cluster`,
+  );
+const program = (n) => join((n === 2 && options.earlier) || options.programs, "chatty-server");
 const config = (n) => join(folder, `cluster/servers/s${n + 1}/server.toml`);
 const port = (n) => 7400 + n;
 const servers = [];
+/** Between the second server and its browsers, in the part `weak`. */
+let link;
 
 async function start_server(n) {
-  servers[n] = spawn(program, ["run", "--config", config(n)], {
+  servers[n] = spawn(program(n), ["run", "--config", config(n)], {
     stdio: ["ignore", "ignore", process.env.CHATTY_LOGS ? "inherit" : "ignore"],
   });
   await until("ready", async () => (await fetch(`http://127.0.0.1:${port(n)}/ready`).catch(() => null))?.ok);
@@ -62,8 +70,14 @@ async function set_up() {
   cluster(`up --port ${port(0)}`);
   if (options.part === "local") return;
   for (const n of [0, 1, 2])
-    run(`${program} set-address s${n + 1} ${PUBLIC}:${port(n)} --clients --config ${config(0)}`);
+    run(`${program(2)} set-address s${n + 1} ${PUBLIC}:${port(n)} --clients --config ${config(0)}`);
   cluster("down");
+  if (options.part === "weak") {
+    link = start_link(port(100), port(1));
+    run(
+      `iptables -t nat -I OUTPUT -d ${PUBLIC} -p udp --dport ${port(1)} -j DNAT --to-destination 127.0.0.1:${port(100)}`,
+    );
+  }
   await Promise.all([0, 1, 2].map(start_server));
 }
 
@@ -133,19 +147,21 @@ async function fail_each_server(team) {
   }
 }
 
+/** Adds or deletes the rules that cut the server at this port off from the others. */
+function cut_off(own, flag) {
+  for (const ports of [`--sport ${own} --dport 7400:7402`, `--dport ${own} --sport 7400:7402`])
+    run(`iptables ${flag} INPUT -p udp ${ports} -j DROP`);
+}
+
 async function heal_a_partition(team) {
   const [, , cid] = team;
   const own = port(await cid.server());
-  const rules = (flag) =>
-    [`--sport ${own} --dport 7400:7402`, `--dport ${own} --sport 7400:7402`]
-      .map((ports) => `iptables ${flag} INPUT -p udp ${ports} -j DROP`)
-      .join(";");
-  run(rules("-A"));
+  cut_off(own, "-A");
   await cid.stops_hearing(team[0]);
   await cid.find(".call-tile.is-lost");
   await team[0].hears(team[1]);
   await pause(8000);
-  run(rules("-D"));
+  cut_off(own, "-D");
   const start = Date.now();
   await all_hear(team);
   console.log(`      all hear each other ${Date.now() - start} ms after the network is back`);
@@ -170,7 +186,7 @@ async function mute_and_replug([ann, bob]) {
 
 async function reload_while_joining_without_devices([ann, , cid]) {
   await cid.page.reload();
-  await cid.click("Join call");
+  await cid.click("Rejoin");
   await cid.page.reload();
   await cid.probe(() => window.probe.denied.push("audio", "video"));
   await cid.click("Join call");
@@ -218,6 +234,35 @@ async function block_udp_and_then_tcp([ann]) {
   await ann.click("Close");
 }
 
+async function join_without_media([ann, bob]) {
+  await ann.click("Start call");
+  await ann.lose(".call-tile.is-lost");
+  await ann.find(".call > header", "0 min");
+  run(`iptables -t raw -A OUTPUT -d ${PUBLIC} -p udp --dport ${port(await bob.server())} -j DROP
+    iptables -t raw -A OUTPUT -d ${PUBLIC} -p tcp -j DROP`);
+  await bob.click("Join call");
+  for (const user of [ann, bob]) await user.find(".call-tile.is-lost", "Connecting…");
+  run("iptables -t raw -F");
+  await all_hear([ann, bob]);
+  for (const user of [ann, bob]) await user.click("Leave");
+}
+
+async function partition_a_direct_call([ann, bob]) {
+  const own = port(await bob.server());
+  cut_off(own, "-A");
+  await bob.find(".call-tile.is-lost");
+  await pause(8000);
+  cut_off(own, "-D");
+  await all_hear([ann, bob]);
+}
+
+async function kill_a_server_in_a_direct_call([ann, bob]) {
+  const victim = await ann.server();
+  servers[victim].kill("SIGKILL");
+  await until("moved", async () => (await ann.server()) !== victim);
+  await all_hear([ann, bob]);
+}
+
 async function ring_and_answer_on_another_device([ann, bob], new_user) {
   await bob.from_home(/profile and settings$/, "My account", "Approve a device");
   const phone = await new_user(1, null, true);
@@ -237,16 +282,28 @@ async function ring_and_answer_on_another_device([ann, bob], new_user) {
   await all_hear([ann, phone]);
 }
 
+const weaken_a_link = (team) => measure_weak_link(team, link);
+
 const PARTS = {
   local: [start_a_call],
   voices: [start_a_call, fail_each_server],
   failures: [start_a_call, share_a_screen, use_a_camera, heal_a_partition, fail_each_server],
+  direct: [
+    decline_both_ways,
+    answer,
+    partition_a_direct_call,
+    kill_a_server_in_a_direct_call,
+    hang_up,
+    leave_unanswered,
+  ],
+  weak: [start_a_call, weaken_a_link],
   complaints: [
     start_a_call,
     mute_and_replug,
     reload_while_joining_without_devices,
     change_the_network,
     leave,
+    join_without_media,
     block_udp_and_then_tcp,
     ring_and_answer_on_another_device,
   ],

@@ -3,7 +3,7 @@
 
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef } from "preact/hooks";
 import type { Action, ActiveConversation } from "../types";
-import { CallsContext, OwnCallBar, useCalls } from "./calls/calls";
+import { CallEndBanner, CallsContext, OwnCallBar, useCalls } from "./calls/calls";
 import { Failures, FailuresContext } from "./components/failures";
 import { IsConnected } from "./components/offline";
 import { Question } from "./composer/question";
@@ -307,6 +307,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           <Failures />
         </div>
       )}
+      {ownCall && screens && <screens.OwnCallDialog call={ownCall} />}
       {hasCallScreen && screens && (
         <screens.CallScreen call={ownCall} canAddPeople={conversation?.can_add_people ?? false} />
       )}
@@ -319,14 +320,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         )}
         {!isHome && banners}
         {!hasSidebar && !isHome && !hasCallScreen && <OwnCallBar />}
-        {calls.endReason && (
-          <div class="banner warning" role="alert">
-            <p>{calls.endReason}</p>
-            <button class="link" onClick={calls.dismissEnd}>
-              {t("app-close")}
-            </button>
-          </div>
-        )}
+        <CallEndBanner />
         <Offers {...{ session, snapshot, notifications }} redraw={draw} />
         {conversation && (
           <Timeline

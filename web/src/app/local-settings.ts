@@ -174,6 +174,14 @@ export const localSettings = {
   set skinTone(tone: number) {
     write("skin_tone", String(tone));
   },
+  /** The ID of the microphone, the speaker and the camera that were chosen in a call. */
+  get callDevices(): Partial<Record<MediaDeviceKind, string | undefined>> {
+    return Object.fromEntries(new URLSearchParams(read("call_devices")));
+  },
+  set callDevices(chosen: Partial<Record<MediaDeviceKind, string | undefined>>) {
+    const pairs = Object.entries(chosen).flatMap(([kind, id]) => (id === undefined ? [] : [[kind, id]]));
+    write("call_devices", new URLSearchParams(pairs).toString());
+  },
   get hasSound() {
     return read("sound") === "on";
   },

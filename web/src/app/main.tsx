@@ -12,7 +12,7 @@ import { guardComposition } from "./input/ime-guard";
 import { LoginScreen } from "./auth/login-screen";
 import { type Credentials, NameTaken } from "./auth/sign-in-form";
 import { startLanguage } from "./language";
-import { UNSTORED, redraw, showScreen } from "./screen";
+import { redraw, showScreen } from "./screen";
 import { type GuestPolicy, loadGuestPolicy } from "./auth/guest-policy";
 import { InvitationScreen } from "./auth/invitation-screen";
 import { deepEqual } from "./util/deep-equal";
@@ -394,8 +394,7 @@ if (isReturning) download();
 void startLanguage((isChosen) => {
   redraw();
   // The session has already put some texts into words.
-  if (isChosen && isAt("starting", "chat") && !document.querySelector(UNSTORED))
-    void state.session?.reloadIfSafe();
+  if (isChosen && isAt("starting", "chat")) void state.session?.reloadIfSafe();
 }).then(() => {
   const resetLink = resetLinkOf(location.hash);
   const emailLink = emailLinkOf(location.hash);

@@ -119,8 +119,8 @@ export function clearNotifications(conversationId: ConversationId): void {
 
 let audio: AudioContext | undefined;
 
-/** Plays two short notes. */
-export function playSound(): void {
+/** Plays short notes, given in hertz. */
+export function playSound(notes = [587, 880]): void {
   // Browsers suspend audio until the first click. Discard queued notes, or they would all play at once.
   if (audio?.state === "suspended") {
     void audio.close();
@@ -128,7 +128,7 @@ export function playSound(): void {
   }
   audio ??= new AudioContext();
   void audio.resume();
-  for (const [nth, pitch] of [587, 880].entries()) {
+  for (const [nth, pitch] of notes.entries()) {
     const at = audio.currentTime + nth * 0.09;
     const tone = audio.createOscillator();
     const volume = audio.createGain();

@@ -150,6 +150,8 @@ export class Page implements BrowserEnv {
     return Promise.resolve(true);
   }
 
+  is_busy = (): boolean => false;
+
   reload(): void {
     this.reloads += 1;
   }

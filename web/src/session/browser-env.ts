@@ -1,6 +1,7 @@
 /** The browser APIs that a session uses, behind an interface that tests can replace. */
 
 import init, { setShortcodes, setTranslator } from "../../machine/chatty_page.js";
+import { UNSTORED } from "../app/screen.js";
 import { type CodedText, translate } from "../i18n/index.js";
 import { allow_in_cache } from "../service-worker/cached-policy.js";
 import type { Network } from "./connections.js";
@@ -41,6 +42,8 @@ export interface BrowserEnv extends Network, StorageEnv {
   restart(): void;
   /** Lets the cached app connect to these origins. Returns whether the app can be reloaded without its server. */
   allow_origins(origins: string[]): Promise<boolean>;
+  /** Whether a reload would end a call, or lose work in progress. */
+  is_busy(): boolean;
   /** Reloads the app. Stored data is kept. */
   reload(): void;
   /** Calls back before the next frame, or after a short delay if no frames are rendered. */
@@ -158,6 +161,7 @@ export async function browser(): Promise<BrowserEnv> {
     },
     // There is no cache where storage is blocked.
     allow_origins: (origins) => allow_in_cache(origins).catch(() => false),
+    is_busy: () => document.querySelector(`${UNSTORED}, [data-in-call]`) !== null,
     reload() {
       location.reload();
     },

@@ -164,13 +164,20 @@ export class Session {
     await uploads.transact("readwrite", (files) => files.clear(), "default");
   }
 
-  /** Reloads the app, unless that would lose the account or the app couldn't open again. */
+  /** Reloads the app, unless that would lose the account, a call or an unfinished edit, or the app couldn't open again. */
   async reloadIfSafe(): Promise<void> {
     if (this.#store === undefined) return;
     const is_cached = await this.#env.allow_origins([]);
     if (!is_cached && (await this.#fetch_pages(this.#env.origin)).length === 0) return;
+    this.#reload_unless_busy();
+  }
+
+  /** Every reload that the user hasn't asked for goes through here. Returns whether it reloads. */
+  #reload_unless_busy(): boolean {
+    if (this.#env.is_busy()) return false;
     this.#save();
     this.#env.reload();
+    return true;
   }
 
   /** Stores drafts and unsent messages before the page is left. Resolves to false if there is no storage. */
@@ -525,9 +532,9 @@ export class Session {
     const pages = this.#new_pages;
     if (pages === undefined || this.#store === undefined) return;
     if (!(await this.#env.allow_origins(pages)) || this.#new_pages === undefined) return;
-    this.#new_pages = undefined;
-    this.#save();
-    this.#env.reload();
+    // Otherwise the next failure tries again.
+    if (this.#reload_unless_busy()) this.#new_pages = undefined;
+    else this.#reload_timer = undefined;
   }
 
   /** Feeds an event to the state machine and executes its output. If the wasm code traps, the app is reloaded. */

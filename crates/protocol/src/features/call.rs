@@ -121,7 +121,7 @@ pub struct CallParticipant {
     pub can_speak: bool,
     /// What they send.
     pub sending: Sending,
-    /// Whether they have lost their connection, or their server is out of reach.
+    /// Whether their media connection is lost or not established yet, or their server is out of reach.
     pub is_lost: bool,
     /// Their site if it is not this server's. The main site's name is empty.
     pub site: Option<String>,
@@ -151,4 +151,14 @@ pub struct CallDeclined {
     pub room: RoomId,
     /// The user.
     pub account: AccountId,
+}
+
+/// What the server leaves out towards the session's media connection, because that loses packets. A new connection starts with
+/// nothing left out.
+#[update(153)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct CallThrottled {
+    /// What is left out from now on.
+    pub throttle: Throttle,
 }

@@ -1,6 +1,7 @@
 //! Calls: what participants send and view, and the plan by which a server forwards it.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
@@ -25,10 +26,52 @@ const LINK_PATH: &str = "/#call/";
 /// What precedes the link in an [`announcement`].
 pub(super) const ANNOUNCEMENT: &str = "/me started a call: ";
 
+/// What follows the link of a call that nobody has answered.
+const UNANSWERED: &str = "no answer";
+
 pub(super) fn has_announcement_form(text: &str) -> bool {
-    let link = text.strip_prefix(ANNOUNCEMENT).filter(|link| !link.contains(char::is_whitespace));
+    let start = Ending::split(text).map_or(text, |(start, _)| start);
+    let link = start.strip_prefix(ANNOUNCEMENT).filter(|link| !link.contains(char::is_whitespace));
     link.and_then(|link| link.rsplit_once(LINK_PATH))
         .is_some_and(|(_, room)| room.parse::<RoomId>().is_ok())
+}
+
+/// How a call has ended. A server adds it to the call's [`announcement`] as an edit, in a form that every client can show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[non_exhaustive]
+pub enum Ending {
+    /// Nobody else has joined.
+    Unanswered,
+    /// The seconds from the second user's joining to the last one's leaving.
+    Lasted(u32),
+}
+
+impl Ending {
+    /// The text of an announcement with this ending.
+    pub fn added_to(self, announcement: &str) -> String {
+        match self {
+            Self::Unanswered => format!("{announcement} ({UNANSWERED})"),
+            Self::Lasted(seconds) => {
+                format!("{announcement} ({} min {} s)", seconds / 60, seconds % 60)
+            }
+        }
+    }
+
+    /// Splits such a text into the announcement and its ending.
+    pub fn split(text: &str) -> Option<(&str, Self)> {
+        let (announcement, ending) = text.strip_suffix(')')?.rsplit_once(" (")?;
+        if ending == UNANSWERED {
+            return Some((announcement, Self::Unanswered));
+        }
+        let (minutes, seconds) = ending.strip_suffix(" s")?.split_once(" min ")?;
+        let whole_minutes = minutes.parse::<u32>().ok()?.checked_mul(60)?;
+        Some((announcement, Self::Lasted(whole_minutes.checked_add(seconds.parse().ok()?)?)))
+    }
+}
+
+/// Whether a text starts like an [`announcement`]. This is cheaper than finding its message's kind.
+pub fn may_be_announcement(text: &str) -> bool {
+    text.starts_with(ANNOUNCEMENT)
 }
 
 /// The message that says that a call has started, with a link to the web app at this origin.
@@ -197,6 +240,8 @@ pub struct ConnectionPlan {
     pub voices: Vec<StreamId>,
     /// The stream in each video slot: the screen, then the cameras.
     pub videos: Vec<Option<StreamId>>,
+    /// This machine's address on the network by which the browser's session has arrived, unless that is loopback.
+    pub arrived_at: Option<IpAddr>,
 }
 
 impl ConnectionPlan {
@@ -220,4 +265,8 @@ pub enum MediaEvent {
     Connection(ConnectionId, Result<String, CallEnd>),
     /// What is left out on a link from now on.
     Throttled(LinkId, Throttle),
+    /// What is left out towards a browser from now on.
+    BrowserThrottled(ConnectionId, Throttle),
+    /// Whether a connection is taking so long to be established that the others should know.
+    Delayed(ConnectionId, bool),
 }

@@ -178,6 +178,12 @@ pub struct Session<F = EncodedFrame> {
 }
 
 impl Session {
+    /// Reports at which of this machine's addresses the client has arrived.
+    pub fn report_arrival(&self, address: IpAddr) {
+        let id = self.id;
+        self.inbox.submit(move |replica, _| replica.on_session_arrival(id, address));
+    }
+
     /// Reads requests until the stream ends, and returns how to close the connection.
     pub async fn read<R: AsyncRead + Unpin>(&self, from: R, options: SessionOptions) -> SessionEnd {
         let mut from = FrameReader::new(from);

@@ -1,6 +1,7 @@
 //! Calls. The front end has the media connection, and the view carries its signalling.
 
 use chatty_protocol::id::AccountId;
+use chatty_protocol::types::call::Ending;
 use serde::{Deserialize, Serialize};
 
 use super::{Author, ConversationId};
@@ -18,6 +19,10 @@ pub struct CallsState {
     pub calls: Vec<CallSummary>,
     /// The server's response to the latest offer.
     pub connection: Option<CallResponse>,
+    /// Whether this device's own link is too slow for cameras, so that the server leaves them out.
+    pub lacks_cameras: bool,
+    /// The same for a shared screen.
+    pub lacks_screen: bool,
 }
 
 /// A conversation's call.
@@ -51,7 +56,7 @@ pub struct CallMember {
     pub can_speak: bool,
     /// What they send.
     pub media: CallMedia,
-    /// Whether their connection is lost.
+    /// Whether their connection is lost, or is taking long to be established.
     pub is_lost: bool,
     /// Their site, if it is another.
     pub site: Option<String>,
@@ -130,4 +135,26 @@ pub enum CallAction {
     Decline(ConversationId),
     /// Opens the conversation of a call's link. It takes the link's last part.
     Open(String),
+}
+
+/// How a call has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum CallEnding {
+    /// Nobody else has joined.
+    Unanswered,
+    /// It has lasted this many seconds.
+    Lasted(u32),
+}
+
+impl CallEnding {
+    /// The ending in the text of a call's announcement.
+    pub(crate) fn in_text(text: &str) -> Option<Self> {
+        match Ending::split(text)? {
+            (_, Ending::Lasted(seconds)) => Some(Self::Lasted(seconds)),
+            _ => Some(Self::Unanswered),
+        }
+    }
 }

@@ -17,8 +17,8 @@ use crate::conversations::divider::first_unread_in;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::{self, EntryLocation, NewerEntries, Window};
 use crate::model::{
-    ActiveConversation, Author, ChatSummary, ConversationId, ConversationSummary, EntryId,
-    EntryKind, HistoryState, PlansState, SearchState, Snapshot, TimelineEntry, Viewport,
+    ActiveConversation, Author, CallEnding, ChatSummary, ConversationId, ConversationSummary,
+    EntryId, EntryKind, HistoryState, PlansState, SearchState, Snapshot, TimelineEntry, Viewport,
 };
 use crate::quotations::Sources;
 use crate::text::{MentionMatcher, mentions_me, spans};
@@ -322,6 +322,8 @@ impl View {
             pending,
             summary: (entry.message_kind != Kind::Text).then(|| entry.preview()),
             is_call: entry.message_kind == Kind::Call,
+            call_ending: CallEnding::in_text(&entry.text)
+                .filter(|_| entry.message_kind == Kind::Call),
             app: crate::apps::render_entry(entry),
             groups: Some(groups).filter(|groups| !groups.is_empty()),
             file: self.files.render(conv, entry, &self.session),

@@ -12,6 +12,7 @@ import type { Navigation } from "../navigation";
 import { deepEqual } from "../util/deep-equal";
 import { formatIso, formatTime } from "../util/time-format";
 import type { OwnCall } from "./own-call";
+import { takeRememberedCall } from "./rejoin";
 import type * as Screens from "./screens";
 
 const FACES_MAX = 3;
@@ -22,6 +23,8 @@ export interface Calls extends CallsState {
   screens: typeof Screens | null;
   /** Why the last call has ended, unless the user left it. */
   endReason: string | null;
+  /** The call that a reload has interrupted, while it goes on. */
+  interrupted: ConversationId | null;
   dismissEnd: () => void;
   /** Joins or starts a conversation's call, and shows it. */
   join: (conversation: ConversationId) => void;
@@ -39,6 +42,11 @@ export function useCalls(session: ChatSession, state: CallsState, { go }: Naviga
   const own = useRef<OwnCall | null>(null);
   const [screens, setScreens] = useState<typeof Screens | null>(null);
   const [endReason, setEndReason] = useState<string | null>(null);
+  const [remembered, setRemembered] = useState(takeRememberedCall);
+  const dismissEnd = () => {
+    setEndReason(null);
+    setRemembered(null);
+  };
   const load = async () => {
     const loaded = await import("./screens");
     setScreens(loaded);
@@ -63,19 +71,39 @@ export function useCalls(session: ChatSession, state: CallsState, { go }: Naviga
       return;
     }
     own.current?.leave();
-    setEndReason(null);
+    dismissEnd();
     own.current = new OwnCall(session, conversation, () => redraw(undefined), onEnd);
     redraw(undefined);
   };
   return {
-    ...{ ...state, own: own.current, screens, endReason },
-    dismissEnd: () => setEndReason(null),
+    ...{ ...state, own: own.current, screens, endReason, dismissEnd },
+    interrupted: remembered && callIn(state, remembered) ? remembered : null,
     join: (conversation) => void join(conversation).catch(() => onEnd(t("call-unavailable"))),
     test: () =>
       load()
         .then(({ testConnection }) => testConnection(session))
         .catch(() => t("call-unavailable")),
   };
+}
+
+/** Says why the last call has ended, or offers to join it again. */
+export function CallEndBanner(): ComponentChildren {
+  const calls = useContext(CallsContext);
+  if (!calls || (!calls.endReason && !calls.interrupted)) return null;
+  const { endReason, interrupted } = calls;
+  return (
+    <div class="banner warning" role="alert">
+      <p>{endReason ?? t("call-interrupted")}</p>
+      {interrupted && (
+        <button class="primary" onClick={() => calls.join(interrupted)}>
+          {t("call-rejoin")}
+        </button>
+      )}
+      <button class="secondary" onClick={calls.dismissEnd}>
+        {t("app-close")}
+      </button>
+    </div>
+  );
 }
 
 export function Faces({ members }: { members: CallMember[] }): ComponentChildren {
@@ -107,7 +135,18 @@ export function CallButton({ conversation }: { conversation: ActiveConversation 
   );
 }
 
-/** The stored messages that say that a call has started. Both sides of a partition may have sent one. */
+function endingText(
+  { author, call_ending: ending }: TimelineEntry,
+  { id }: ActiveConversation,
+): string | null {
+  if (!ending) return null;
+  if (ending !== "unanswered")
+    return t("call-lasted", { minutes: Math.floor(ending.lasted / 60), seconds: ending.lasted % 60 });
+  if (!("person" in id)) return t("call-nobody-joined");
+  return author?.is_me ? t("call-unanswered") : t("call-missed");
+}
+
+/** The stored messages that say that a call has started. A caller may have sent several in a row. */
 export function CallStarted({
   entries,
   conversation,
@@ -120,11 +159,13 @@ export function CallStarted({
   const isLatest =
     conversation.entries.findLast(isCallEntry)?.id === entries.at(-1)?.id && !conversation.has_unloaded_newer;
   const call = isLatest ? callIn(calls, conversation.id) : undefined;
+  const ending = call ? null : endingText(entries.at(-1) ?? entries[0], conversation);
   return (
     <div class="entry call-started">
       <Icon name="headphones" />
       <b>{tx("call-started", { name: author ? <AuthorName author={author} /> : "" })}</b>
       {time > 0 && <time dateTime={formatIso(time)}>{formatTime(time)}</time>}
+      {ending && <span class="call-ending">{ending}</span>}
       {call && <Faces members={call.members} />}
       {call && !deepEqual(calls?.own?.conversation, call.conversation) && (
         <button class="secondary" onClick={() => calls?.join(call.conversation)}>

@@ -3,9 +3,12 @@
 import { formatList, t } from "../../i18n";
 import type { CallAction, CallMedia, CallMember, CallSummary, CallsState, ConversationId } from "../../types";
 import type { ChatSession } from "../chat-session";
+import { playSound } from "../notifications";
 import { deepEqual } from "../util/deep-equal";
 import { Devices } from "./devices";
 import { CAMERA_SLOTS, Peer, SOURCES, type Source } from "./peer";
+import { type CallEnd, CallProgress } from "./progress";
+import { rememberCall } from "./rejoin";
 
 /** How long a connection has to be established. */
 export const CONNECT_MS = 12_000;
@@ -17,6 +20,16 @@ const SETTLE_MS = 2000;
 const PROMPT_MS = 1500;
 /** Up to this many cameras are received large, unless a screen is shared. */
 const LARGE_MAX = 3;
+/** How often the call's progress is checked while nothing changes. */
+const TICK_MS = 1000;
+const JOIN_NOTES = [523, 659, 784];
+
+const END_TEXTS: Record<CallEnd, () => string> = {
+  declined: () => t("call-ended-declined"),
+  unanswered: () => t("call-ended-unanswered"),
+  hung_up: () => t("call-ended-hung-up"),
+  alone: () => t("call-ended-alone"),
+};
 
 export const callsOf = (session: ChatSession): CallsState => session.show({ count: 0, last: null }).calls;
 
@@ -25,7 +38,11 @@ export const unreachable = ({ addresses }: Peer): string =>
 
 export class OwnCall {
   readonly devices = new Devices((source) => this.#onTrack(source));
+  readonly progress: CallProgress;
   peer: Peer | null = null;
+  hasConnected = false;
+  /** Whether the browser plays no sound until the user clicks. */
+  needsClick = false;
   /** The call as a server last reported it with this user in it. */
   summary: CallSummary | null = null;
   isMuted = false;
@@ -39,6 +56,8 @@ export class OwnCall {
   readonly #device = crypto.getRandomValues(new Uint32Array(1))[0] ?? 0;
   readonly #players: HTMLAudioElement[] = [];
   readonly #unsubscribe: () => void;
+  readonly #ticks = setInterval(() => this.#advance(), TICK_MS);
+  #wakeLock: Promise<WakeLockSentinel | null> | undefined;
   /** Prepared for the next failover. It uses no network until then. */
   #spare: Peer | null = null;
   /** The server connection for which the peer was made. */
@@ -56,7 +75,12 @@ export class OwnCall {
     readonly onEnd: (reason: string | null) => void,
   ) {
     this.#unsubscribe = session.onChange(() => this.#sync());
-    addEventListener("pagehide", this.leave);
+    const isDirect = "person" in conversation;
+    this.progress = new CallProgress(isDirect, Date.now(), () => playSound(JOIN_NOTES));
+    addEventListener("pagehide", this.#onPageHide);
+    document.addEventListener("visibilitychange", this.#keepAwake);
+    this.#keepAwake();
+    document.documentElement.toggleAttribute("data-in-call", true);
     void Promise.race([this.#start("voice"), new Promise((done) => setTimeout(done, PROMPT_MS))]).then(() => {
       this.#isReady = true;
       this.#sync();
@@ -65,6 +89,12 @@ export class OwnCall {
 
   get isConnected(): boolean {
     return this.peer?.connection.connectionState === "connected";
+  }
+
+  /** What the server leaves out, because this device's own link is too slow. */
+  get lacks(): { cameras: boolean; screen: boolean } {
+    const { lacks_cameras: cameras, lacks_screen: screen } = callsOf(this.session);
+    return { cameras, screen };
   }
 
   get canSpeak(): boolean {
@@ -90,10 +120,11 @@ export class OwnCall {
   }
 
   async #start(source: Source): Promise<void> {
-    const hasStarted = await this.devices.start(source);
+    const failure = await this.devices.start(source);
     // Nobody needs to be told that they have cancelled the choice of a screen.
-    if (source !== "screen")
-      this.notice = hasStarted ? null : source === "voice" ? t("call-no-microphone") : t("call-no-camera");
+    if (source === "screen") this.notice = failure === "forbidden" ? t("call-sharing-forbidden") : null;
+    else if (failure === null) this.notice = null;
+    else this.notice = source === "voice" ? t("call-no-microphone") : t("call-no-camera");
     this.onChange();
   }
 
@@ -106,12 +137,54 @@ export class OwnCall {
   }
 
   choose({ kind, deviceId }: MediaDeviceInfo): void {
-    this.devices.chosen[kind] = deviceId;
+    this.devices.choose(kind, deviceId);
     if (kind === "audioinput") void this.#start("voice");
     else if (kind === "videoinput" && this.devices.tracks.camera) void this.#start("camera");
-    else if (kind === "audiooutput")
-      for (const player of this.#players) player.setSinkId(deviceId).catch(() => undefined);
+    else if (kind === "audiooutput") this.play();
   }
+
+  /** Plays the voices on the chosen speaker. Some browsers allow that only after a click. */
+  readonly play = (): void => {
+    const speaker = this.devices.chosen.audiooutput;
+    this.needsClick = false;
+    for (const player of this.#players) {
+      if (speaker !== undefined && "setSinkId" in player) player.setSinkId(speaker).catch(() => undefined);
+      player.play().catch((error: unknown) => {
+        this.needsClick ||= error instanceof DOMException && error.name === "NotAllowedError";
+        this.onChange();
+      });
+    }
+    this.onChange();
+  };
+
+  readonly stay = (): void => {
+    this.progress.stay(Date.now());
+    this.onChange();
+  };
+
+  /** A browser releases the lock whenever the tab is hidden. */
+  readonly #keepAwake = (): void => {
+    if (document.hidden || !("wakeLock" in navigator)) return;
+    this.#wakeLock = navigator.wakeLock.request("screen").catch(() => null);
+  };
+
+  readonly #onPageHide = (): void => {
+    rememberCall(this.conversation);
+    this.leave();
+  };
+
+  /** Until the current server has answered, the list may still be the previous server's. */
+  #advance(): void {
+    const { attachment, calls } = callsOf(this.session);
+    const isCurrent = this.#isAnswered && attachment !== null && attachment === this.#attachment;
+    const { phase } = this.progress;
+    const end = this.progress.step((isCurrent ? calls.find(this.#isOwn) : null) ?? null, Date.now());
+    if (end) this.#end(END_TEXTS[end]());
+    else if (phase !== this.progress.phase) this.onChange();
+  }
+
+  readonly #isOwn = (call: CallSummary): boolean =>
+    deepEqual(call.conversation, this.conversation) && call.members.some(({ user }) => user.is_me);
 
   show(isShown: boolean): void {
     this.isShown = isShown;
@@ -132,9 +205,7 @@ export class OwnCall {
   #sync(): void {
     if (this.#hasEnded || !this.#isReady) return;
     const { attachment, connection, calls } = callsOf(this.session);
-    const isOwn = (call: CallSummary) =>
-      deepEqual(call.conversation, this.conversation) && call.members.some(({ user }) => user.is_me);
-    this.summary = calls.find(isOwn) ?? this.summary;
+    this.summary = calls.find(this.#isOwn) ?? this.summary;
     if (attachment !== null && attachment !== this.#attachment) {
       this.#attachment = attachment;
       this.#connect().catch(() => this.#end(t("view-call-bad-offer")));
@@ -153,6 +224,7 @@ export class OwnCall {
     const forbidden = this.canSpeak ? undefined : SOURCES.find((source) => this.devices.tracks[source]);
     if (forbidden) this.devices.stop(forbidden);
     if (this.#isAnswered && attachment !== null) this.#update();
+    this.#advance();
     this.onChange();
   }
 
@@ -207,15 +279,16 @@ export class OwnCall {
       if (state === "connected") {
         clearTimeout(this.#timer);
         this.#timer = setTimeout(() => (this.#spare ??= new Peer()), SETTLE_MS);
-        this.problem = null;
+        [this.problem, this.hasConnected] = [null, true];
       } else if (state === "disconnected") this.#retry(0);
       this.onChange();
     });
     for (const source of SOURCES) peer.send(source, this.devices.tracks[source]);
     for (const [slot, { track }] of peer.voices.entries()) {
       const player = (this.#players[slot] ??= new Audio());
-      Object.assign(player, { autoplay: true, srcObject: new MediaStream([track]) });
+      player.srcObject = new MediaStream([track]);
     }
+    this.play();
     const offer = await peer
       .offer()
       .catch((error: unknown) => (peer === this.peer ? Promise.reject(error as Error) : ""));
@@ -239,7 +312,11 @@ export class OwnCall {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     this.#unsubscribe();
-    removeEventListener("pagehide", this.leave);
+    clearInterval(this.#ticks);
+    removeEventListener("pagehide", this.#onPageHide);
+    document.removeEventListener("visibilitychange", this.#keepAwake);
+    void this.#wakeLock?.then((lock) => lock?.release());
+    document.documentElement.toggleAttribute("data-in-call", false);
     this.#disconnect();
     this.#spare?.connection.close();
     this.devices.close();

@@ -5,9 +5,10 @@ export type Source = (typeof SOURCES)[number];
 
 const VOICE_SLOTS = 4;
 export const CAMERA_SLOTS = 9;
-const ENCODINGS: Record<Source, RTCRtpEncodingParameters[]> = {
+const ENCODINGS: Record<Source, (RTCRtpEncodingParameters & { scalabilityMode?: string })[]> = {
   voice: [{ maxBitrate: 32_000 }],
-  screen: [{ maxBitrate: 1_500_000 }],
+  // With three temporal layers, a viewer on a weak link can get every fourth frame.
+  screen: [{ maxBitrate: 1_500_000, scalabilityMode: "L1T3" }],
   camera: [
     { rid: "l", scaleResolutionDownBy: 2, maxBitrate: 150_000 },
     { rid: "h", maxBitrate: 600_000 },
@@ -39,7 +40,10 @@ export class Peer {
   #add(kind: "audio" | "video", options: RTCRtpTransceiverInit): RTCRtpTransceiver {
     const transceiver = this.connection.addTransceiver(kind, options);
     const codecs = RTCRtpReceiver.getCapabilities(kind)?.codecs ?? [];
-    transceiver.setCodecPreferences(codecs.filter(({ mimeType }) => /\/(opus|vp8|rtx)$/i.test(mimeType)));
+    // The server adds redundant audio for its listeners, and takes none from speakers.
+    const wanted =
+      options.direction === "recvonly" ? /^audio\/red$|\/(opus|vp8|rtx)$/i : /\/(opus|vp8|rtx)$/i;
+    transceiver.setCodecPreferences(codecs.filter(({ mimeType }) => wanted.test(mimeType)));
     return transceiver;
   }
 

@@ -1,36 +1,30 @@
-// The call's own screen, its bar in the sidebar, and the dialog of a call that rings.
+// The call's own screen, and its bar in the sidebar.
 
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { t, tx } from "../../i18n";
-import type { Author, CallMember, CallSummary, ConversationId } from "../../types";
+import type { Author, CallMember, ConversationId } from "../../types";
 import { AuthorName } from "../components/author-name";
 import { Avatar } from "../components/avatar";
 import { Dialog } from "../components/dialog";
-import { Icon, IconButton, type IconName } from "../components/icon";
+import { Icon, IconButton } from "../components/icon";
 import { useNavigation } from "../navigation";
-import { playSound } from "../notifications";
-import { store } from "../people/store";
 import { usePeople } from "../people/use-people";
 import { deepEqual } from "../util/deep-equal";
 import { formatList } from "../../i18n";
 import { Faces } from "./calls";
 import type { OwnCall } from "./own-call";
+import { Control, useName } from "./parts";
 
+export { OwnCallDialog, Ringing } from "./dialogs";
 export { testConnection } from "./connection-test";
 export { OwnCall } from "./own-call";
 
 const SPEAKING_POLL_MS = 200;
-const RING_PERIOD_MS = 2000;
-
-function useName(id: ConversationId): string {
-  const people = usePeople();
-  const listed = store.conversations.find((conversation) => deepEqual(conversation.id, id));
-  return listed ? people.conversationName(listed) : "";
-}
 
 function statusOf(call: OwnCall): string {
-  if (!call.isConnected || !call.summary) return call.summary ? t("call-reconnecting") : t("call-connecting");
+  if (!call.isConnected || !call.summary)
+    return call.hasConnected ? t("call-reconnecting") : t("call-connecting");
   const now = call.session.show({ count: 0, last: null }).clock_ms;
   return t("call-duration", { minutes: Math.max(0, Math.floor((now - call.summary.started_ms) / 60_000)) });
 }
@@ -83,7 +77,7 @@ function Tile({
         .join(" ")}
     >
       <Avatar {...user} />
-      {isLost && <small>{t("call-reconnecting")}</small>}
+      {isLost && <small>{t("call-connecting")}</small>}
       {stream && <Video stream={stream} />}
       <p>
         {!media.has_voice && !isLost && (
@@ -112,7 +106,7 @@ function useSpeakers(call: OwnCall): number[] {
 /** What keeps someone from being heard or seen. */
 function Notes({ call }: { call: OwnCall }): JSX.Element {
   const people = usePeople();
-  const { others, summary } = call;
+  const { others, summary, lacks } = call;
   const namesOf = (members: CallMember[]) => formatList(members.map(({ user }) => people.name(user)));
   const away = others.filter((member) => member.is_lost && member.site !== null);
   const present = others.filter((member) => !member.is_lost);
@@ -129,6 +123,8 @@ function Notes({ call }: { call: OwnCall }): JSX.Element {
     call.canSpeak ? call.notice : t("call-listen-only"),
     unheard.length > 0 && t("call-too-slow", { names: namesOf(unheard) }),
     unseen.length > 0 && t("call-too-slow-for-video", { names: namesOf(unseen) }),
+    present.some(({ media }) => (media.has_camera && lacks.cameras) || (media.has_screen && lacks.screen)) &&
+      t("call-own-link-slow"),
     declined.length > 0 &&
       t("call-declined", {
         names: formatList(declined.map((account) => people.name({ account, nick: "" }))),
@@ -144,6 +140,13 @@ function Notes({ call }: { call: OwnCall }): JSX.Element {
             site: formatList([...new Set(away.map(({ site }) => site ?? ""))]),
           })}
           <small>{t("call-will-rejoin", { names: namesOf(away) })}</small>
+        </p>
+      )}
+      {call.needsClick && (
+        <p>
+          <button class="secondary" onClick={call.play}>
+            {t("call-play")}
+          </button>
         </p>
       )}
       {notes.map((note) => note && <p key={note}>{note}</p>)}
@@ -225,36 +228,17 @@ function DeviceMenu({
   );
 }
 
-function Control({
-  icon,
-  label,
-  style = "",
-  onClick,
-}: {
-  icon: IconName;
-  label: string;
-  style?: string;
-  onClick: () => void;
-}): JSX.Element {
-  return (
-    <button class={`call-control ${style}`} onClick={onClick}>
-      <Icon name={icon} />
-      <span>{label}</span>
-    </button>
-  );
-}
-
 export function CallScreen({ call, canAddPeople }: { call: OwnCall; canAddPeople: boolean }): JSX.Element {
   const { openDialog } = useNavigation();
   const [menu, setMenu] = useState<DOMRect | null>(null);
   const [hasChat, setChat] = useState(true);
   const speakers = useSpeakers(call);
-  const { peer, presenter, media, summary } = call;
+  const { peer, presenter, media, summary, lacks } = call;
   const { camera } = call.devices.tracks;
   const preview = useMemo(() => (camera ? new MediaStream([camera]) : undefined), [camera]);
   const me = summary?.members.find(({ user }) => user.is_me);
   const cameraOf = ({ user, lacks_video: isLeftOut }: CallMember) =>
-    call.cameras.includes(user.account) && !isLeftOut
+    call.cameras.includes(user.account) && !isLeftOut && !lacks.cameras
       ? peer?.videos[1 + call.cameras.indexOf(user.account)]
       : undefined;
   const [screen] = peer?.videos ?? [];
@@ -299,10 +283,14 @@ export function CallScreen({ call, canAddPeople }: { call: OwnCall; canAddPeople
               isSpeaking={speakers.includes(member.speaker)}
             />
           ))}
-        {me && <Tile member={{ ...me, media, is_lost: false }} stream={preview} isSpeaking={false} />}
+        {me && (
+          <Tile member={{ ...me, media, is_lost: !call.hasConnected }} stream={preview} isSpeaking={false} />
+        )}
       </ul>
       <Notes call={call} />
-      {presenter && screen && !presenter.lacks_video && <Screen stream={screen} presenter={presenter.user} />}
+      {presenter && screen && !presenter.lacks_video && !lacks.screen && (
+        <Screen stream={screen} presenter={presenter.user} />
+      )}
       <div class="call-controls">
         {call.canSpeak && (
           <Control
@@ -342,52 +330,5 @@ export function CallScreen({ call, canAddPeople }: { call: OwnCall; canAddPeople
       </div>
       {menu && <DeviceMenu call={call} beside={menu} onClose={() => setMenu(null)} />}
     </section>
-  );
-}
-
-export function Ringing({
-  call,
-  now,
-  answer,
-}: {
-  call: CallSummary;
-  now: number;
-  answer: () => void;
-}): JSX.Element | null {
-  const { act } = useNavigation();
-  const [isOver, setOver] = useState(false);
-  const name = useName(call.conversation);
-  const caller = call.members[0]?.user;
-  useEffect(() => {
-    if (isOver) return undefined;
-    playSound();
-    const [tone, end] = [
-      setInterval(playSound, RING_PERIOD_MS),
-      setTimeout(() => setOver(true), (call.rings_until_ms ?? 0) - now),
-    ];
-    return () => {
-      clearInterval(tone);
-      clearTimeout(end);
-    };
-  }, [isOver]);
-  if (isOver || !caller) return null;
-  const decline = () => act({ call: { decline: call.conversation } });
-  const accept = () => {
-    setOver(true);
-    answer();
-  };
-  return (
-    <Dialog name={t("call-incoming")} variant="centered call-ringing" role="alertdialog" onClose={decline}>
-      <Avatar size="large" {...caller} />
-      {/* It takes the focus, so that a key that was meant for a message answers nothing. */}
-      <h2 tabIndex={-1} autofocus>
-        <AuthorName author={caller} />
-      </h2>
-      <p>{"person" in call.conversation ? t("call-is-calling") : t("call-is-calling-group", { name })}</p>
-      <div class="call-controls">
-        <Control icon="hang_up" label={t("call-decline")} style="is-ending" onClick={decline} />
-        <Control icon="answer" label={t("call-answer")} style="is-answering" onClick={accept} />
-      </div>
-    </Dialog>
   );
 }

@@ -49,7 +49,10 @@ export function groupMessages(entries: TimelineEntry[], now?: number): Row[] {
 /** Files that are sent together become one message each, and only the first has a caption. */
 function sharesRow(before: TimelineEntry, entry: TimelineEntry): boolean {
   if (entry.membership) return entry.membership === before.membership;
-  if (isCallEntry(entry)) return isCallEntry(before) && entry.time_ms - before.time_ms < GROUP_MS;
+  if (isCallEntry(entry)) {
+    const isSameCall = !before.call_ending && before.author?.account === entry.author?.account;
+    return isCallEntry(before) && isSameCall && entry.time_ms - before.time_ms < GROUP_MS;
+  }
   return (
     fitsAlbum(before) &&
     fitsAlbum(entry) &&

@@ -81,8 +81,13 @@ test("a tab learns a new server when it reconnects, and reloads to use it once a
   servers.kill(S1);
   await until(() => expect(before.allowed).toEqual([joined]));
   expect(before.reloads).toBe(0);
+  // As during a call.
+  const is_busy = vi.spyOn(before, "is_busy").mockReturnValue(true);
   for (const page of founders) servers.kill(page);
   send_message(session, "still here");
+  await until(() => expect(is_busy).toHaveBeenCalled());
+  expect(before.reloads).toBe(0);
+  is_busy.mockRestore();
   await until(() => expect(before.reloads).toBe(1));
   await open(browser.open(S1, before));
   await until(() => expect(sent()).toEqual(["still here"]));

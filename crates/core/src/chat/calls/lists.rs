@@ -68,7 +68,7 @@ fn describe(
         listed.speaker = StreamId::voice(room, seat.account, seat.joined_ms).speaker();
         (listed.can_speak, listed.sending, listed.throttle) =
             (seat.can_speak, seat.sending, seat.throttle);
-        listed.is_lost = matches!(route, Route::Lost(_));
+        listed.is_lost = seat.is_connecting || matches!(route, Route::Lost(_));
         listed.site = (seat.site.as_ref() != own_site)
             .then(|| seat.site.as_ref().map(ToString::to_string).unwrap_or_default());
         listed

@@ -1,14 +1,17 @@
-//! Who is in which call, and what this server forwards for them. Nothing is stored, and no media passes through here.
+//! Who is in which call, and what this server forwards for them. Only how a call has ended is stored
+//! (`endings`), and no media passes through here.
 //!
 //! Each server knows its own participants, and hears of the others from its neighbours (`routes`). From those and the
 //! access rules it derives a plan for its media thread (`plan`) and the lists for its clients (`lists`). Every change
 //! derives all three again, so they depend only on what is true now.
 
+mod endings;
 mod lists;
 mod plan;
 mod routes;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::time::Duration;
 
 pub(crate) use lists::{show_declined, watch};
@@ -18,7 +21,7 @@ use routes::{Announcement, Route, Seat, Table};
 
 use crate::chat::Chat;
 use crate::chat::access::{Permission, is_removed};
-use crate::chat::features::call::{Call, CallConnection, JoinCall};
+use crate::chat::features::call::{Call, CallConnection, CallThrottled, JoinCall};
 use crate::node::Node;
 use crate::store::Batch;
 use crate::types::call::{
@@ -46,6 +49,9 @@ const ACCESS_DELAY: Duration = Duration::from_millis(40);
 pub(crate) struct Calls {
     connections: BTreeMap<SessionId, Connection>,
     last_connection: u64,
+    /// See [`ConnectionPlan::arrived_at`](crate::types::call::ConnectionPlan::arrived_at).
+    arrivals: BTreeMap<SessionId, IpAddr>,
+    endings: endings::Endings,
     /// Those who have just left here, and until when that is announced.
     departures: BTreeMap<(RoomId, AccountId), (Seat, Time)>,
     received: BTreeMap<(RoomId, LinkId), Announcement>,
@@ -80,6 +86,10 @@ struct Connection {
 impl Calls {
     pub(crate) const fn next_deadline(&self) -> Option<Time> {
         self.refresh_at
+    }
+
+    pub(crate) fn set_arrival(&mut self, id: SessionId, address: IpAddr) {
+        self.arrivals.insert(id, address);
     }
 
     pub(crate) fn has_capacity_for(&self, id: SessionId) -> bool {
@@ -129,6 +139,7 @@ impl Calls {
             can_speak: true,
             sending: request.sending,
             has_left: false,
+            is_connecting: false,
             site: node.members().site(&node.members().me).cloned(),
             throttle: Throttle::None,
             path: Vec::new(),
@@ -176,6 +187,7 @@ impl Calls {
     /// Handles the end of a session. Its user counts as lost, since they may come back.
     pub(crate) fn forget(&mut self, id: SessionId) {
         self.is_outdated |= self.connections.remove(&id).is_some();
+        self.arrivals.remove(&id);
         if self.watchers.remove(&id) {
             self.shown.values_mut().for_each(|(_, sessions)| _ = sessions.remove(&id));
         }
@@ -183,6 +195,7 @@ impl Calls {
 
     /// Anything but a message may change who has access.
     pub(crate) fn on_persisted(&mut self, now: Time, batch: &Batch) {
+        batch.entries.iter().for_each(|entry| self.endings.on_event(now, &entry.event));
         if batch.entries.iter().any(|entry| !matches!(entry.event.kind, Msg::KIND | Direct::KIND)) {
             match &mut self.refresh_at {
                 Some(at) => *at = (now + ACCESS_DELAY).min(*at),
@@ -234,10 +247,24 @@ fn tell(chat: &mut Chat, node: &mut Node, id: SessionId, answer: Result<String, 
 }
 
 pub(crate) fn on_media(chat: &mut Chat, node: &mut Node, event: MediaEvent) {
+    let session_of = |connection: ConnectionId| {
+        chat.calls.connections.iter().find(|(_, own)| own.id == connection).map(|(id, _)| *id)
+    };
     match event {
+        MediaEvent::BrowserThrottled(connection, throttle) => {
+            if let Some(id) = session_of(connection) {
+                chat.send_update(node, vec![id], &CallThrottled::new(throttle));
+            }
+        }
+        MediaEvent::Delayed(connection, is_delayed) => {
+            let own = session_of(connection).and_then(|id| chat.calls.connections.get_mut(&id));
+            if let Some((_, seat)) = own.and_then(|own| own.seat.as_mut()) {
+                seat.is_connecting = is_delayed;
+                chat.calls.is_outdated = true;
+            }
+        }
         MediaEvent::Connection(connection, answer) => {
-            let mut all = chat.calls.connections.iter();
-            let Some((&id, _)) = all.find(|(_, it)| it.id == connection) else { return };
+            let Some(id) = session_of(connection) else { return };
             let has_ended = answer.is_err();
             tell(chat, node, id, answer);
             if has_ended {
@@ -269,6 +296,7 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now: Now) {
         tell(chat, node, id, Err(reason));
         chat.calls.leave(now.time, id);
     }
+    endings::record(chat, node, now, now_ms);
     let calls = &mut chat.calls;
     let (plan, announcements) = plan::derive(calls, node);
     calls.is_plan_new |= plan != calls.plan;

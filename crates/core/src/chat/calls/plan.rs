@@ -16,8 +16,9 @@ pub(super) fn derive(
 ) -> (MediaPlan, BTreeMap<(RoomId, LinkId), Announcement>) {
     let (mut plan, mut announcements) = (MediaPlan::default(), BTreeMap::new());
     let mut needed = BTreeSet::new();
-    for connection in calls.connections.values() {
-        let own = connection_plan(calls, connection);
+    for (session, connection) in &calls.connections {
+        let mut own = connection_plan(calls, connection);
+        own.arrived_at = calls.arrivals.get(session).copied();
         needed.extend(own.receives());
         plan.connections.insert(connection.id, own);
     }

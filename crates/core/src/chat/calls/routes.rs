@@ -41,6 +41,9 @@ pub(crate) struct Seat {
     pub(super) can_speak: bool,
     pub(super) sending: Sending,
     pub(super) has_left: bool,
+    /// Whether its media connection is taking long. The set of such users follows an [`Announcement`], where 0.4.0 stops reading.
+    #[serde(skip)]
+    pub(super) is_connecting: bool,
     pub(super) site: Option<Slot>,
     /// The strongest on the path.
     pub(super) throttle: Throttle,
@@ -94,9 +97,14 @@ impl Calls {
         let Some((link, _)) = node.links.iter().find(|(_, peer)| peer.slot == *server) else {
             return;
         };
-        let Ok((announcement, _)) = postcard::take_from_bytes::<Announcement>(&event.what) else {
+        let Ok((mut announcement, rest)) = postcard::take_from_bytes::<Announcement>(&event.what)
+        else {
             return;
         };
+        let connecting: BTreeSet<AccountId> = postcard::from_bytes(rest).unwrap_or_default();
+        for seat in &mut announcement.seats {
+            seat.is_connecting = connecting.contains(&seat.account);
+        }
         if announcement.seats.is_empty() {
             self.received.remove(&(event.room, *link));
         } else {
@@ -123,11 +131,13 @@ impl Calls {
         let changed =
             current.iter().filter(|(key, announcement)| self.sent.get(key) != Some(announcement));
         for (&(room, link), announcement) in changed.chain(withdrawn) {
+            let connecting = announcement.seats.iter().filter(|seat| seat.is_connecting);
+            let connecting = BTreeSet::from_iter(connecting.map(|seat| seat.account));
             let event = RawEphemeral {
                 account: AccountId::new(0),
                 room,
                 number: CALL_EVENT,
-                what: to_bytes(announcement),
+                what: to_bytes(&(announcement, connecting)),
             };
             ephemeral::send(node, &[link], vec![event]);
         }

@@ -1,8 +1,8 @@
 //! The requests about calls. `chat::calls` has their state.
 
 pub use chatty_protocol::features::call::{
-    Call, CallConnection, CallDeclined, CallList, CallParticipant, DeclineCall, JoinCall,
-    LeaveCall, TestCall, UpdateCall, WatchCalls,
+    Call, CallConnection, CallDeclined, CallList, CallParticipant, CallThrottled, DeclineCall,
+    JoinCall, LeaveCall, TestCall, UpdateCall, WatchCalls,
 };
 
 use crate::chat::access::Permission;

@@ -33,6 +33,7 @@ pub(super) fn upgrade(
         .map_err(|error| plain_text(StatusCode::BAD_REQUEST, error))?;
     let from =
         origin::client_address(caller.from, request.headers(), &gateway.0.web.trusted_proxies);
+    let arrived_at = crate::calls::arrival(caller.local.ip(), from);
     let runtime = &gateway.0.runtime;
     let (gateway, upgraded) = (gateway.clone(), hyper::upgrade::on(request));
     runtime.spawn(async move {
@@ -40,7 +41,9 @@ pub(super) fn upgrade(
         let Ok(upgraded) = upgraded.await else { return };
         let (stream, sessions) = (TokioIo::new(upgraded), &gateway.0.sessions);
         match sessions.acquire(from) {
-            Ok(_permit) => websocket::serve(stream, sessions, gateway.session_options(from)).await,
+            Ok(_permit) => {
+                websocket::serve(stream, sessions, gateway.session_options(from), arrived_at).await
+            }
             Err(full) => websocket::refuse(stream, &full).await,
         }
     });

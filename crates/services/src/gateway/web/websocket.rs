@@ -2,6 +2,7 @@
 //! client's stream; message boundaries have no meaning.
 
 use std::io;
+use std::net::IpAddr;
 use std::pin::{Pin, pin};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
@@ -35,12 +36,17 @@ const CLOSE_CODE_BASE: u32 = 4000;
 /// The longest reason of a close, in bytes.
 const REASON_BYTES_MAX: usize = 123;
 
-/// Serves a client until its socket ends.
-pub(super) async fn serve<S>(stream: S, sessions: &Sessions, options: SessionOptions)
-where
+/// Serves a client until its socket ends. `arrived_at` is for its calls.
+pub(super) async fn serve<S>(
+    stream: S,
+    sessions: &Sessions,
+    options: SessionOptions,
+    arrived_at: Option<IpAddr>,
+) where
     S: AsyncRead + AsyncWrite + Unpin + Send,
 {
     let Some(session): Option<Session> = sessions.open(options).await else { return };
+    arrived_at.into_iter().for_each(|address| session.report_arrival(address));
     let (mut to, from) = open(stream).await.split();
     let state = SocketState::new();
     let mut from = Incoming { from, state: &state, unread: Bytes::new() };

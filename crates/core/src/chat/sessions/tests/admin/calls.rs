@@ -8,8 +8,9 @@ use crate::chat::features::call::*;
 use crate::chat::features::moderation::quiet::SetReadOnly;
 use crate::chat::features::room::group::CreateGroup;
 use crate::chat::features::user_ref::UserRef;
-use crate::types::call::{CallEnd, Sending, Viewing};
+use crate::types::call::{CallEnd, Ending, MediaEvent, Sending, Viewing, announcement};
 use crate::types::id::RoomId;
+use crate::wire::session::{Item, Target, by_id};
 
 const TALKING: Sending = Sending::new(true, false, false);
 
@@ -23,14 +24,35 @@ struct Team {
 impl Team {
     /// All three are in the call of a private room.
     fn in_call() -> Self {
+        let mut team = Self::new();
+        team.users.clone().iter().for_each(|user| team.join(user, 1, None));
+        team
+    }
+
+    fn new() -> Self {
         let (mut cluster, olga) = Cluster::new();
         let [bob, cid] = [(1, "bob"), (2, "cid")].map(|(server, nick)| cluster.guest(server, nick));
         let people = Vec::from([&bob, &cid].map(|user| UserRef::Account(user.account)));
         cluster.submit(&olga, &CreateGroup { name: Some("ops".into()), people });
         let room = cluster.converged().memberships(bob.account).next().unwrap();
-        let mut team = Self { cluster, room, users: [olga, bob, cid] };
-        team.users.clone().iter().for_each(|user| team.join(user, 1, None));
-        team
+        Self { cluster, room, users: [olga, bob, cid] }
+    }
+
+    fn start_call(&mut self, user: &User) {
+        let to = Target::Room(by_id(self.room, "ops"));
+        self.cluster.send(user, &to, &announcement("https://chat.example", self.room));
+        self.join(user, 1, None);
+    }
+
+    /// The ending of each announcement in a user's history, oldest first.
+    fn endings(&mut self, user: &User) -> Vec<Option<Ending>> {
+        self.cluster.history(user, &Target::Room(by_id(self.room, "ops")));
+        let page = self.cluster.received.iter().rev().find_map(|item| match &**item {
+            Item::Page(page) => Some(page),
+            _ => None,
+        });
+        let texts = page.unwrap().lines.iter().filter_map(|line| line.event.text());
+        texts.map(|text| Ending::split(text).map(|(_, ending)| ending)).collect()
     }
 
     fn join(&mut self, user: &User, device: u32, resumes_ms: Option<u64>) {
@@ -152,4 +174,50 @@ fn setting_ends_every_call() {
     team.cluster.succeeds(&olga, &SetClusterSetting::new("calls".into(), Some("no".into()), false));
     assert_eq!(team.ends(&bob), [CallEnd::Disabled]);
     assert!(team.cluster.submit(&bob, &TestCall::new(1, String::new())).contains("turned off"));
+}
+
+#[test]
+fn announcement_says_that_nobody_answered_or_how_long_the_call_lasted() {
+    let mut team = Team::new();
+    let [olga, bob, cid] = team.users.clone();
+    team.start_call(&olga);
+    team.cluster.succeeds(&olga, &LeaveCall::default());
+    team.start_call(&olga);
+    team.cluster.pass(30_000);
+    team.join(&bob, 1, None);
+    team.cluster.pass(60_000);
+    team.cluster.succeeds(&olga, &LeaveCall::default());
+    assert_eq!(team.endings(&cid), [Some(Ending::Unanswered), None]);
+    team.cluster.succeeds(&bob, &LeaveCall::default());
+    let endings = team.endings(&cid);
+    assert!(matches!(endings[..], [_, Some(Ending::Lasted(60..70))]), "{endings:?}");
+}
+
+#[test]
+fn longer_side_of_a_partition_gives_the_duration() {
+    let mut team = Team::new();
+    let [olga, bob, cid] = team.users.clone();
+    team.start_call(&olga);
+    team.join(&cid, 1, None);
+    team.cluster.isolate_third();
+    team.cluster.succeeds(&olga, &LeaveCall::default());
+    team.cluster.pass(100_000);
+    team.cluster.succeeds(&cid, &LeaveCall::default());
+    team.cluster.heal();
+    let endings = team.endings(&bob);
+    assert!(matches!(endings[..], [Some(Ending::Lasted(100..))]), "{endings:?}");
+}
+
+#[test]
+fn user_whose_media_does_not_connect_is_marked_on_every_server() {
+    let mut team = Team::in_call();
+    let [olga, bob, _] = team.users.clone();
+    let replica = team.cluster.servers.replicas[bob.server].as_mut().unwrap();
+    let connection = *replica.poll_media().unwrap().0.connections.keys().next().unwrap();
+    for (is_delayed, seen) in [(true, "bob? cid olga"), (false, "bob cid olga")] {
+        let replica = team.cluster.servers.replicas[bob.server].as_mut().unwrap();
+        replica.on_media(MediaEvent::Delayed(connection, is_delayed));
+        team.cluster.pass(1500);
+        assert_eq!([team.seen_by(&olga), team.seen_by(&bob)], [seen; 2]);
+    }
 }

@@ -5,17 +5,21 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::chat::features::account::delete::DeleteAccount;
+use crate::chat::features::account::notifications::{
+    NotificationPreferences, SetNotificationPreferences,
+};
 use crate::chat::features::account::push::{
     GetPushKey, NotifyAllRooms, PushKey, SUBSCRIPTIONS_MAX, SetNotifyAll, SubscribePush, TestPush,
     UnsubscribePush, subscriptions,
 };
-use crate::chat::features::account::settings::Switch;
+use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use crate::chat::features::{Feature, Tell as _, account_updates};
 use crate::chat::notifications::push::{ACCOUNT_TASKS_MAX, FIRST_DELAY, IN_FLIGHT_MAX};
 use crate::chat::registers::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
+use crate::types::call::announcement;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::push::{Authority, Push, PushOutcome, PushSettings, Subscription};
 use crate::wire::session::{Item, Mode, Target};
@@ -180,5 +184,32 @@ fn test_notification_is_answered_with_its_outcome() {
         world.replica.on_push_sent(world.now, push.id, outcome);
         world.run_until_idle();
         assert!(world.transcript(ann).concat().contains(expected));
+    }
+}
+
+#[test]
+fn call_rings_by_push_unless_the_caller_is_blocked_or_it_is_quiet_time() {
+    for (obstacle, rings) in [("none", true), ("block", false), ("quiet hours", false)] {
+        let mut world = enabled();
+        let [(ann, caller), (bob, callee)] = ["ann", "bob"].map(|nick| world.guest(nick));
+        assert_eq!(refusal(&mut world, bob, &subscribe(0)), "");
+        let mut preferences = NotificationPreferences::default();
+        let minute = preferences.time_zone.minute_of_day(world.now.wall_ms);
+        preferences.quiet_hours = Some((minute, (minute + 60) % 1440));
+        let block = ChangeSetting { what: Setting::Ignored(caller.account), to: Switch::On };
+        let problem = match obstacle {
+            "block" => refusal(&mut world, bob, &block),
+            "quiet hours" => {
+                refusal(&mut world, bob, &SetNotificationPreferences::new(preferences))
+            }
+            _ => String::new(),
+        };
+        assert_eq!(problem, "");
+        let text =
+            announcement("https://chat.example", RoomId::direct(caller.account, callee.account));
+        world.send_message(ann, Target::Nick("bob".into()), 100, &text);
+        world.pass_ms(10_000);
+        let push = world.replica.poll_push();
+        assert_eq!(push.map(|push| push.is_call), rings.then_some(true), "{obstacle}");
     }
 }

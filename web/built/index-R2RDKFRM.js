@@ -1,0 +1,1 @@
+import"./part-chunk-CLAK23MU.js";import"./part-chunk-SMPFUFYD.js";
