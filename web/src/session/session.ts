@@ -113,12 +113,14 @@ export class Session {
         connected: (conn, page) => {
           if (this.#was_connected || page !== tab.origin) void this.#learn_pages(page);
           void this.#take_over();
+          // A server that is stopping sends its users away while it still answers requests.
+          const may_be_stopping = this.#was_connected && this.#page === tab.origin && !this.#shares_name;
           this.#was_connected = true;
           clearTimeout(this.#reload_timer);
           this.#reload_timer = undefined;
           this.#page = page;
           this.#is_origin_down = page !== tab.origin;
-          if (this.#is_origin_down) void this.#fetch_pages(tab.origin);
+          if (this.#is_origin_down && !may_be_stopping) void this.#fetch_pages(tab.origin);
           this.#drive((machine, now) => {
             machine.connected(now, conn);
           });

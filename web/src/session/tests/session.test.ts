@@ -94,6 +94,17 @@ test("a tab learns a new server when it reconnects, and reloads to use it once a
   expect(servers.opened.at(-1)).toBe(joined);
 });
 
+test("links name the next server while the first one is stopping and still answers", async () => {
+  const session = await open(browser.open(S1));
+  const answer = servers.fetch.bind(servers);
+  vi.spyOn(servers, "fetch").mockImplementation((url) => answer(url.replace(S1, S2)));
+  servers.kill(S1);
+  send_message(session, "moved");
+  await until(() => expect(sent()).toEqual(["moved"]));
+  expect(session.liveOrigin()).toBe(servers.opened.at(-1));
+  expect(session.liveOrigin()).not.toBe(S1);
+});
+
 test("a session on a slow connection still learns the other servers and fails over", async () => {
   // Responses take three seconds, so any shorter timeout expires.
   vi.spyOn(AbortSignal, "timeout").mockImplementation((ms) => {

@@ -1,1 +1,0 @@
-import"./part-chunk-CLAK23MU.js";import"./part-chunk-SMPFUFYD.js";

@@ -1,0 +1,1 @@
+import"./part-chunk-WGIJV7PE.js";import"./part-chunk-SMPFUFYD.js";
