@@ -127,7 +127,8 @@ export function playSound(notes = [587, 880]): void {
     audio = undefined;
   }
   audio ??= new AudioContext();
-  void audio.resume();
+  // It fails if the next sound discards this one first.
+  audio.resume().catch(() => undefined);
   for (const [nth, pitch] of notes.entries()) {
     const at = audio.currentTime + nth * 0.09;
     const tone = audio.createOscillator();

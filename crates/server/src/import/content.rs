@@ -104,7 +104,9 @@ pub(super) fn mark(
         }
     };
     if kind == Kind::Call && form == Kind::Call {
-        message.text = call::announcement(links.web_address(), message.identity.room);
+        let text = call::announcement(links.web_address(), message.identity.room);
+        let ended = call::Ending::split(&message.text).map(|(_, ending)| ending.added_to(&text));
+        message.text = ended.unwrap_or(text);
     }
     message.extensions =
         Extensions::marking(kind.mark_for(&message.text).filter(|_| message.extras.file.is_none()));

@@ -54,7 +54,9 @@ export function useCalls(session: ChatSession, state: CallsState, { go }: Naviga
   };
   const isRinging = state.calls.some((call) => call.rings_until_ms !== null);
   useEffect(() => {
-    if (isRinging) load().catch(() => undefined);
+    if (!isRinging) return;
+    setEndReason(null);
+    load().catch(() => undefined);
   }, [isRinging]);
   useEffect(() => () => own.current?.leave(), [session]);
 
@@ -72,12 +74,13 @@ export function useCalls(session: ChatSession, state: CallsState, { go }: Naviga
     }
     own.current?.leave();
     dismissEnd();
-    own.current = new OwnCall(session, conversation, () => redraw(undefined), onEnd);
+    const isMuted = remembered?.isMuted === true && deepEqual(remembered.conversation, conversation);
+    own.current = new OwnCall(session, conversation, () => redraw(undefined), onEnd, isMuted);
     redraw(undefined);
   };
   return {
     ...{ ...state, own: own.current, screens, endReason, dismissEnd },
-    interrupted: remembered && callIn(state, remembered) ? remembered : null,
+    interrupted: remembered && callIn(state, remembered.conversation) ? remembered.conversation : null,
     join: (conversation) => void join(conversation).catch(() => onEnd(t("call-unavailable"))),
     test: () =>
       load()

@@ -45,7 +45,7 @@ export class OwnCall {
   needsClick = false;
   /** The call as a server last reported it with this user in it. */
   summary: CallSummary | null = null;
-  isMuted = false;
+  isMuted: boolean;
   /** Whether its video is on screen. */
   isShown = true;
   /** Whose camera is in each slot. */
@@ -73,10 +73,15 @@ export class OwnCall {
     readonly conversation: ConversationId,
     readonly onChange: () => void,
     readonly onEnd: (reason: string | null) => void,
+    isMuted = false,
   ) {
+    this.isMuted = isMuted;
     this.#unsubscribe = session.onChange(() => this.#sync());
     const isDirect = "person" in conversation;
-    this.progress = new CallProgress(isDirect, Date.now(), () => playSound(JOIN_NOTES));
+    const isAnswering = callsOf(session).calls.some(
+      (call) => deepEqual(call.conversation, conversation) && call.members.some(({ user }) => !user.is_me),
+    );
+    this.progress = new CallProgress(isDirect, Date.now(), () => playSound(JOIN_NOTES), isAnswering);
     addEventListener("pagehide", this.#onPageHide);
     document.addEventListener("visibilitychange", this.#keepAwake);
     this.#keepAwake();
@@ -169,7 +174,7 @@ export class OwnCall {
   };
 
   readonly #onPageHide = (): void => {
-    rememberCall(this.conversation);
+    rememberCall({ conversation: this.conversation, isMuted: !this.media.has_voice });
     this.leave();
   };
 

@@ -16,15 +16,19 @@ export class CallProgress {
   phase: "calling" | "connected" | "asking";
   /** Since when nobody else has been heard of, or null. */
   #aloneSince: number | null;
-  /** The others in the previous list, and whether each was within reach. Null if there is no current list. */
-  #others: Map<string, boolean> | null = null;
+  /** The others in the previous list. Null if there is no current list. */
+  #others: Set<string> | null = null;
+  /** Whether the user has joined someone, and no list has come since. */
+  #expectsOther: boolean;
 
   constructor(
     readonly isDirect: boolean,
     now: number,
     readonly onJoin: () => void,
+    isAnswering = false,
   ) {
-    this.phase = isDirect ? "calling" : "connected";
+    this.#expectsOther = isAnswering;
+    this.phase = isDirect && !isAnswering ? "calling" : "connected";
     this.#aloneSince = now;
   }
 
@@ -32,7 +36,9 @@ export class CallProgress {
   step(call: CallSummary | null, now: number): CallEnd | null {
     const before = this.#others;
     const members = call?.members.filter(({ user }) => !user.is_me);
-    this.#others = members ? new Map(members.map((it) => [it.user.account, !it.is_lost])) : null;
+    this.#others = members ? new Set(members.map(({ user }) => user.account)) : null;
+    const hadOther = this.#expectsOther || (before?.size ?? 0) > 0;
+    this.#expectsOther &&= !members;
     const present = members?.filter((member) => !member.is_lost) ?? [];
     if (present.length > 0) {
       const wasAlone = this.#aloneSince !== null && before !== null;
@@ -40,9 +46,8 @@ export class CallProgress {
       [this.phase, this.#aloneSince] = ["connected", null];
       return null;
     }
-    // Someone whose connection fails is listed as lost first.
-    if (this.isDirect && members?.length === 0 && [...(before?.values() ?? [])].includes(true))
-      return "hung_up";
+    // Someone whose connection fails stays listed for a while. Their hang-up may have been lost with their server.
+    if (this.isDirect && members?.length === 0 && hadOther) return "hung_up";
     const aloneFor = now - (this.#aloneSince ??= now);
     if (this.phase === "calling") {
       if (members?.length) this.phase = "connected";

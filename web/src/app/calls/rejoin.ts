@@ -4,19 +4,24 @@ import type { ConversationId } from "../../types";
 
 const KEY = "chatty call";
 
-export function rememberCall(conversation: ConversationId): void {
+interface RememberedCall {
+  conversation: ConversationId;
+  isMuted: boolean;
+}
+
+export function rememberCall(call: RememberedCall): void {
   try {
-    sessionStorage.setItem(KEY, JSON.stringify(conversation));
+    sessionStorage.setItem(KEY, JSON.stringify(call));
   } catch {
     // Without storage, the conversation's header still has the call's button.
   }
 }
 
-export function takeRememberedCall(): ConversationId | null {
+export function takeRememberedCall(): RememberedCall | null {
   try {
     const stored = sessionStorage.getItem(KEY);
     sessionStorage.removeItem(KEY);
-    return JSON.parse(stored ?? "null") as ConversationId | null;
+    return JSON.parse(stored ?? "null") as RememberedCall | null;
   } catch {
     return null;
   }

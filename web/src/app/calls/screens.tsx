@@ -108,6 +108,9 @@ function Notes({ call }: { call: OwnCall }): JSX.Element {
   const people = usePeople();
   const { others, summary, lacks } = call;
   const namesOf = (members: CallMember[]) => formatList(members.map(({ user }) => people.name(user)));
+  // Without a nickname, `name` would give the user's own.
+  const nameOf = (account: string) =>
+    people.name({ account, nick: people.profile({ account, nick: "" })?.nick ?? "…" });
   const away = others.filter((member) => member.is_lost && member.site !== null);
   const present = others.filter((member) => !member.is_lost);
   const unheard = present.filter((member) => member.lacks_audio);
@@ -127,7 +130,7 @@ function Notes({ call }: { call: OwnCall }): JSX.Element {
       t("call-own-link-slow"),
     declined.length > 0 &&
       t("call-declined", {
-        names: formatList(declined.map((account) => people.name({ account, nick: "" }))),
+        names: formatList(declined.map(nameOf)),
       }),
   ];
   return (

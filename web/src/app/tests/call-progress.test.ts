@@ -27,10 +27,17 @@ test("a direct call ends when it is declined or has stopped ringing, also withou
   expect(calling().step(null, RING_MS)).toBe("unanswered");
 });
 
+test("someone who answers is not calling, and stops if the caller has just cancelled", () => {
+  const progress = new CallProgress(true, 0, () => undefined, true);
+  expect([progress.step(null, 100), progress.phase]).toEqual([null, "connected"]);
+  expect(progress.step(call(""), 200)).toBe("hung_up");
+});
+
 test.each([
   ["the other hangs up", true, ["", "bob", ""], "hung_up", 1],
-  ["the other's connection is lost", true, ["", "bob", "bob?", ""], "connected", 1],
-  ["the other comes back", true, ["", "bob", "bob?", "", "bob"], "connected", 2],
+  ["the other's connection is lost", true, ["", "bob", "bob?", "bob?"], "connected", 1],
+  ["the servers give up on the other", true, ["", "bob", "bob?", ""], "hung_up", 1],
+  ["the other comes back", true, ["", "bob", "bob?", "bob"], "connected", 2],
   ["the next server doesn't know the other", true, ["bob", null, ""], "connected", 0],
   ["the next server lists the same people", true, ["bob", null, "bob"], "connected", 0],
   ["the others leave a room's call", false, ["bob", ""], "connected", 0],

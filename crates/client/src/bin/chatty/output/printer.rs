@@ -10,6 +10,7 @@ use chatty_protocol::event::Retention;
 use chatty_protocol::features::cause::Cause;
 use chatty_protocol::id::{AccountId, Slot};
 use chatty_protocol::session::{ClosedWhy, RoomClosed};
+use chatty_protocol::types::call::Ending;
 use chatty_protocol::types::content::Content;
 use chatty_protocol::types::summary::{labelled_name, summarize};
 use chatty_view::author_label;
@@ -177,7 +178,14 @@ pub fn summary_line(paint: Paint, message: &DetailedMessage, external: &[Account
         Content::Poll(_) => summary.into(),
         // Here the link at its end is the only way to the original or the call.
         Content::Forward { .. } | Content::Call => {
-            format!("{summary} {}", message.text.split_whitespace().last().unwrap_or_default())
+            // A call that has ended needs no link.
+            match Ending::split(&message.text) {
+                Some((_, ending)) => ending.added_to(&String::from(summary)),
+                None => format!(
+                    "{summary} {}",
+                    message.text.split_whitespace().last().unwrap_or_default()
+                ),
+            }
         }
     };
     let mut shown = Message { text, ..message.message.clone() };

@@ -1,0 +1,1 @@
+import"./part-chunk-GVFUWHFT.js";import"./part-chunk-SMPFUFYD.js";

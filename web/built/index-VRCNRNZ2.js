@@ -1,1 +1,0 @@
-import"./part-chunk-WGIJV7PE.js";import"./part-chunk-SMPFUFYD.js";
