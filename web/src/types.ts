@@ -444,7 +444,7 @@ export type CallAction = { "join": { conversation: ConversationId, origin: strin
   | { "decline": ConversationId }
   | { "open": string };
 
-export type CallEnding = "unanswered"
+export type CallEnding = "unanswered" | "declined"
   | { "lasted": number };
 
 export type CallMedia = { has_voice: boolean, has_camera: boolean, has_screen: boolean,

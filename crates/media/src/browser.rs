@@ -63,7 +63,7 @@ pub(crate) struct Browser {
     resends: [Resends; 1 + CAMERA_SLOTS],
     pub(crate) pace: Pace,
     pub(crate) reported_throttle: Throttle,
-    pub(crate) is_reported_delayed: bool,
+    pub(crate) reported_delay: Option<bool>,
     /// The start of the current second, and the bytes received in it.
     received: (Instant, usize),
     pub(crate) created_at: Instant,
@@ -145,7 +145,7 @@ impl Browser {
                 resends: Default::default(),
                 pace: Pace::new(now),
                 reported_throttle: Throttle::None,
-                is_reported_delayed: false,
+                reported_delay: None,
                 received: (now, 0),
                 created_at: now,
                 deadline: now,

@@ -340,8 +340,9 @@ impl Router {
             if std::mem::replace(&mut browser.reported_throttle, throttle) != throttle {
                 (self.report)(MediaEvent::BrowserThrottled(*id, throttle));
             }
-            let is_delayed = !browser.is_connected && now >= browser.created_at + DELAYED_AFTER;
-            if std::mem::replace(&mut browser.is_reported_delayed, is_delayed) != is_delayed {
+            let is_known = browser.is_connected || now >= browser.created_at + DELAYED_AFTER;
+            let is_delayed = !browser.is_connected;
+            if is_known && browser.reported_delay.replace(is_delayed) != Some(is_delayed) {
                 (self.report)(MediaEvent::Delayed(*id, is_delayed));
             }
             waiting.extend(browser.choose_videos(is_flowing));

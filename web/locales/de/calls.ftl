@@ -65,3 +65,4 @@ call-lasted = { $minutes } Min. { $seconds } Sek.
 call-own-link-slow = Deine Verbindung ist zu langsam für Video. Es kommt zurück, sobald sie besser wird.
 call-sharing-forbidden = Dein System erlaubt diesem Browser nicht, den Bildschirm zu teilen. Erlaube das in den Datenschutzeinstellungen des Systems.
 call-play = Ton einschalten
+call-was-declined = Abgelehnt

@@ -65,3 +65,4 @@ call-lasted = { $minutes } min { $seconds } s
 call-own-link-slow = Your connection is too slow for video. It returns when the connection improves.
 call-sharing-forbidden = Your system doesn't let this browser share the screen. Allow that in the system's privacy settings.
 call-play = Turn on the sound
+call-was-declined = Declined

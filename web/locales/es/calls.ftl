@@ -65,3 +65,4 @@ call-lasted = { $minutes } min { $seconds } s
 call-own-link-slow = Tu conexión es demasiado lenta para el vídeo. Volverá cuando mejore.
 call-sharing-forbidden = Tu sistema no permite que este navegador comparta la pantalla. Permítelo en los ajustes de privacidad del sistema.
 call-play = Activar el sonido
+call-was-declined = Rechazada

@@ -65,3 +65,4 @@ call-lasted = { $minutes } min { $seconds } s
 call-own-link-slow = Votre connexion est trop lente pour la vidéo. Celle-ci reviendra dès que possible.
 call-sharing-forbidden = Votre système n’autorise pas ce navigateur à partager l’écran. Autorisez-le dans les réglages de confidentialité du système.
 call-play = Activer le son
+call-was-declined = Refusé

@@ -65,3 +65,4 @@ call-lasted = { $minutes } 分 { $seconds } 秒
 call-own-link-slow = 接続が遅いため、映像を停止しています。接続が改善すると再開します。
 call-sharing-forbidden = このブラウザーによる画面共有がシステムで許可されていません。システムのプライバシー設定で許可してください。
 call-play = 音声をオンにする
+call-was-declined = 応答拒否

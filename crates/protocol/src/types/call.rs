@@ -28,6 +28,8 @@ pub(super) const ANNOUNCEMENT: &str = "/me started a call: ";
 
 /// What follows the link of a call that nobody has answered.
 const UNANSWERED: &str = "no answer";
+/// The same if someone has declined it.
+const DECLINED: &str = "declined";
 
 pub(super) fn has_announcement_form(text: &str) -> bool {
     let start = Ending::split(text).map_or(text, |(start, _)| start);
@@ -42,6 +44,8 @@ pub(super) fn has_announcement_form(text: &str) -> bool {
 pub enum Ending {
     /// Nobody else has joined.
     Unanswered,
+    /// Nobody else has joined, and someone has declined.
+    Declined,
     /// The seconds from the second user's joining to the last one's leaving.
     Lasted(u32),
 }
@@ -51,6 +55,7 @@ impl Ending {
     pub fn added_to(self, announcement: &str) -> String {
         match self {
             Self::Unanswered => format!("{announcement} ({UNANSWERED})"),
+            Self::Declined => format!("{announcement} ({DECLINED})"),
             Self::Lasted(seconds) => {
                 format!("{announcement} ({} min {} s)", seconds / 60, seconds % 60)
             }
@@ -60,8 +65,10 @@ impl Ending {
     /// Splits such a text into the announcement and its ending.
     pub fn split(text: &str) -> Option<(&str, Self)> {
         let (announcement, ending) = text.strip_suffix(')')?.rsplit_once(" (")?;
-        if ending == UNANSWERED {
-            return Some((announcement, Self::Unanswered));
+        match ending {
+            UNANSWERED => return Some((announcement, Self::Unanswered)),
+            DECLINED => return Some((announcement, Self::Declined)),
+            _ => {}
         }
         let (minutes, seconds) = ending.strip_suffix(" s")?.split_once(" min ")?;
         let whole_minutes = minutes.parse::<u32>().ok()?.checked_mul(60)?;
@@ -267,6 +274,6 @@ pub enum MediaEvent {
     Throttled(LinkId, Throttle),
     /// What is left out towards a browser from now on.
     BrowserThrottled(ConnectionId, Throttle),
-    /// Whether a connection is taking so long to be established that the others should know.
+    /// Whether a connection is taking so long to be established that the others should know. It is false once it is established.
     Delayed(ConnectionId, bool),
 }

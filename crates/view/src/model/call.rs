@@ -145,6 +145,8 @@ pub enum CallAction {
 pub enum CallEnding {
     /// Nobody else has joined.
     Unanswered,
+    /// Nobody else has joined, and someone has declined.
+    Declined,
     /// It has lasted this many seconds.
     Lasted(u32),
 }
@@ -154,6 +156,7 @@ impl CallEnding {
     pub(crate) fn in_text(text: &str) -> Option<Self> {
         match Ending::split(text)? {
             (_, Ending::Lasted(seconds)) => Some(Self::Lasted(seconds)),
+            (_, Ending::Declined) => Some(Self::Declined),
             _ => Some(Self::Unanswered),
         }
     }

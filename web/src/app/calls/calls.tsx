@@ -143,9 +143,10 @@ function endingText(
   { id }: ActiveConversation,
 ): string | null {
   if (!ending) return null;
-  if (ending !== "unanswered")
+  if (typeof ending !== "string")
     return t("call-lasted", { minutes: Math.floor(ending.lasted / 60), seconds: ending.lasted % 60 });
   if (!("person" in id)) return t("call-nobody-joined");
+  if (ending === "declined") return t("call-was-declined");
   return author?.is_me ? t("call-unanswered") : t("call-missed");
 }
 

@@ -1,7 +1,7 @@
 //! Adds to a call's announcement how long the call has lasted, or that nobody has answered.
 //!
-//! Every server follows each call, and the one that loses the last participant writes an edit in the caller's name. Several may
-//! do so, as after a partition or a failover. A longer call gets a greater ID, so its edit wins.
+//! Every server follows each call, and the one that loses the last participant writes an edit in the caller's name. If that server
+//! has vanished, the others do. So there may be several edits. A longer call gets a greater ID, and its edit wins.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,13 +19,19 @@ use crate::types::time::{Hlc, Now, Time};
 
 /// For how long a call without participants may still go on, because they come back.
 const IDLE_LASTS: Duration = Duration::from_mins(10);
+/// How long participants who have vanished with their server have to come back before their call counts as ended.
+const VANISHED_LASTS: Duration = Duration::from_secs(20);
 /// The most calls that are followed.
 const CALLS_MAX: usize = 10_000;
 /// A call that starts longer than this after an announcement is another one.
 const STARTS_WITHIN_MS: u64 = 120_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Endings(BTreeMap<RoomId, Followed>);
+pub(super) struct Endings {
+    latest: BTreeMap<RoomId, Followed>,
+    /// Vanished calls that a newer one has replaced, until their endings are written.
+    replaced: Vec<Followed>,
+}
 
 /// A conversation's latest announcement, and its call.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -34,10 +40,23 @@ struct Followed {
     text: String,
     /// When it first had two participants, in Unix milliseconds.
     answered_ms: Option<u64>,
-    has_started: bool,
-    /// Whether it had a participant on this server when the table was last made.
-    was_here: bool,
+    is_declined: bool,
+    stage: Stage,
+    /// When it last had a participant, on the local clock and in Unix milliseconds.
     active_at: Time,
+    active_ms: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Stage {
+    Announced,
+    Running {
+        /// Whether it has a participant on this server.
+        is_here: bool,
+    },
+    /// Its last participants were on a server that can't be reached.
+    Vanished,
+    Ended,
 }
 
 impl Endings {
@@ -46,39 +65,68 @@ impl Endings {
         let Some(message) = event.identity().filter(|_| event.message_kind() == Kind::Call) else {
             return;
         };
-        self.0.retain(|_, call| now < call.active_at + IDLE_LASTS);
-        let is_newest = self.0.get(&message.room).is_none_or(|call| call.message.mid < message.mid);
-        if is_newest && Ending::split(text).is_none() && self.0.len() < CALLS_MAX {
+        self.latest.retain(|_, call| now < call.active_at + IDLE_LASTS);
+        let latest = self.latest.get(&message.room);
+        let is_newest = latest.is_none_or(|call| call.message.mid < message.mid);
+        if is_newest && Ending::split(text).is_none() && self.latest.len() < CALLS_MAX {
             let call = Followed {
                 message,
                 text: text.to_owned(),
                 answered_ms: None,
-                has_started: false,
-                was_here: false,
+                is_declined: false,
+                stage: Stage::Announced,
                 active_at: now,
+                active_ms: 0,
             };
-            self.0.insert(message.room, call);
+            let earlier = self.latest.insert(message.room, call);
+            self.replaced.extend(earlier.filter(|call| call.stage == Stage::Vanished));
         }
+    }
+
+    pub(super) fn on_declined(&mut self, room: RoomId) {
+        self.latest.entry(room).and_modify(|call| call.is_declined = true);
+    }
+
+    /// Whether an ending will become due without another event.
+    pub(super) fn is_waiting(&self) -> bool {
+        !self.replaced.is_empty() || self.latest.values().any(|call| call.stage == Stage::Vanished)
     }
 }
 
-/// Follows the new table, and writes the endings of the calls whose last participant was here.
+/// Follows the new table, and writes the endings that this server is responsible for.
 pub(super) fn record(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64) {
     let mut endings = std::mem::take(&mut chat.calls.endings);
-    endings.0.retain(|_, call| {
+    for call in endings.replaced.drain(..) {
+        write(chat, node, now, now_ms, &call);
+    }
+    endings.latest.retain(|_, call| {
         let is_recent = now_ms < call.message.mid.unix_ms().saturating_add(STARTS_WITHIN_MS);
-        now.time < call.active_at + IDLE_LASTS && (call.has_started || is_recent)
+        now.time < call.active_at + IDLE_LASTS && (call.stage != Stage::Announced || is_recent)
     });
-    for (room, call) in &mut endings.0 {
+    for (room, call) in &mut endings.latest {
         let participants = chat.calls.present(*room).count();
-        let mut seats = chat.calls.table.get(room).into_iter().flat_map(BTreeMap::values);
-        let is_here = seats.any(|(_, route)| matches!(route, Route::Here(Some(_))));
-        let was_here = std::mem::replace(&mut call.was_here, is_here);
-        if participants > 0 {
-            call.has_started = true;
+        let seats = chat.calls.table.get(room);
+        if participants > 0 || matches!(call.stage, Stage::Running { .. }) {
             call.active_at = now.time;
+            call.active_ms = now_ms;
+        }
+        if participants > 0 {
+            let mut routes = seats.into_iter().flat_map(BTreeMap::values).map(|(_, route)| route);
+            let is_here = routes.any(|route| matches!(route, Route::Here(Some(_))));
+            call.stage = Stage::Running { is_here };
             call.answered_ms = call.answered_ms.or((participants > 1).then_some(now_ms));
-        } else if was_here {
+            continue;
+        }
+        let (stage, is_due) = match call.stage {
+            Stage::Running { is_here: true } => (Stage::Ended, true),
+            // A departure is listed for a moment, and its server writes the ending.
+            Stage::Running { .. } if seats.is_some() => (Stage::Ended, false),
+            Stage::Running { .. } => (Stage::Vanished, false),
+            Stage::Vanished if now.time >= call.active_at + VANISHED_LASTS => (Stage::Ended, true),
+            stage => (stage, false),
+        };
+        call.stage = stage;
+        if is_due {
             write(chat, node, now, now_ms, call);
         }
     }
@@ -93,11 +141,15 @@ fn write(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64, call: &Followe
     {
         return;
     }
-    let seconds = call
-        .answered_ms
-        .map(|ms| u32::try_from(now_ms.saturating_sub(ms) / 1000).unwrap_or(u32::MAX));
-    let text = seconds.map_or(Ending::Unanswered, Ending::Lasted).added_to(&call.text);
-    let rank = seconds.map_or(1, |seconds| 2 + u128::from(seconds));
+    let (ending, rank) = match call.answered_ms {
+        None if call.is_declined => (Ending::Declined, 2),
+        None => (Ending::Unanswered, 1),
+        Some(answered_ms) => {
+            let seconds = call.active_ms.saturating_sub(answered_ms) / 1000;
+            (Ending::Lasted(u32::try_from(seconds).unwrap_or(u32::MAX)), 3 + u128::from(seconds))
+        }
+    };
+    let text = ending.added_to(&call.text);
     let mid = Mid::new(call.message.mid.bits().saturating_add(rank));
     let edit = (call.message, AnnotationKind::Edit { text, salt: chat.salts.next() });
     // After a failure, the announcement only lacks its ending.

@@ -31,6 +31,7 @@ pub(crate) fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) {
 }
 
 pub(crate) fn show_declined(chat: &mut Chat, node: &mut Node, room: RoomId, account: AccountId) {
+    chat.calls.endings.on_declined(room);
     if let Some((_, sessions)) = chat.calls.shown.get(&room) {
         let sessions = Vec::from_iter(sessions.iter().copied());
         chat.send_update(node, sessions, &CallDeclined::new(room, account));

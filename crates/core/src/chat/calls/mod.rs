@@ -139,7 +139,8 @@ impl Calls {
             can_speak: true,
             sending: request.sending,
             has_left: false,
-            is_connecting: false,
+            // Another attempt after one that never connected is no better until it does.
+            is_connecting: earlier.is_some_and(|(seat, _)| seat.is_connecting && !seat.has_left),
             site: node.members().site(&node.members().me).cloned(),
             throttle: Throttle::None,
             path: Vec::new(),
@@ -259,8 +260,8 @@ pub(crate) fn on_media(chat: &mut Chat, node: &mut Node, event: MediaEvent) {
         MediaEvent::Delayed(connection, is_delayed) => {
             let own = session_of(connection).and_then(|id| chat.calls.connections.get_mut(&id));
             if let Some((_, seat)) = own.and_then(|own| own.seat.as_mut()) {
+                chat.calls.is_outdated |= seat.is_connecting != is_delayed;
                 seat.is_connecting = is_delayed;
-                chat.calls.is_outdated = true;
             }
         }
         MediaEvent::Connection(connection, answer) => {
@@ -302,8 +303,10 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now: Now) {
     calls.is_plan_new |= plan != calls.plan;
     calls.plan = plan;
     calls.announce(node, announcements);
-    let is_idle =
-        calls.connections.is_empty() && calls.table.is_empty() && calls.received.is_empty();
+    let is_idle = calls.connections.is_empty()
+        && calls.table.is_empty()
+        && calls.received.is_empty()
+        && !calls.endings.is_waiting();
     (calls.is_outdated, calls.refresh_at) = (false, (!is_idle).then(|| now.time + REFRESH_PERIOD));
     lists::send_changes(chat, node, now_ms);
 }

@@ -49,7 +49,8 @@ impl View {
         };
         shown.mid = Some(message.mid);
         shown.link = Some(link::format(self.session.identity(conv, message)));
-        shown.is_edited = entry.is_edited;
+        // The edit of a call is its ending, which no user wrote.
+        shown.is_edited = entry.is_edited && !shown.is_call;
         shown.reactions = entry.reactions.iter().map(summary).filter(|it| it.count > 0).collect();
         shown.reply_count = entry.replies + self.unsent_replies(message);
         shown.can_edit = self.messages.can_edit(conv, message, &self.conversations, &self.session);

@@ -2,6 +2,7 @@
 
 use chatty_client::sanitize::{one_line, rfc3339};
 use chatty_client::{DetailedMessage, MessageAction, MessageUpdate, MessagesStale, Reaction};
+use chatty_protocol::types::content::Content;
 use serde::Serialize;
 
 /// The users who reacted with one emoji.
@@ -123,7 +124,8 @@ pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<St
             None => "reply".to_owned(),
         });
     }
-    if message.edited_ms.is_some() {
+    // The edit of a call is its ending, which no user wrote.
+    if message.edited_ms.is_some() && message.content() != Content::Call {
         marks.push("edited".to_owned());
     }
     if message.replies > 0 {

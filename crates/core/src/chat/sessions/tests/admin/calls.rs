@@ -194,6 +194,48 @@ fn announcement_says_that_nobody_answered_or_how_long_the_call_lasted() {
 }
 
 #[test]
+fn announcement_says_that_the_call_was_declined() {
+    let mut team = Team::new();
+    let [olga, bob, _] = team.users.clone();
+    team.start_call(&olga);
+    team.cluster.succeeds(&bob, &DeclineCall::new(team.room));
+    team.cluster.succeeds(&olga, &LeaveCall::default());
+    assert_eq!(team.endings(&bob), [Some(Ending::Declined)]);
+}
+
+#[test]
+fn call_that_vanishes_with_its_server_gets_an_ending_from_the_others() {
+    for calls_again in [false, true] {
+        let mut team = Team::new();
+        let [olga, bob, cid] = team.users.clone();
+        team.start_call(&cid);
+        team.cluster.isolate_third();
+        assert_eq!(team.endings(&bob), [None]);
+        if calls_again {
+            team.start_call(&olga);
+        } else {
+            team.cluster.pass(22_000);
+        }
+        assert_eq!(team.endings(&bob)[0], Some(Ending::Unanswered));
+    }
+}
+
+#[test]
+fn call_gets_its_duration_after_the_caller_was_kicked() {
+    let mut team = Team::new();
+    let [olga, bob, _] = team.users.clone();
+    team.start_call(&bob);
+    team.join(&olga, 1, None);
+    team.cluster.pass(5000);
+    team.cluster.request(&olga, |request| {
+        Kick { request, room: "ops".into(), nick: "bob".into(), reason: String::new() }.into()
+    });
+    team.cluster.succeeds(&olga, &LeaveCall::default());
+    let endings = team.endings(&olga);
+    assert!(matches!(endings[..], [Some(Ending::Lasted(5..10))]), "{endings:?}");
+}
+
+#[test]
 fn longer_side_of_a_partition_gives_the_duration() {
     let mut team = Team::new();
     let [olga, bob, cid] = team.users.clone();
@@ -220,4 +262,9 @@ fn user_whose_media_does_not_connect_is_marked_on_every_server() {
         team.cluster.pass(1500);
         assert_eq!([team.seen_by(&olga), team.seen_by(&bob)], [seen; 2]);
     }
+    let replica = team.cluster.servers.replicas[bob.server].as_mut().unwrap();
+    replica.on_media(MediaEvent::Delayed(connection, true));
+    team.cluster.pass(1500);
+    team.join(&bob, 1, Some(1));
+    assert_eq!(team.seen_by(&olga), "bob? cid olga", "the next attempt is no better yet");
 }

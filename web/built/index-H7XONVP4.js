@@ -1,1 +1,0 @@
-import"./part-chunk-GVFUWHFT.js";import"./part-chunk-SMPFUFYD.js";
