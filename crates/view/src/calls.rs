@@ -36,6 +36,9 @@ pub(crate) struct Calls {
     is_enabled: bool,
     attachment: u32,
     all: BTreeMap<RoomId, KnownCall>,
+    /// The latest call of each conversation that the user has joined or declined. It outlasts the call's entry in the list,
+    /// which a partition can remove for a while.
+    reactions: BTreeMap<RoomId, Reaction>,
     /// The call that this device is in, and when it started, once a server has let it in.
     own: Option<(RoomId, Option<u64>)>,
     response: Option<CallResponse>,
@@ -48,9 +51,15 @@ pub(crate) struct Calls {
 #[derive(Clone, Debug)]
 struct KnownCall {
     call: Call,
-    /// Whether the user has been in it, on any device.
+    /// Whether the user has been in it, on any device, or has declined it here.
     was_answered: bool,
     declined: Vec<AccountId>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Reaction {
+    started_ms: u64,
+    is_declined: bool,
 }
 
 fn end_text(reason: CallEnd) -> Option<String> {
@@ -91,7 +100,8 @@ impl Calls {
         }
     }
 
-    fn on_list(&mut self, list: CallList, me: AccountId) {
+    fn on_list(&mut self, list: CallList, session: &mut Session) {
+        let me = session.me();
         self.is_enabled = list.is_enabled;
         self.all.retain(|room, _| {
             !list.is_complete || list.calls.iter().any(|call| call.room == *room)
@@ -104,11 +114,22 @@ impl Calls {
                 *started_ms = Some(call.started_ms);
             }
             let earlier = self.all.remove(&room).map(|known| (known.was_answered, known.declined));
+            if has_me {
+                let joined = Reaction { started_ms: call.started_ms, is_declined: false };
+                self.reactions.insert(room, joined);
+            }
             if !call.participants.is_empty() {
+                let reaction =
+                    self.reactions.get(&room).filter(|known| known.started_ms == call.started_ms);
+                // The caller's server may have missed it.
+                if earlier.is_none() && reaction.is_some_and(|reaction| reaction.is_declined) {
+                    let decline = DeclineCall::new(room);
+                    session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &decline);
+                }
                 let (was_answered, declined) = earlier.unwrap_or_default();
                 self.all.insert(
                     room,
-                    KnownCall { call, was_answered: was_answered || has_me, declined },
+                    KnownCall { call, was_answered: was_answered || reaction.is_some(), declined },
                 );
             }
         }
@@ -123,14 +144,14 @@ impl Calls {
                 &WatchCalls::default(),
             );
         } else {
-            self.on_list(CallList::new(false, true, Vec::new()), session.me());
+            self.on_list(CallList::new(false, true, Vec::new()), session);
         }
     }
 
     /// Handles an update if it is about calls, and returns whether it was.
-    pub(crate) fn on_update(&mut self, update: &Fact, session: &Session) -> bool {
+    pub(crate) fn on_update(&mut self, update: &Fact, session: &mut Session) -> bool {
         if let Some(list) = CallList::read(update) {
-            self.on_list(list, session.me());
+            self.on_list(list, session);
         } else if let Some(CallConnection { attempt, answer, .. }) = CallConnection::read(update) {
             let ended = |reason| end_text(reason).map_or(CallOutcome::Failed, CallOutcome::Ended);
             self.respond(attempt, answer.map_or_else(ended, CallOutcome::Answer));
@@ -182,7 +203,11 @@ impl Calls {
             }
             CallAction::Decline(conversation) => {
                 let room = room_of(conversation, me);
-                self.all.entry(room).and_modify(|known| known.was_answered = true);
+                if let Some(known) = self.all.get_mut(&room) {
+                    known.was_answered = true;
+                    let started_ms = known.call.started_ms;
+                    self.reactions.insert(room, Reaction { started_ms, is_declined: true });
+                }
                 session.request_feature(NO_CONVERSATION, background, &DeclineCall::new(room));
             }
             CallAction::Open(room) => self.linked = room.parse().ok(),

@@ -46,7 +46,7 @@ pub enum Ending {
     Unanswered,
     /// Nobody else has joined, and someone has declined.
     Declined,
-    /// The seconds from the second user's joining to the last one's leaving.
+    /// The seconds from when it first had two participants to when it last had two.
     Lasted(u32),
 }
 

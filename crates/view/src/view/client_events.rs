@@ -183,7 +183,7 @@ impl View {
         } else if !self.preferences.on_update(update)
             && !self.rooms.panel.on_update(update, &mut self.conversations)
             && !self.push.on_update(update)
-            && !self.calls.on_update(update, &self.session)
+            && !self.calls.on_update(update, &mut self.session)
             && !self.apps.on_update(update, &mut self.conversations, &self.session)
             && !self.on_plans_update(update)
             && !self.reports.on_update(update, &mut self.session)

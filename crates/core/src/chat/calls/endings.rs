@@ -4,6 +4,7 @@
 //! has vanished, the others do. So there may be several edits. A longer call gets a greater ID, and its edit wins.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use super::routes::Route;
@@ -38,13 +39,13 @@ pub(super) struct Endings {
 struct Followed {
     message: Identity,
     text: String,
-    /// When it first had two participants, in Unix milliseconds.
-    answered_ms: Option<u64>,
+    /// When it first and last had two participants, in Unix milliseconds.
+    together_ms: Option<RangeInclusive<u64>>,
+    is_together: bool,
     is_declined: bool,
     stage: Stage,
-    /// When it last had a participant, on the local clock and in Unix milliseconds.
+    /// When it last had a participant.
     active_at: Time,
-    active_ms: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -72,11 +73,11 @@ impl Endings {
             let call = Followed {
                 message,
                 text: text.to_owned(),
-                answered_ms: None,
+                together_ms: None,
+                is_together: false,
                 is_declined: false,
                 stage: Stage::Announced,
                 active_at: now,
-                active_ms: 0,
             };
             let earlier = self.latest.insert(message.room, call);
             self.replaced.extend(earlier.filter(|call| call.stage == Stage::Vanished));
@@ -105,22 +106,28 @@ pub(super) fn record(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64) {
     });
     for (room, call) in &mut endings.latest {
         let participants = chat.calls.present(*room).count();
-        let seats = chat.calls.table.get(room);
+        let routes = || {
+            let seats = chat.calls.table.get(room).into_iter().flat_map(BTreeMap::values);
+            seats.map(|(_, route)| route)
+        };
         if participants > 0 || matches!(call.stage, Stage::Running { .. }) {
             call.active_at = now.time;
-            call.active_ms = now_ms;
+        }
+        if std::mem::replace(&mut call.is_together, participants > 1) || participants > 1 {
+            let start_ms = call.together_ms.as_ref().map_or(now_ms, |span| *span.start());
+            call.together_ms = Some(start_ms..=now_ms);
         }
         if participants > 0 {
-            let mut routes = seats.into_iter().flat_map(BTreeMap::values).map(|(_, route)| route);
-            let is_here = routes.any(|route| matches!(route, Route::Here(Some(_))));
+            let is_here = routes().any(|route| matches!(route, Route::Here(Some(_))));
             call.stage = Stage::Running { is_here };
-            call.answered_ms = call.answered_ms.or((participants > 1).then_some(now_ms));
             continue;
         }
+        let have_all_left =
+            routes().next().is_some() && routes().all(|route| !matches!(route, Route::Lost(_)));
         let (stage, is_due) = match call.stage {
             Stage::Running { is_here: true } => (Stage::Ended, true),
-            // A departure is listed for a moment, and its server writes the ending.
-            Stage::Running { .. } if seats.is_some() => (Stage::Ended, false),
+            // The server of the last one writes the ending.
+            Stage::Running { .. } if have_all_left => (Stage::Ended, false),
             Stage::Running { .. } => (Stage::Vanished, false),
             Stage::Vanished if now.time >= call.active_at + VANISHED_LASTS => (Stage::Ended, true),
             stage => (stage, false),
@@ -141,11 +148,11 @@ fn write(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64, call: &Followe
     {
         return;
     }
-    let (ending, rank) = match call.answered_ms {
+    let (ending, rank) = match &call.together_ms {
         None if call.is_declined => (Ending::Declined, 2),
         None => (Ending::Unanswered, 1),
-        Some(answered_ms) => {
-            let seconds = call.active_ms.saturating_sub(answered_ms) / 1000;
+        Some(span) => {
+            let seconds = span.end().saturating_sub(*span.start()) / 1000;
             (Ending::Lasted(u32::try_from(seconds).unwrap_or(u32::MAX)), 3 + u128::from(seconds))
         }
     };

@@ -38,8 +38,8 @@ pub(crate) const CALL_EVENT: u16 = 28;
 pub(crate) const DECLINED_EVENT: u16 = 29;
 /// The most media connections on one server.
 pub(crate) const CONNECTIONS_MAX: usize = 500;
-/// How long a departure is announced, so that other servers don't take it for a lost connection.
-const DEPARTURE_LASTS: Duration = Duration::from_secs(3);
+/// How long a departure is announced, so that other servers don't take it for a lost connection, even after a short partition.
+const DEPARTURE_LASTS: Duration = routes::LOST_LASTS;
 /// How often everything is derived again while there is a call, for what expires and for newly opened rooms.
 const REFRESH_PERIOD: Duration = Duration::from_secs(1);
 /// How long stored changes are collected before access is checked again.

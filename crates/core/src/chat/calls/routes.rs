@@ -26,7 +26,7 @@ use crate::wire::session::LinkState;
 /// The most servers on a path: two at each of two sites, and two at the main site, less the last.
 pub(super) const PATH_MAX: usize = 5;
 /// How long a participant who has vanished is still listed.
-const LOST_LASTS: Duration = Duration::from_secs(20);
+pub(super) const LOST_LASTS: Duration = Duration::from_secs(20);
 /// The same at another site, whose link may be down for a while.
 const LOST_SITE_LASTS: Duration = Duration::from_mins(10);
 

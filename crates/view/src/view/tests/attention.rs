@@ -1,6 +1,7 @@
 //! Tests of views with Activity against real servers.
 
 mod activity;
+mod calls;
 mod content;
 mod groups;
 mod names;

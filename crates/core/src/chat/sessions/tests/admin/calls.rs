@@ -227,7 +227,7 @@ fn call_gets_its_duration_after_the_caller_was_kicked() {
     team.start_call(&bob);
     team.join(&olga, 1, None);
     team.cluster.pass(5000);
-    team.cluster.request(&olga, |request| {
+    team.cluster.request(&olga, |request, _| {
         Kick { request, room: "ops".into(), nick: "bob".into(), reason: String::new() }.into()
     });
     team.cluster.succeeds(&olga, &LeaveCall::default());
@@ -240,14 +240,29 @@ fn longer_side_of_a_partition_gives_the_duration() {
     let mut team = Team::new();
     let [olga, bob, cid] = team.users.clone();
     team.start_call(&olga);
+    let phone = team.cluster.second_device(2, &bob);
     team.join(&cid, 1, None);
+    team.join(&phone, 2, None);
     team.cluster.isolate_third();
     team.cluster.succeeds(&olga, &LeaveCall::default());
     team.cluster.pass(100_000);
+    team.cluster.succeeds(&phone, &LeaveCall::default());
+    team.cluster.pass(60_000);
     team.cluster.succeeds(&cid, &LeaveCall::default());
     team.cluster.heal();
     let endings = team.endings(&bob);
-    assert!(matches!(endings[..], [Some(Ending::Lasted(100..))]), "{endings:?}");
+    assert!(matches!(endings[..], [Some(Ending::Lasted(100..110))]), "{endings:?}");
+}
+
+#[test]
+fn departure_during_a_short_partition_arrives_after_it() {
+    let mut team = Team::in_call();
+    let [olga, _, cid] = team.users.clone();
+    team.cluster.isolate_third();
+    team.cluster.succeeds(&cid, &LeaveCall::default());
+    team.cluster.pass(6000);
+    team.cluster.heal();
+    assert_eq!(team.seen_by(&olga), "bob olga");
 }
 
 #[test]
