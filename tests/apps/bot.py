@@ -9,6 +9,60 @@ from slack_bolt.adapter.socket_mode import SocketModeHandler
 app = App()
 
 
+def plain(text):
+    return {"type": "plain_text", "text": text}
+
+
+def section(text, **more):
+    return {"type": "section", "text": {"type": "mrkdwn", "text": text}, **more}
+
+
+def options(*values):
+    return [{"text": plain(value.title()), "value": value} for value in values]
+
+
+def field(name, label, optional=False, **element):
+    return {"type": "input", "block_id": name, "label": plain(label), "optional": optional, "element": {"action_id": "it", **element}}
+
+
+HOSTILE = "<img src=x onerror=alert(1)> <javascript:alert(1)|run> [run](javascript:alert(1))"
+DELETE = {"type": "button", "text": plain("Delete"), "action_id": "delete", "style": "danger"}
+ROWS = [
+    {"type": "header", "text": plain("Environments")},
+    section("alpha", accessory={**DELETE, "value": "alpha"}),
+    section("beta"),
+    section("gamma", accessory={**DELETE, "value": "gamma"}),
+    {"type": "divider"},
+    {"type": "section", "fields": [{"type": "mrkdwn", "text": text} for text in ["*Service*\nweb", "*Region*\nEurope"]]},
+    {
+        "type": "actions",
+        "elements": [
+            {"type": "static_select", "action_id": "version", "placeholder": plain("Choose a version"), "options": options("old", "new")},
+            {"type": "button", "text": plain("<b>Run</b>"), "url": "javascript:alert(1)", "action_id": "other"},
+        ],
+    },
+    {"type": "context", "elements": [{"type": "mrkdwn", "text": HOSTILE}]},
+    {"type": "future"},
+]
+
+
+def form(channel):
+    return {
+        "type": "modal",
+        "callback_id": "incident",
+        "private_metadata": channel,
+        "title": plain("Declare an incident"),
+        "submit": plain("Declare"),
+        "blocks": [
+            field("what", "What is happening?", type="plain_text_input"),
+            field("severity", "Severity", type="static_select", options=options("minor", "critical")),
+            field("lead", "Incident lead", optional=True, type="users_select"),
+            field("services", "Affected services", optional=True, type="checkboxes", options=options("booking", "payments")),
+            field("review", "Review date", optional=True, type="datepicker"),
+        ],
+    }
+
+
 @app.message(re.compile(r"^echo (.*)"))
 def echo(message, context, say):
     say(f"echoed {context['matches'][0]}", thread_ts=message["ts"])
@@ -32,7 +86,15 @@ def tour(event, client, say):
 
 
 @app.command("/deploy")
-def deploy(ack, command, say):
+def deploy(ack, command, say, client):
+    if command["text"] == "rows":
+        ack()
+        say(text="Rows", blocks=ROWS)
+        return
+    if command["text"] == "form":
+        ack()
+        client.views_open(trigger_id=command["trigger_id"], view=form(command["channel_id"]))
+        return
     ack("Asking the room")
     button = {"type": "button", "text": {"type": "plain_text", "text": "Approve"}, "action_id": "go", "value": command["text"]}
     question = {"type": "mrkdwn", "text": f"Deploy {command['text']}?"}
@@ -45,7 +107,51 @@ def approve(ack, body, action, respond):
     respond(f"<@{body['user']['id']}> approved {action['value']}")
 
 
+@app.action("delete")
+def delete(ack, action, say):
+    ack()
+    say(f"deleted {action['value']}")
+
+
+@app.action("version")
+def choose(ack, action, say):
+    ack()
+    say(f"chose {action['selected_option']['value']}")
+
+
+@app.view("incident")
+def declare(ack, view, client):
+    values = {name: block["it"] for name, block in view["state"]["values"].items()}
+    what = values["what"]["value"]
+    if what == "nothing":
+        ack(response_action="errors", errors={"what": "Something must be happening."})
+        return
+    services = "+".join(option["value"] for option in values["services"]["selected_options"])
+    lead = values["lead"]["selected_user"]
+    severity = values["severity"]["selected_option"]["value"]
+    client.chat_postMessage(channel=view["private_metadata"], text=f"declared {what}, {severity}, {services}, <@{lead}>")
+    ack()
+
+
+@app.shortcut("quote")
+def quote(ack, shortcut, respond):
+    ack()
+    respond(f"you chose: {shortcut['message']['text']}")
+
+
+@app.event("app_home_opened")
+def home(event, client):
+    button = {"type": "button", "text": plain("Declare"), "action_id": "declare"}
+    client.views_publish(user_id=event["user"], view={"type": "home", "blocks": [section("No incidents", accessory=button)]})
+
+
+@app.action("declare")
+def declare_from_home(ack, body, client):
+    ack()
+    client.views_open(trigger_id=body["trigger_id"], view=form(body["user"]["id"]))
+
+
 if "PORT" in os.environ:
     app.start(port=int(os.environ["PORT"]))
 else:
-    SocketModeHandler(app).start()
+    SocketModeHandler(app, ping_interval=int(os.environ.get("PING_SECONDS", "10"))).start()

@@ -48,8 +48,9 @@ sed -i "s|chat.example.org|chat.lan|; s|^route:|&\n  group_wait: 0s|" alertmanag
 eventually curl -sf --json '[{"labels":{"alertname":"DiskFull"}}]' http://127.0.0.1:9093/api/v2/alerts
 eventually has_arrived DiskFull
 
-mkdir data
-PYTHONPATH=$repository/target/tools/errbot python3 -m errbot.cli &
+mkdir data preload
+ann app preload python >preload/sitecustomize.py
+PYTHONPATH=preload:$repository/target/tools/errbot python3 -m errbot.cli &
 is_connected() { ann app list --json | grep -q '"state":"connected"'; }
 eventually is_connected
 answers() { ann send ops '!echo loud and' && [[ $(ann history ops --json) == *'"text":"loud and"'* ]]; }

@@ -13,6 +13,7 @@ export const EDITORS_MAX = 16;
 export const REASON_BYTES_MAX = 600;
 export const OFFSETS_MAX = 16;
 export const AHEAD_MAX_DAYS = 366;
+export const APP_INPUT_CHARS_MAX = 3000;
 export const OPTIONS_MAX = 10;
 export const EMOJI_NAME_BYTES_MAX = 32;
 export const IMAGE_BYTES_MAX = 16384;

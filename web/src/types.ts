@@ -315,12 +315,34 @@ export type Alignment = "start" | "center" | "end";
 
 export type AppAction = { "click": Click }
   | { "click_confirmed": Click }
+  | { "use": [AppSurface, Gesture, Array<Array<string>>] }
+  | { "shortcut": [string, string, EntryId | null] }
+  | { "open_home": string } | "close_home" | "refresh"
   | { "dismiss": EntryId } | "load"
   | { "create": [string, string, string] }
   | { "change": [string, string, string] }
   | { "add_to": [string, ConversationId] }
   | { "replace_tokens": string }
   | { "remove": string } | "close";
+
+export type AppBlock = { "header": string }
+  | { "section": {
+/** Its text. */
+text: Array<TextSpan>,
+/** Texts in two columns. */
+fields: Array<Array<TextSpan>>,
+/** The control beside them. */
+accessory: AppControl | null, } }
+  | { "context": Array<TextSpan> } | "divider"
+  | { "actions": Array<AppControl> }
+  | { "input": {
+/** What stands above it. */
+label: string,
+/** What stands below it. */
+hint: string,
+/** The field. */
+control: AppControl, } }
+  | { "unsupported": string };
 
 export type AppButton = {
 /** What it says. */
@@ -335,11 +357,107 @@ question: string | null,
 click: Click,
 };
 
+export type AppControl = {
+/** Its position among the controls. */
+index: number,
+/** The same in each version of a view that has this control. */
+key: string,
+/** What it is. */
+kind: ControlKind,
+/** A button's text, or else a placeholder. */
+label: string,
+/** Its options, or the names of its initial users or rooms. */
+choices: Array<Choice>,
+/** Its values at first. */
+initial: Array<string>,
+/** The least number or length, or empty. */
+min: string,
+/** The greatest number, length or count, or empty. */
+max: string,
+/** Whether it is the expected choice. */
+is_primary: boolean,
+/** Whether it is shown as a warning. */
+is_dangerous: boolean,
+/** What the user must confirm first, or empty. */
+question: string,
+/** The address that it opens, or empty. */
+url: string,
+/** Whether its form needs a value in it. */
+is_required: boolean,
+/** Whether the app is to be told of each use. */
+is_reported: boolean,
+/** What the app has said is wrong with its value. */
+error: string | null,
+};
+
 export type AppEntry = {
 /** Whether only this user sees it. It is not stored. */
 is_private: boolean,
 /** Its buttons, each with the action for a click. */
 buttons: Array<AppButton>,
+/** The blocks to draw instead of the entry's text and buttons, if the view has [forms](crate::View::with_forms). */
+parts?: Array<AppPart>,
+/** What their controls act on. A webhook's have nothing. */
+surface?: AppSurface,
+/** Otherwise: the text to show instead of the entry's, which has each control in its row. */
+text?: Array<TextSpan>,
+};
+
+export type AppForm = {
+/** It stays the same in updates. */
+id: string,
+/** What to act on. */
+surface: AppSurface,
+/** The app. */
+app: Author,
+/** Its heading. */
+title: string,
+/** The label of its button for submitting, or empty if it has none. */
+submit: string,
+/** The label of its button for closing, or empty for the usual one. */
+close: string,
+/** Its blocks. */
+parts: Array<AppPart>,
+/** Whether it waits for the answer to a submission. */
+is_submitting: boolean,
+/** Why the last step has failed. */
+error: string | null,
+};
+
+export type AppHome = {
+/** The app. */
+app: Author,
+/** What to act on. */
+surface: AppSurface,
+/** Its blocks, once the app has published some. */
+parts: Array<AppPart> | null,
+/** Why the last step has failed. */
+error: string | null,
+};
+
+export type AppLauncher = {
+/** The app. */
+app: Author,
+/** Whether it has an App Home. */
+has_home: boolean,
+/** Its shortcuts. */
+shortcuts: Array<AppShortcut>,
+};
+
+export type AppPart = {
+/** The colour of the bar beside them, as `#rrggbb`. */
+bar: string | null,
+/** The blocks. */
+blocks: Array<AppBlock>,
+};
+
+export type AppShortcut = {
+/** What the item says. */
+name: string,
+/** The app's name for it. */
+callback_id: string,
+/** Whether it is in a message's menu. */
+is_for_message: boolean,
 };
 
 export type AppSummary = {
@@ -367,6 +485,10 @@ refusal: [number, string] | null,
 limitation?: string | null,
 };
 
+export type AppSurface = { "entry": [EntryId, string | null] }
+  | { "form": number }
+  | { "home": number };
+
 export type AppsState = {
 /** The apps, once an administrator has [asked for them](AppAction::Load). */
 apps: Array<AppSummary> | null,
@@ -376,6 +498,14 @@ status: RequestStatus,
 environment: string | null,
 /** The name of the app to which the draft would be sent. */
 draft_recipient: string | null,
+/** The open modals, from the bottom. */
+forms: Array<AppForm>,
+/** The open App Home. */
+home: AppHome | null,
+/** The apps that have an App Home or shortcuts. */
+launchers: Array<AppLauncher>,
+/** The name and the status of each app that is working in the active conversation. */
+statuses: Array<[string, string]>,
 };
 
 export type AttentionAction = { "shown": Array<EntryId> }
@@ -558,6 +688,11 @@ can_invite: boolean,
 external: ExternalTerms | null,
 };
 
+export type Choice = { label: string, value: string, description: string,
+/** The web or mail address that an item of an overflow menu opens. */
+url: string,
+};
+
 export type Click = { entry: EntryId, index: number, edit: string | null,
 };
 
@@ -571,6 +706,8 @@ elapsed_ms: number,
 /** The latest error of each server that was tried. */
 errors: Array<string>, } }
   | { "closed": string };
+
+export type ControlKind = "button" | "select" | "multi_select" | "overflow" | "radio" | "checkboxes" | "date" | "time" | "date_time" | "text" | "multiline" | "integer" | "decimal" | "email" | "url" | "user" | "users" | "room" | "rooms" | "unsupported";
 
 export type ConversationId = { "room": string }
   | { "person": string };
@@ -785,6 +922,8 @@ serial: number,
  * divider, and don't highlight it. */
 is_first_unread: boolean,
 };
+
+export type Gesture = { "control": number } | "submit" | "close" | "close_all";
 
 export type HistoryState = "loaded" | "unloaded" | "loading" | "complete";
 

@@ -75,6 +75,7 @@ pub use chatty_protocol::features::admin::account_list::{
 pub use chatty_protocol::features::admin::audit::{
     AuditAction, AuditCategory, AuditEntry, AuditPage, ReadAuditLog,
 };
+pub use chatty_protocol::features::app_views::{AppSurfaces, Shortcut};
 pub use chatty_protocol::features::apps::{AppCredentials, AppDetails, AppInfo, AppSetup};
 pub use chatty_protocol::features::members::user_groups::UserGroup;
 pub use chatty_protocol::features::moderation::removed::Rejoin;

@@ -174,6 +174,7 @@ impl Machine {
         let mut view = View::new(view::Config { client, seed, landing, kept: drafts })
             .with_all_except(&[])
             .with_prompts()
+            .with_forms()
             .completing_markup()
             .with_offline_data(&offline);
         if !visitor.device.is_empty() {

@@ -1,21 +1,27 @@
 //! Commands, buttons and private replies of apps, and their administration.
 
+mod blocks;
+mod interactions;
+mod views;
+
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::sync::Arc;
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::apps::posting_only;
+use chatty_protocol::features::app_views::{AppSurfaces, AppView, FormAnswered};
 use chatty_protocol::features::apps::{
-    APPS_SINCE, AppCredentials, AppInfo, AppList, AppSetup, ButtonSource, ChangeApp, ClickButton,
-    CreateApp, INTERACTION_MS, InteractionHandled, ListApps, PrivateReply, RemoveApp,
-    ReplaceAppTokens, Trigger, UseCommand,
+    APPS_SINCE, AppCredentials, AppInfo, AppList, AppSetup, ChangeApp, CreateApp,
+    InteractionHandled, ListApps, PrivateReply, RemoveApp, ReplaceAppTokens, UseCommand,
+    posting_only,
 };
 use chatty_protocol::features::room::add::AddMember;
 use chatty_protocol::features::user_ref::UserRef;
 use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::id::{AccountId, Mid};
 use chatty_protocol::session::Fact;
 use chatty_protocol::time::Time;
-use chatty_protocol::types::button::{Button, ButtonStyle};
+use chatty_protocol::types::text::MentionMatcher;
+use interactions::{Origin, Sent};
 
 use crate::account::NO_CONVERSATION;
 use crate::commands::grammar::is_built_in;
@@ -24,30 +30,31 @@ use crate::conversations::Conversations;
 use crate::conversations::state::room_of;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{
-    AppAction, AppButton, AppEntry, AppSummary, AppsState, Click, ConversationId, EntryKind,
-    RequestStatus,
+    AppAction, AppButton, AppEntry, AppLauncher, AppSummary, AppSurface, AppsState, Author, Click,
+    ConversationId, EntryKind, RequestStatus,
 };
 use crate::requests::RequestPurpose;
 use crate::session::Session;
 use crate::tr;
 use crate::translation::translate;
 
-/// How long the acknowledgement of a command or a click may take to come back.
-const ACKNOWLEDGEMENT_LIMIT: Duration = Duration::from_millis(INTERACTION_MS + 1000);
-
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Apps {
     pub(crate) is_wanted: bool,
+    /// Whether the front end draws blocks and modals.
+    pub(crate) has_forms: bool,
     all: Vec<AppInfo>,
+    surfaces: Vec<(AccountId, AppSurfaces)>,
     /// Whether the administration area shows them.
     is_shown: bool,
     status: RequestStatus,
     environment: Option<String>,
     last_id: u64,
-    /// Each command or click that has not been acknowledged, with its conversation and its app's name.
-    pending: BTreeMap<u64, (ConversationId, String, Time)>,
+    /// By the number of its trigger, for as long as the app can answer.
+    sent: BTreeMap<u64, Sent>,
     /// The button whose question was shown last.
     confirming: Option<Click>,
+    views: views::Views,
 }
 
 /// A draft that is for apps.
@@ -63,28 +70,87 @@ fn first_word(text: &str) -> (&str, &str) {
     (word, rest.trim())
 }
 
-fn clicks(entry: &RawEntry) -> impl Iterator<Item = (Click, &Button)> {
+fn clicks(entry: &RawEntry) -> impl Iterator<Item = (Click, blocks::Target)> {
     (0..=u8::MAX)
         .map(|index| Click { entry: entry.id, index, edit: entry.edit })
-        .zip(&entry.buttons)
+        .zip(blocks::targets(entry))
 }
 
-pub(crate) fn render_entry(entry: &RawEntry) -> Option<AppEntry> {
-    let button = |(click, button): (Click, &Button)| AppButton {
-        label: button.label.clone(),
-        is_primary: button.style == ButtonStyle::Primary,
-        is_dangerous: button.style == ButtonStyle::Danger,
-        question: Some(button.question.clone()).filter(|question| !question.is_empty()),
-        click,
-    };
-    let is_private = entry.private.is_some();
-    (is_private || !entry.buttons.is_empty())
-        .then(|| AppEntry { is_private, buttons: clicks(entry).map(button).collect() })
+/// What `/click` means with this label, in the newest entry that has it.
+fn find_click<'a>(
+    entries: impl Iterator<Item = &'a RawEntry>,
+    label: &str,
+) -> Result<Click, String> {
+    let typed = label.to_lowercase();
+    for entry in entries {
+        if let Some((click, _)) =
+            clicks(entry).find(|(_, target)| target.label.to_lowercase() == typed)
+        {
+            return Ok(click);
+        }
+        let same = clicks(entry).filter(|(_, target)| target.words.to_lowercase() == typed);
+        let labels = Vec::from_iter(same.map(|(_, target)| target.label)).join(", ");
+        if !labels.is_empty() {
+            return Err(tr!(
+                "view-button-ambiguous",
+                "Several buttons say that. Type /click and one of these: {labels}",
+                labels
+            ));
+        }
+    }
+    Err(tr!("view-no-such-button", "No message here has that button. Type /click and its label."))
 }
 
 impl Apps {
     pub(crate) fn deadline(&self) -> Option<Time> {
-        self.pending.values().map(|(.., deadline)| *deadline).min()
+        self.sent.values().map(Sent::deadline).min()
+    }
+
+    fn name_of(&self, app: AccountId) -> String {
+        self.all
+            .iter()
+            .find(|info| info.app == app)
+            .map(|info| info.name.clone())
+            .unwrap_or_default()
+    }
+
+    pub(crate) fn render_entry(
+        &self,
+        entry: &RawEntry,
+        names: &MentionMatcher,
+    ) -> Option<AppEntry> {
+        let button = |(click, target): (Click, blocks::Target)| AppButton {
+            label: target.label,
+            is_primary: target.is_primary,
+            is_dangerous: target.is_dangerous,
+            question: Some(target.question).filter(|question| !question.is_empty()),
+            click,
+        };
+        let buttons =
+            Vec::from_iter(clicks(entry).filter(|(_, target)| target.choice.is_none()).map(button));
+        let is_of_app = blocks::is_of_app(entry);
+        let drawn =
+            entry.layout.as_ref().filter(|layout| self.has_forms && blocks::adds_to_text(layout));
+        let in_text = entry.layout.as_ref().filter(|layout| {
+            let is_in_row = |block: &_| {
+                matches!(
+                    block,
+                    chatty_protocol::types::layout::Block::Section { accessory: Some(_), .. }
+                )
+            };
+            let needs_rows =
+                layout.blocks().any(is_in_row) || layout.controls().count() > buttons.len();
+            self.is_wanted && !self.has_forms && is_of_app && needs_rows
+        });
+        let shown = AppEntry {
+            is_private: entry.private.is_some(),
+            parts: drawn.map(|layout| blocks::parts(layout, names, &[], None)),
+            surface: drawn.filter(|_| is_of_app).map(|_| AppSurface::Entry(entry.id, entry.edit)),
+            text: in_text.map(|layout| blocks::text(layout, &blocks::targets(entry), names)),
+            buttons,
+        };
+        (shown.is_private || !shown.buttons.is_empty() || drawn.or(in_text).is_some())
+            .then_some(shown)
     }
 
     fn parse<'a>(&'a self, draft: &'a str) -> Option<AppInput<'a>> {
@@ -136,10 +202,16 @@ impl Apps {
     ) -> bool {
         if let Some(list) = AppList::read(update) {
             self.all = list.apps;
+            self.surfaces = list.surfaces;
         } else if let Some(credentials) = AppCredentials::read(update) {
             self.environment = Some(credentials.environment());
         } else if let Some(handled) = InteractionHandled::read(update) {
-            self.pending.remove(&handled.id);
+            self.on_acknowledged(handled.id);
+        } else if let Some(view) = AppView::read(update) {
+            self.on_view(view, conversations, session);
+        } else if let Some(FormAnswered { app, id, outcome, .. }) = FormAnswered::read(update) {
+            self.on_acknowledged(id);
+            self.views.on_answer(app, id, outcome);
         } else if let Some(reply) = PrivateReply::read(update) {
             Self::show_private_reply(reply, conversations, session);
         } else {
@@ -180,6 +252,22 @@ impl Apps {
         }
     }
 
+    /// Adds blocks to the private reply that has just arrived.
+    fn add_to_reply(view: AppView, id: Mid, conversations: &mut Conversations, session: &Session) {
+        let conv = conversations.in_room(view.content.room, session);
+        let Some(conversation) = conv.and_then(|conv| conversations.get_mut(&conv)) else { return };
+        let is_reply = |entry: &&RawEntry| {
+            entry.private.as_ref().is_some_and(|reply| (reply.app, reply.id) == (view.app, id))
+        };
+        let Some(mut entry) = conversation.timeline.newest_first().find(is_reply).cloned() else {
+            return;
+        };
+        conversation.timeline.remove(entry.id);
+        entry.layout = Some(Arc::new(view.content.layout.clone()));
+        entry.private_view = Some(Box::new(view));
+        conversation.timeline.note(entry);
+    }
+
     /// Executes the draft if it is for an app, and returns whether it is. One that can't be sent stays.
     pub(crate) fn submit(
         &mut self,
@@ -194,27 +282,17 @@ impl Apps {
             Some(AppInput::Click(label)) => {
                 let entries =
                     conversations.get(&conv).into_iter().flat_map(|it| it.timeline.newest_first());
-                let found = entries
-                    .flat_map(clicks)
-                    .find(|(_, button)| button.label.to_lowercase() == label.to_lowercase());
-                match found.map(|(click, _)| click) {
-                    Some(click) => self.click(conv, click, false, conversations, session),
-                    None => Err(tr!(
-                        "view-no-such-button",
-                        "No message here has that button. Type /click and its label."
-                    )),
-                }
+                find_click(entries, label)
+                    .and_then(|click| self.click(conv, click, false, conversations, session))
             }
             Some(AppInput::Command(apps, command, text)) => match apps[..] {
                 [app] => {
-                    let (account, name, room, text) =
-                        (app.app, app.name.clone(), room_of(conv, session.me()), text.to_owned());
-                    self.interact(
-                        conv,
-                        name,
-                        |trigger| UseCommand::new(trigger, account, room, command, text),
-                        session,
-                    )
+                    let (account, name) = (app.app, app.name.clone());
+                    let room = room_of(conv, session.me());
+                    let text = text.to_owned();
+                    let request = |trigger| UseCommand::new(trigger, account, room, command, text);
+                    self.interact(Origin::Conversation(conv), (account, name), request, session)
+                        .map(drop)
                 }
                 _ => Err(tr!(
                     "view-app-command-usage",
@@ -227,96 +305,6 @@ impl Apps {
             Err(text) => conversations.show_note(conv, EntryKind::Error, text, session),
         }
         true
-    }
-
-    fn click(
-        &mut self,
-        conv: ConversationId,
-        click: Click,
-        is_confirmed: bool,
-        conversations: &Conversations,
-        session: &mut Session,
-    ) -> Result<(), String> {
-        let changed = || {
-            tr!("view-button-changed", "That message has changed. Read it again before you click.")
-        };
-        let entry = conversations
-            .get(&conv)
-            .and_then(|it| it.timeline.get(click.entry))
-            .ok_or_else(changed)?;
-        let (_, button) = clicks(entry).find(|(it, _)| *it == click).ok_or_else(changed)?;
-        if !button.question.is_empty()
-            && !is_confirmed
-            && self.confirming.replace(click) != Some(click)
-        {
-            return Err(tr!(
-                "view-button-confirm",
-                "{question} Do it again to confirm.",
-                question = button.question
-            ));
-        }
-        self.confirming = None;
-        let source = match (&entry.private, entry.message()) {
-            (Some(reply), _) => ButtonSource::Private(reply.clone()),
-            (None, message) => ButtonSource::Message(
-                message.ok_or_else(changed)?.in_room(room_of(conv, session.me())),
-                click.edit,
-            ),
-        };
-        let name = entry.who.as_ref().map(|(_, nick)| nick.clone()).unwrap_or_default();
-        self.interact(conv, name, |trigger| ClickButton::new(trigger, source, click.index), session)
-    }
-
-    fn interact<F: Feature>(
-        &mut self,
-        conv: ConversationId,
-        name: String,
-        request: impl FnOnce(Trigger) -> F,
-        session: &mut Session,
-    ) -> Result<(), String> {
-        let offline = || tr!("view-app-offline", "You are not connected, so nothing was sent.");
-        let (server, now_ms) =
-            (session.client().server().cloned().ok_or_else(offline)?, session.clock_ms());
-        // All of the user's devices get the acknowledgement, so the number must differ from theirs.
-        let id = (self.last_id + 1).max(now_ms * 1000);
-        self.last_id = id;
-        self.pending.insert(id, (conv, name, session.now() + ACKNOWLEDGEMENT_LIMIT));
-        session.request_feature(
-            conv,
-            RequestPurpose::Interaction(id),
-            &request(Trigger::new(id, server, now_ms + INTERACTION_MS)),
-        );
-        Ok(())
-    }
-
-    pub(crate) fn on_refused(
-        &mut self,
-        id: u64,
-        failure: &Failure,
-        conversations: &mut Conversations,
-        session: &Session,
-    ) {
-        if let Some((conv, ..)) = self.pending.remove(&id) {
-            conversations.show_note(conv, EntryKind::Error, translate(failure), session);
-        }
-    }
-
-    pub(crate) fn expire(
-        &mut self,
-        now: Time,
-        conversations: &mut Conversations,
-        session: &Session,
-    ) {
-        for (_, (conv, name, _)) in
-            Vec::from_iter(self.pending.extract_if(.., |_, (.., deadline)| *deadline <= now))
-        {
-            let text = tr!(
-                "view-app-timeout",
-                "{name} didn't answer in time. It may have done it already, but won't do it later.",
-                name
-            );
-            conversations.show_note(conv, EntryKind::Error, text, session);
-        }
     }
 
     pub(crate) fn act(
@@ -340,6 +328,27 @@ impl Apps {
                     conversations.show_note(conv, EntryKind::Error, text, session);
                 }
             }
+            (AppAction::Use(surface, gesture, values), _) => {
+                if let Some((origin, text)) =
+                    self.use_surface(surface, gesture, values, conversations, session)
+                {
+                    self.fail(origin, text, conversations, session);
+                }
+            }
+            (AppAction::Shortcut(app, callback_id, entry), Some(conv)) => {
+                if let Err(text) =
+                    self.run_shortcut(conv, app, callback_id, entry, conversations, session)
+                {
+                    conversations.show_note(conv, EntryKind::Error, text, session);
+                }
+            }
+            (AppAction::OpenHome(app), _) => {
+                if let Err(text) = self.open_home(app, session) {
+                    self.fail(Origin::Home, text, conversations, session);
+                }
+            }
+            (AppAction::CloseHome, _) => self.views.home = None,
+            (AppAction::Refresh, _) if session.client().server().is_some() => self.load(session),
             (AppAction::Dismiss(entry), _) => {
                 let timeline = conversations.active_mut().map(|it| &mut it.timeline);
                 timeline
@@ -364,7 +373,11 @@ impl Apps {
             (AppAction::ReplaceTokens(app), _) => self.change(&ReplaceAppTokens::new(app), session),
             (AppAction::Remove(app), _) => self.change(&RemoveApp::new(app), session),
             (AppAction::Close, _) => (self.environment, self.status) = Default::default(),
-            (AppAction::Click(_) | AppAction::ClickConfirmed(_), None) => {}
+            (
+                AppAction::Click(_) | AppAction::ClickConfirmed(_) | AppAction::Shortcut(..),
+                None,
+            )
+            | (AppAction::Refresh, _) => {}
         }
     }
 
@@ -404,7 +417,20 @@ impl Apps {
             Some(AppInput::Command(apps, ..)) if apps.len() == 1 => Some(apps[0].name.clone()),
             _ => None,
         };
+        let launcher = |(app, surfaces): &(AccountId, AppSurfaces)| AppLauncher {
+            app: Author::new(*app, &self.name_of(*app), false),
+            has_home: surfaces.has_home,
+            shortcuts: surfaces.shortcuts.clone(),
+        };
+        let offered = self
+            .surfaces
+            .iter()
+            .filter(|(_, surfaces)| surfaces.has_home || !surfaces.shortcuts.is_empty());
         AppsState {
+            forms: self.views.render_forms(),
+            home: self.views.render_home(),
+            launchers: offered.map(launcher).collect(),
+            statuses: Vec::new(),
             apps: self.is_shown.then(|| self.all.iter().filter_map(summary).collect()),
             status: self.status.clone(),
             environment: self.environment.clone(),

@@ -10,6 +10,7 @@
 mod account;
 mod action;
 mod administration;
+mod app_views;
 mod apps;
 mod attention;
 mod author;
@@ -47,6 +48,7 @@ pub use account::{
 };
 pub use action::{Action, Viewport, Visibility};
 pub use administration::{AccountFilter, AccountList, AuditItem, AuditLog, ChatRole, ManagedUser};
+pub use app_views::{AppBlock, AppControl, AppForm, AppHome, AppLauncher, AppPart, AppSurface};
 pub use apps::{AppAction, AppButton, AppEntry, AppSummary, AppsState, Click};
 pub use attention::{
     ActivityFilter, ActivityItem, ActivityKind, ActivityPanel, ActivityState, AttentionAction,

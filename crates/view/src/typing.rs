@@ -1,7 +1,7 @@
 //! Typing indicators: tells others that the user is typing, and shows who else is.
 
 use chatty_protocol::features::timeline::typing::{
-    StartTyping, TYPING_LASTS, TYPING_REPEAT, Typing,
+    STATUS_LASTS, StartTyping, TYPING_LASTS, TYPING_REPEAT, Typing,
 };
 use chatty_protocol::id::AccountId;
 use chatty_protocol::time::Time;
@@ -33,6 +33,7 @@ struct Typist {
     conv: ConversationId,
     account: AccountId,
     nick: String,
+    status: Option<String>,
     until: Time,
 }
 
@@ -55,7 +56,7 @@ impl Typists {
 
     pub(crate) fn on_typing(
         &mut self,
-        Typing { room, account, nick, .. }: Typing,
+        Typing { room, account, nick, status, .. }: Typing,
         conversations: &Conversations,
         session: &Session,
     ) {
@@ -63,13 +64,30 @@ impl Typists {
         else {
             return;
         };
-        let (others, until) = (&mut self.others, session.now() + TYPING_LASTS);
-        let has_space = others.len() < TYPISTS_MAX;
-        match others.iter_mut().find(|typist| (typist.conv, typist.account) == (conv, account)) {
-            Some(typist) => (typist.nick, typist.until) = (nick, until),
-            None if has_space => others.push(Typist { conv, account, nick, until }),
+        if status.as_ref().is_some_and(String::is_empty) {
+            return self.stop(conv, account);
+        }
+        let until = session.now() + if status.is_some() { STATUS_LASTS } else { TYPING_LASTS };
+        let new = Typist { conv, account, nick, status, until };
+        let has_space = self.others.len() < TYPISTS_MAX;
+        match self.others.iter_mut().find(|typist| (typist.conv, typist.account) == (conv, account))
+        {
+            Some(typist) => *typist = new,
+            None if has_space => self.others.push(new),
             None => {}
         }
+    }
+
+    /// The name and the status of each app that has one.
+    pub(crate) fn statuses_in(
+        &self,
+        conv: Option<ConversationId>,
+        preferences: &Preferences,
+    ) -> Vec<(String, String)> {
+        let here = self.others.iter().filter(|typist| Some(typist.conv) == conv);
+        here.filter(|typist| !preferences.is_ignored(typist.account))
+            .filter_map(|typist| Some((typist.nick.clone(), typist.status.clone()?)))
+            .collect()
     }
 
     pub(crate) fn typing_in(&self, conv: ConversationId, preferences: &Preferences) -> Vec<String> {

@@ -307,7 +307,7 @@ impl View {
         }
         self.messages.refresher.handle_timeout(now);
         self.changed |= self.typists.expire(now);
-        self.apps.expire(now, &mut self.conversations, &self.session);
+        self.changed |= self.apps.expire(now, &mut self.conversations, &self.session);
         self.changed |= self.plans.handle_timeout(&self.preferences, &mut self.session);
         self.drain();
     }

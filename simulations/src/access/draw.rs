@@ -81,7 +81,9 @@ pub(super) enum Scope {
     Lasting,
     /// All but API tokens.
     Chat,
-    /// Also not visitors.
+    /// Those, and the tokens of apps.
+    ChatOrApp,
+    /// All but API tokens and visitors.
     Stored,
     /// Only full logins and guests.
     Full,

@@ -67,6 +67,7 @@ use chatty_protocol::features::timeline::urgent::SendMessageFields;
 use chatty_protocol::features::user_ref::UserRef;
 use chatty_protocol::types::content;
 use chatty_protocol::types::extension::Extensions;
+use chatty_protocol::types::layout::{Block, Control, Layout, Part};
 
 use super::Explorer;
 use super::cluster::{FILE_BYTES, PUSH_SERVICE};
@@ -86,6 +87,14 @@ pub(super) trait Generate: Sized + std::fmt::Debug {
 
     /// Returns `None` if the story has nothing yet that the request could refer to.
     fn generate(draw: &mut Draw<'_>) -> Option<Self>;
+}
+
+fn one_button() -> Layout {
+    let button = Control { is_reported: true, ..Control::default() };
+    Layout {
+        parts: vec![Part { bar: None, blocks: vec![Block::Actions(vec![button])] }],
+        ..Layout::default()
+    }
 }
 
 macro_rules! generators {
@@ -343,7 +352,7 @@ generators! { d;
         let keep = Retention { age_ms: d.among(&[0, 24 * HOUR_MS]), messages: 0 };
         Self { request: d.request, room: d.name(), keep }
     };
-    Chat Nothing Topic => {
+    ChatOrApp Nothing Topic => {
         let text = (!d.one_in(4)).then(|| d.canary(Canary::Topic(d.room)));
         Self { request: d.request, room: by_id(d.room, &d.room_name()), text }
     };
@@ -483,7 +492,11 @@ generators! { d;
     Api Internal ListUserGroups => Self::default();
 
     // Apps.
-    Full Administrator CreateApp => Self::new(format!("app{}", d.number() % 100), AppSetup::parse("go", "https://app.invalid"));
+    Full Administrator CreateApp => {
+        let mut setup = AppSetup::parse("go", "https://app.invalid");
+        setup.surfaces = Some(AppSurfaces::new(true, vec![Shortcut::new("Go".into(), "go".into(), true)]));
+        Self::new(format!("app{}", d.number() % 100), setup)
+    };
     Full Administrator ChangeApp => Self::new(d.own_app()?, AppSetup::parse("go", d.among(&["https://app.invalid", ""])));
     Full Administrator ReplaceAppTokens => {
         let app = d.own_app()?;
@@ -508,7 +521,11 @@ generators! { d;
         model.interactions.insert((message.account, d.me, message.room));
         Self::new(d.trigger(), ButtonSource::Message(message, None), 0)
     };
-    Api App SendAsApp => Self::new(d.target(), d.text(), None, false, vec![Button::default()]);
+    Api App SendAsApp => {
+        let mut message = Self::new(d.target(), d.text(), None, false, vec![Button::default()]);
+        message.layout = Some(one_button());
+        message
+    };
     Api App EditAsApp => {
         let (Explorer { dice, model, .. }, me) = (&mut *d.explorer, d.me);
         let message = dice.pick(model.messages.iter().filter(|(_, it)| it.identity.account == me))?.1;
@@ -519,6 +536,40 @@ generators! { d;
             d.need = Need::Impossible;
         }
         Self::new(d.user, d.room, d.mid, "hello".into(), Vec::new())
+    };
+    Api App ShowView => {
+        if !d.knowledge().is_inside(d.room, d.me) && !d.explorer.model.interactions.contains(&(d.me, d.user, d.room)) {
+            d.need = Need::Impossible;
+        }
+        Self::new(d.user, ViewContent::new(d.room, ViewPlace::Reply(d.mid), 0, None, Default::default()))
+    };
+    Stored Nothing UseControl => {
+        let Explorer { dice, model, .. } = &mut *d.explorer;
+        let message = dice.pick(model.messages.iter().filter(|(_, it)| it.identity.account.is_app()))?.1.identity;
+        model.interactions.insert((message.account, d.me, message.room));
+        let mut source = ControlSource::Message(message, None);
+        if d.flip() {
+            // No server has sealed it.
+            d.need = Need::Impossible;
+            let content = ViewContent::new(message.room, ViewPlace::Home, 0, None, one_button());
+            source = ControlSource::View(Box::new(AppView::new(message.account, String::new(), content, 0)));
+        }
+        Self::new(d.trigger(), source, Gesture::Control(0), vec![Vec::new()], Vec::new())
+    };
+    Stored Nothing UseShortcut => {
+        let (app, _) = d.app()?;
+        let Explorer { dice, model, .. } = &mut *d.explorer;
+        let message = dice.pick(&model.messages)?.1.identity;
+        model.interactions.insert((app, d.me, message.room));
+        Self::new(d.trigger(), app, Some("go".into()), Some(message))
+    };
+    Api App AnswerForm => Self::new(d.user, 1, FormOutcome::Close);
+    Api App SetAppStatus => Self::new(d.room, "is thinking".into());
+    Api App CreateAppRoom => Self::new(format!("made{}", d.number()), d.flip());
+    Api App ChangeAppRoom => {
+        // The story's rooms were all created by people.
+        d.need = Need::Impossible;
+        Self::new(d.room, AppRoomChange::Add(d.user))
     };
     Api App AcknowledgeInteraction => Self::new(d.user, 1);
     Api App SaveAppSocket => {
@@ -573,7 +624,7 @@ generators! { d;
     Chat Nothing ReadDirectHistory => Self::new(d.user, Selection::After { key: Key::MIN, limit: 20 });
     Chat Nothing ReadLatest => Self;
     Api Nothing Search => Self::new("hello".into());
-    Chat Nothing ListPins => Self { room: d.room };
+    ChatOrApp Nothing ListPins => Self { room: d.room };
     Chat Nothing ListFiles => Self::new(d.room, None);
     Api Nothing GetFileTickets => {
         let message = d.identity()?;
@@ -692,7 +743,7 @@ impl Draw<'_> {
 
     fn trigger(&self) -> Trigger {
         Trigger::new(
-            1,
+            self.mid.bits() as u64,
             self.explorer.cluster.servers.configs[self.server].me.slot.clone(),
             self.now_ms() + INTERACTION_MS,
         )

@@ -226,8 +226,9 @@ impl Draw<'_> {
                 (Scope::Anonymous, _) => false,
                 (Scope::Api, _) => true,
                 (Scope::Lasting, _) => kind != Kind::Visitor,
+                (Scope::ChatOrApp, Kind::ApiToken(_)) => holder.account.is_app(),
                 (_, Kind::ApiToken(_)) => false,
-                (Scope::Chat, _) => true,
+                (Scope::Chat | Scope::ChatOrApp, _) => true,
                 (Scope::Stored, _) => kind != Kind::Visitor,
                 (Scope::Full, _) => kind.is_full(),
             };

@@ -125,6 +125,21 @@ impl Team {
         let webhook = ann.create_webhook(room, "monitor").await?;
         let text = "📊 Checks for @bob\n☐ disk\n☐ memory";
         post_json(webhook.urls[0].reveal(), "", &json!({ "text": text }))?;
+        let fields = json!([{ "title": "Host", "value": "db1", "short": true }, { "title": "Used", "value": "92%", "short": true }]);
+        let attachment =
+            json!({ "color": "danger", "title": "Disk is nearly full", "fields": fields });
+        post_json(webhook.urls[0].reveal(), "", &json!({ "attachments": [attachment] }))?;
+        let call = call::announcement(
+            self.app.api_url.trim_end_matches("/api/"),
+            ann.room_id(room).await?,
+        );
+        self.send_with(
+            "ito",
+            room,
+            &call::Ending::Lasted(185).added_to(&call),
+            Extras::default().of_kind(Kind::Call),
+        )
+        .await?;
         let button = |label: &str| json!({ "type": "button", "action_id": label, "text": { "type": "plain_text", "text": label } });
         let blocks = json!([
             { "type": "section", "text": { "type": "mrkdwn", "text": "Deploy web, @bob?" } },

@@ -1,5 +1,8 @@
 //! Apps, with Slack's own libraries. The programs are in `tests/apps`.
 
+mod forms;
+mod web_api;
+
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
 
@@ -160,6 +163,22 @@ fn bolt_for_python_uses_everything() {
     let team = Team::new();
     let _bot = team.start("python3", "bot.py");
     team.use_everything();
+
+    let terminal = Terminal::start(&team.ann);
+    terminal.wait_for_text("ops");
+    terminal.send("/join ops");
+    terminal.send("/deploy rows");
+    for row in ["alpha [Delete 1]", "gamma [Delete 2]"] {
+        terminal.wait_for_text(row);
+    }
+    terminal.send("/click delete");
+    terminal.wait_for_text("Several buttons say that");
+    terminal.type_text(" 2");
+    terminal.press("Enter");
+    team.wait_for("deleted gamma", 1);
+    terminal.send("/deploy form");
+    terminal.wait_for_text("deploy has opened a form");
+    assert_eq!(team.count("deleted"), 1);
 }
 
 #[test]
@@ -168,8 +187,8 @@ fn bad_calls_get_slacks_errors_and_administrators_see_the_last() {
     let token = team.app["bot_token"].as_str().unwrap();
     let long = |bytes| format!("channel=ops&text={}", "x".repeat(bytes));
     let buttons = json!({ "channel": "ops", "blocks": [{ "type": "actions", "elements": vec![json!({ "type": "button", "text": "a" }); 26] }] });
-    assert_eq!(team.call("views.open", token, "")["error"], "unknown_method");
-    assert_eq!(team.ann.ok(&["app", "list"])[0]["refused"]["error"], "views.open: unknown_method");
+    assert_eq!(team.call("rtm.connect", token, "")["error"], "unknown_method");
+    assert_eq!(team.ann.ok(&["app", "list"])[0]["refused"]["error"], "rtm.connect: unknown_method");
     for (method, body, code) in [
         ("chat.postMessage", "{", "invalid_json"),
         ("chat.postMessage", "text=a", "invalid_arguments"),

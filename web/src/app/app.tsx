@@ -1,8 +1,9 @@
 // The root component: sidebar, conversation, side panel and the open dialog. It renders the session's snapshot and
 // holds only view state.
 
-import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef } from "preact/hooks";
+import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import type { Action, ActiveConversation } from "../types";
+import { AppDialogs, AppStatuses } from "./apps/apps";
 import { CallEndBanner, CallsContext, OwnCallBar, useCalls } from "./calls/calls";
 import { Failures, FailuresContext } from "./components/failures";
 import { IsConnected } from "./components/offline";
@@ -79,6 +80,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   /** The composer that replaces the thread's own while one of its messages is edited. */
   const threadEditor = useRef<Composer>(null);
   const threadComposer = useRef<Composer>(null);
+  const [isAppListOpen, setAppListOpen] = useState(false);
   const hasKeys = useMedia("(hover: hover)");
 
   const snapshot = messageWindow.update(timeline.current?.anchor() ?? null);
@@ -250,6 +252,10 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     else timeline.current?.toNewest();
   }
 
+  const { statuses, launchers } = snapshot.apps;
+  const hasAppList = launchers.some(
+    (launcher) => launcher.has_home || launcher.shortcuts.some((shortcut) => !shortcut.is_for_message),
+  );
   const composerOf = (
     conversation: ActiveConversation,
     id: string,
@@ -276,6 +282,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
         hasFiles={!snapshot.are_files_off}
         redraw={draw}
         onPoll={() => setOpen({ kind: "poll" })}
+        onApps={hasAppList ? () => setAppListOpen(true) : null}
         onSent={() => (handle === threadComposer ? draw() : scrollToEnd())}
         onKeys={() => setOpen({ kind: "shortcuts" })}
         onAttach={(source) => files.pick(source, handle === threadComposer)}
@@ -364,7 +371,11 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             <div hidden={conversation.is_archived}>
               {composerOf(conversation, "composer", composer, focusComposer)}
             </div>
-            <TypingIndicator names={conversation.typing} />
+            {statuses.length > 0 ? (
+              <AppStatuses statuses={statuses} />
+            ) : (
+              <TypingIndicator names={conversation.typing} />
+            )}
           </div>
         )}
         {!conversation && <p class="waiting">{t("shell-loading")}</p>}
@@ -395,6 +406,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           <div hidden={isEditingInThread || conversation.is_archived}>
             {composerOf(withThreadDraft(conversation), "thread", threadComposer, () => undefined)}
           </div>
+          {isCovered && statuses.length > 0 && <AppStatuses statuses={statuses} />}
         </ThreadPanel>
       )}
       {!hasSidebar && <Tabs snapshot={snapshot} shown={panel?.kind} isHome={isHome} />}
@@ -414,6 +426,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           answer={() => calls.join(ringing.conversation)}
         />
       )}
+      <AppDialogs apps={snapshot.apps} isListOpen={isAppListOpen} closeList={() => setAppListOpen(false)} />
       <p class="toast" role="status">
         {toast}
       </p>

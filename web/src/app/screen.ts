@@ -3,7 +3,7 @@
 import { type ComponentChild, render } from "preact";
 
 /** Matches work in progress that a reload would lose. */
-export const UNSTORED = ".edit-bar, .voice-recorder, dialog.compose[data-has-input]";
+export const UNSTORED = ".edit-bar, .voice-recorder, dialog.compose[data-has-input], dialog.app-form";
 
 let current: () => ComponentChild = () => null;
 

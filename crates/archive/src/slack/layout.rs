@@ -95,7 +95,7 @@ impl Converter<'_> {
         join([body].into_iter().chain(attachments), "\n")
     }
 
-    fn main_text(&mut self, message: &Value) -> String {
+    pub(super) fn main_text(&mut self, message: &Value) -> String {
         if message["mrkdwn"] == false {
             self.plain(text(message, "text"))
         } else {
@@ -103,7 +103,7 @@ impl Converter<'_> {
         }
     }
 
-    fn attachment(&mut self, attachment: &Value, keeps_preview: bool) -> String {
+    pub(super) fn attachment(&mut self, attachment: &Value, keeps_preview: bool) -> String {
         let is_shared = attachment["is_share"] == true || attachment["is_msg_unfurl"] == true;
         let address = first_text(attachment, &["from_url", "original_url", "app_unfurl_url"]);
         let is_preview = !is_shared && (attachment["is_app_unfurl"] == true || !address.is_empty());
@@ -159,7 +159,7 @@ impl Converter<'_> {
         if is_shared { quote(&lines) } else { lines }
     }
 
-    fn field(&mut self, object: &Value, key: &str) -> String {
+    pub(super) fn field(&mut self, object: &Value, key: &str) -> String {
         self.element(&object[key])
     }
 
@@ -168,7 +168,7 @@ impl Converter<'_> {
     }
 
     /// A block, an element of one, or a plain value.
-    fn element(&mut self, element: &Value) -> String {
+    pub(super) fn element(&mut self, element: &Value) -> String {
         match element {
             Value::String(text) => return self.mrkdwn(text),
             Value::Number(_) | Value::Bool(_) => return element.to_string(),

@@ -2,12 +2,15 @@
 //!
 //! - `mrkdwn.rs`: its markup
 //! - `to_mrkdwn.rs`: chatty's Markdown in that markup
-//! - `layout.rs`: blocks and attachments
+//! - `layout.rs`: blocks and attachments as text
+//! - `blocks.rs`, `controls.rs`: the same as clients draw them
 //! - `rich_text.rs`: the blocks of its editor
 //! - `files.rs`: the text that describes a file
 //! - `emoji.rs`: its names for emoji
 //! - `export.rs`: the files of a workspace's export
 
+mod blocks;
+mod controls;
 pub(crate) mod emoji;
 pub(crate) mod export;
 mod files;
@@ -18,6 +21,8 @@ mod to_mrkdwn;
 
 use std::collections::BTreeMap;
 
+pub use blocks::{InvalidBlocks, Surface, assign_ids, draw, message_layout, pack, unpack};
+pub use controls::{Directory, plain_label};
 use serde_json::Value;
 pub use to_mrkdwn::to_mrkdwn;
 

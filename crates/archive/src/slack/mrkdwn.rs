@@ -116,7 +116,9 @@ impl<'a> Converter<'a> {
             ("!", command @ ("here" | "channel" | "everyone")) => format!("@{command}"),
             ("!", "group") => "@channel".to_owned(),
             ("!", command) if command.starts_with("subteam^") => {
-                if label.is_empty() {
+                if let Some(name) = self.names.users.get(&command["subteam^".len()..]) {
+                    format!("@{name}")
+                } else if label.is_empty() {
                     self.unnamed_group()
                 } else {
                     label
@@ -142,7 +144,7 @@ impl<'a> Converter<'a> {
         unescape(text).split_inclusive(char::is_whitespace).map(piece).collect()
     }
 
-    fn with_emoji(&mut self, text: &str) -> String {
+    pub(super) fn with_emoji(&mut self, text: &str) -> String {
         let (mut out, mut copied) = (String::new(), 0);
         for (at, _) in text.match_indices(':') {
             if let Some(before) = text.get(copied..at)

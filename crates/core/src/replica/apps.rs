@@ -3,10 +3,28 @@
 use super::Replica;
 use crate::chat::features::apps::{self, AppRequest, AppSocket};
 use crate::chat::features::room::policy::{Door, RoomRules};
+use crate::chat::registers;
+use crate::chat::rooms::{modes, rules};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 
 const URL_PURPOSE: &str = "chatty 1 URLs for apps";
+const TICKET_PURPOSE: &str = "chatty 1 IDs of triggers and views";
+const VIEW_PURPOSE: &str = "chatty 1 sources of views";
+
+/// What Slack's API says about a room, besides its name and its topic.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct RoomHistory {
+    /// When it was created, in Unix milliseconds.
+    pub created_ms: u64,
+    /// Its founder.
+    pub founder: Option<AccountId>,
+    /// When its topic was set, in Unix milliseconds, or 0.
+    pub topic_ms: u64,
+    /// Whether it is archived.
+    pub is_archived: bool,
+}
 
 impl Replica {
     /// Takes the commands and clicks that are to be sent to request URLs.
@@ -27,6 +45,42 @@ impl Replica {
     /// The reverse of [`Self::seal_app_url`].
     pub fn open_app_url(&self, sealed: &Secret) -> Option<Vec<u8>> {
         self.node.config.token_key.decrypt(URL_PURPOSE, &sealed.bytes()?)
+    }
+
+    /// Encrypts the ID of a trigger or a view.
+    pub fn seal_app_ticket(&self, bytes: &[u8]) -> Secret {
+        Secret::of(&self.node.config.token_key.encrypt(TICKET_PURPOSE, bytes))
+    }
+
+    /// The reverse of [`Self::seal_app_ticket`].
+    pub fn open_app_ticket(&self, sealed: &Secret) -> Option<Vec<u8>> {
+        self.node.config.token_key.decrypt(TICKET_PURPOSE, &sealed.bytes()?)
+    }
+
+    /// Encrypts what a user's client holds for an app and must not read.
+    pub fn seal_app_view(&self, bytes: &[u8]) -> Vec<u8> {
+        self.node.config.token_key.encrypt(VIEW_PURPOSE, bytes)
+    }
+
+    /// The reverse of [`Self::seal_app_view`].
+    pub fn open_app_view(&self, sealed: &[u8]) -> Option<Vec<u8>> {
+        self.node.config.token_key.decrypt(VIEW_PURPOSE, sealed)
+    }
+
+    /// The name of a webhook.
+    pub fn webhook_name(&self, account: AccountId) -> Option<String> {
+        self.chat.rooms.get(registers::webhook(account)).map(|(_, name)| name.to_owned())
+    }
+
+    /// When a room was created and changed.
+    pub fn room_history(&self, room: RoomId) -> RoomHistory {
+        let rooms = &self.chat.rooms;
+        RoomHistory {
+            created_ms: modes::created_ms(rooms, room),
+            founder: rooms.founder(room),
+            topic_ms: modes::topic_details(rooms, room).map_or(0, |topic| topic.at_ms),
+            is_archived: rules::is_archived(rooms, room),
+        }
     }
 
     /// Whether only members can read a room.

@@ -67,6 +67,7 @@ fn limits() -> String {
         ("REASON_BYTES_MAX", moderation::reports::REASON_BYTES_MAX),
         ("OFFSETS_MAX", account::notifications::OFFSETS_MAX),
         ("AHEAD_MAX_DAYS", timeline::plans::AHEAD_MAX_DAYS.try_into().unwrap()),
+        ("APP_INPUT_CHARS_MAX", types::layout::INPUT_CHARS_MAX),
         ("OPTIONS_MAX", types::poll::OPTIONS_MAX),
         ("EMOJI_NAME_BYTES_MAX", types::annotation::EMOJI_NAME_BYTES_MAX),
         ("IMAGE_BYTES_MAX", types::image::IMAGE_BYTES_MAX),

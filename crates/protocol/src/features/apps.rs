@@ -3,10 +3,13 @@
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
+use super::app_views::{AppSurfaces, ControlInput};
 use crate::text;
 use crate::types::button::Button;
 use crate::types::event::Identity;
+use crate::types::extension::Extensions;
 use crate::types::id::{AccountId, Mid, RoomId, Slot};
+use crate::types::layout::Layout;
 use crate::types::message::{MessageRef, Reply};
 use crate::types::secret::Secret;
 use crate::types::translatable::Text;
@@ -32,13 +35,17 @@ pub const BOT_TOKEN_PREFIX: &str = "xoxb-";
 pub const APP_TOKEN_PREFIX: &str = "xapp-";
 
 /// How users reach an app.
-#[derive(Clone, Debug, Hash, Default, PartialEq, Eq, Serialize, Deserialize, New)]
+#[derive(Clone, Debug, Hash, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AppSetup {
     /// Its commands, in lower case and without the slash.
     pub commands: Vec<String>,
     /// Where commands and clicks are sent while it has no socket. It may be empty.
     pub url: String,
+    /// Its App Home and its shortcuts. A change without them leaves them as they are. Servers before minor version 7
+    /// refuse a request that has them.
+    #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Option::is_none")]
+    pub surfaces: Option<AppSurfaces>,
 }
 
 /// Creates an app, for which the requester is responsible.
@@ -157,7 +164,7 @@ pub enum ButtonSource {
 ///
 /// - Response: `Sent`.
 #[request(189, Reads)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct SendAsApp {
     /// The recipient.
@@ -170,13 +177,30 @@ pub struct SendAsApp {
     pub is_thread_only: bool,
     /// Its buttons.
     pub buttons: Vec<Button>,
+    /// Its blocks.
+    #[doc(hidden)]
+    #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Option::is_none")]
+    pub layout: Option<Layout>,
+}
+
+impl SendAsApp {
+    /// Creates it without blocks.
+    pub const fn new(
+        to: Target,
+        text: String,
+        reply: Option<Reply>,
+        is_thread_only: bool,
+        buttons: Vec<Button>,
+    ) -> Self {
+        Self { to, text, reply, is_thread_only, buttons, layout: None }
+    }
 }
 
 /// Replaces the text and the buttons of an app's own message.
 ///
 /// - Response: `Done`.
 #[request(190, Changes, follows_messages)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct EditAsApp {
     /// The message.
@@ -185,6 +209,20 @@ pub struct EditAsApp {
     pub text: String,
     /// Its buttons.
     pub buttons: Vec<Button>,
+    /// Its blocks, and whether it continues a streamed answer.
+    #[doc(hidden)]
+    #[serde(
+        deserialize_with = "crate::types::trailing",
+        skip_serializing_if = "Extensions::is_empty"
+    )]
+    pub extensions: Extensions,
+}
+
+impl EditAsApp {
+    /// Creates it without blocks.
+    pub const fn new(message: Identity, text: String, buttons: Vec<Button>) -> Self {
+        Self { message, text, buttons, extensions: Extensions::NONE }
+    }
 }
 
 /// Shows a text of an app to one user, on the devices that are connected. It is never stored.
@@ -276,11 +314,21 @@ pub struct AppCredentials {
 
 /// The apps, by name.
 #[update(123)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AppList {
     /// The apps.
     pub apps: Vec<AppInfo>,
+    /// The App Homes and shortcuts of those that have any.
+    #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Vec::is_empty")]
+    pub surfaces: Vec<(AccountId, AppSurfaces)>,
+}
+
+impl AppList {
+    /// Creates it without App Homes and shortcuts.
+    pub const fn new(apps: Vec<AppInfo>) -> Self {
+        Self { apps, surfaces: Vec::new() }
+    }
 }
 
 /// An app.
@@ -378,9 +426,20 @@ pub enum InteractionInput {
     Click(MessageRef, Button),
     /// They clicked a button of the private reply with this ID.
     PrivateClick(Mid, Button),
+    /// They used a control of some blocks, or submitted or closed a form.
+    Control(Box<ControlInput>),
+    /// They ran the shortcut with this callback ID, on a message or by itself.
+    Shortcut(String, Option<MessageRef>),
+    /// They opened the App Home.
+    HomeOpened,
 }
 
 impl AppSetup {
+    /// Each argument is the field of its name.
+    pub const fn new(commands: Vec<String>, url: String) -> Self {
+        Self { commands, url, surfaces: None }
+    }
+
     /// Reads commands as people type them: with or without slashes, and separated by spaces or commas.
     pub fn parse(commands: &str, url: &str) -> Self {
         let words =
@@ -388,7 +447,7 @@ impl AppSetup {
         let commands = std::collections::BTreeSet::from_iter(
             words.map(|word| word.trim_start_matches('/').to_lowercase()),
         );
-        Self { commands: commands.into_iter().collect(), url: url.trim().to_owned() }
+        Self::new(commands.into_iter().collect(), url.trim().to_owned())
     }
 }
 

@@ -7,6 +7,7 @@
 
 pub mod account;
 pub mod admin;
+pub mod app_views;
 pub mod apps;
 pub mod call;
 pub mod members;

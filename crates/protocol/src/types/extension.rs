@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
 use super::content::Kind;
+use super::layout::Layout;
 use super::to_bytes;
 
 /// The most extensions in a list.
@@ -14,7 +15,9 @@ pub const EXTENSIONS_MAX: usize = 32;
 
 const TEXT: u16 = 1;
 const POLL: u16 = 2;
+const LAYOUT: u16 = 3;
 const FORWARD: u16 = 4;
+const STREAMED: u16 = 5;
 const CALL: u16 = 6;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -82,6 +85,34 @@ impl Extensions {
             CALL => Some(Kind::Call),
             _ => None,
         })
+    }
+
+    fn insert(&mut self, tag: u16, value: Vec<u8>) {
+        self.0.retain(|extension| extension.tag != tag);
+        let at = self.0.partition_point(|extension| extension.tag < tag);
+        self.0.insert(at, Extension { tag, value: value.into() });
+    }
+
+    /// Adds an app's blocks.
+    pub fn set_layout(&mut self, layout: &Layout) {
+        self.insert(LAYOUT, to_bytes(layout));
+    }
+
+    pub fn remove_layout(&mut self) {
+        self.0.retain(|extension| extension.tag != LAYOUT);
+    }
+
+    pub fn layout(&self) -> Option<Layout> {
+        postcard::from_bytes(&self.0.iter().find(|extension| extension.tag == LAYOUT)?.value).ok()
+    }
+
+    /// Says that an edit only continues a streamed answer, and so doesn't mark it as edited.
+    pub fn set_streamed(&mut self) {
+        self.insert(STREAMED, Vec::new());
+    }
+
+    pub fn is_streamed(&self) -> bool {
+        self.0.iter().any(|extension| extension.tag == STREAMED)
     }
 
     /// Only the content.

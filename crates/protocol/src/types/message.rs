@@ -20,6 +20,7 @@ use crate::types::event::{Body, Direct, Event, Identity, Msg};
 use crate::types::extension::Extensions;
 use crate::types::file::Attachment;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::layout::Layout;
 use crate::types::mentioned::MentionedUsers;
 use crate::types::message_style::Manner;
 use crate::types::note::Notes;
@@ -116,6 +117,10 @@ pub struct Extras {
     #[serde(skip)]
     #[doc(hidden)]
     pub buttons: Vec<Button>,
+    /// Its blocks, if an app or a webhook sends it.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub layout: Option<Arc<Layout>>,
     /// What the sender means it to be. Without this, the form of its text decides.
     #[serde(skip)]
     #[doc(hidden)]
@@ -175,8 +180,8 @@ pub struct Edit {
 }
 
 impl Edit {
-    /// When the author edited the message. `None` if only the repair of an import has changed the text, in which case
-    /// `time_ms` is 0.
+    /// When the author edited the message. `None` if only the repair of an import or the next part of a streamed answer
+    /// has changed the text, in which case `time_ms` is 0.
     pub const fn edited_ms(&self) -> Option<u64> {
         if self.time_ms == 0 { None } else { Some(self.time_ms) }
     }

@@ -17,6 +17,8 @@ pub mod file_ticket;
 pub mod flag;
 pub mod id;
 pub mod image;
+#[doc(hidden)]
+pub mod layout;
 pub mod secret_link;
 pub mod selection;
 pub mod setting_kind;

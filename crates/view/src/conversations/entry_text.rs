@@ -79,8 +79,10 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         has_unsaved_text: false,
         mentioned: details.mentioned,
         buttons: details.buttons,
+        layout: details.extensions.layout().map(Arc::new),
         notes,
         private: None,
+        private_view: None,
     })
 }
 
@@ -145,6 +147,7 @@ impl RawEntry {
             }
             self.mentioned.clone_from(&edit.mentioned);
             self.buttons.clone_from(&edit.buttons);
+            self.layout = edit.extensions.layout().map(Arc::new);
             (self.edit, self.is_edited) = (Some(edit.mid), edit.edited_ms().is_some());
         }
         let is_same = self.reactions == annotations.reactions
@@ -165,6 +168,7 @@ impl RawEntry {
             self.markup.clone_from(&other.markup);
             self.mentioned.clone_from(&other.mentioned);
             self.buttons.clone_from(&other.buttons);
+            self.layout.clone_from(&other.layout);
         }
     }
 

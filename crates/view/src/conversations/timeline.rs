@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use chatty_protocol::client::Ticket;
 use chatty_protocol::event::Identity;
+use chatty_protocol::features::app_views::AppView;
 use chatty_protocol::features::apps::PrivateReply;
 use chatty_protocol::id::{AccountId, Mid};
 use chatty_protocol::time::Key;
@@ -18,6 +19,7 @@ use chatty_protocol::types::attention::Attention;
 use chatty_protocol::types::button::Button;
 use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::file::Attachment;
+use chatty_protocol::types::layout::Layout;
 use chatty_protocol::types::markup::Markup;
 use chatty_protocol::types::mentioned::MentionedUsers;
 use chatty_protocol::types::message::{MessageRef, Reaction, Reply};
@@ -82,9 +84,12 @@ pub(crate) struct RawEntry {
     /// Whom its text names with `@`.
     pub(crate) mentioned: MentionedUsers,
     pub(crate) buttons: Vec<Button>,
+    pub(crate) layout: Option<Arc<Layout>>,
     pub(crate) notes: Notes,
     /// The private reply that it shows.
     pub(crate) private: Option<Box<PrivateReply>>,
+    /// The blocks of that reply.
+    pub(crate) private_view: Option<Box<AppView>>,
 }
 
 /// The loaded entries of one conversation.

@@ -1,9 +1,13 @@
 //! Apps: their buttons and commands, and what administrators do with them.
 
+use chatty_protocol::features::app_views::Gesture;
 use chatty_protocol::id::{AccountId, Mid};
 use serde::{Deserialize, Serialize};
 
-use super::{ConversationId, EntryId, RequestStatus};
+use super::{
+    AppForm, AppHome, AppLauncher, AppPart, AppSurface, ConversationId, EntryId, RequestStatus,
+    TextSpan,
+};
 
 /// What an app's entry has besides its text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -14,6 +18,18 @@ pub struct AppEntry {
     pub is_private: bool,
     /// Its buttons, each with the action for a click.
     pub buttons: Vec<AppButton>,
+    /// The blocks to draw instead of the entry's text and buttons, if the view has [forms](crate::View::with_forms).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub parts: Option<Vec<AppPart>>,
+    /// What their controls act on. A webhook's have nothing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub surface: Option<AppSurface>,
+    /// Otherwise: the text to show instead of the entry's, which has each control in its row.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "ts", ts(optional))]
+    pub text: Option<Vec<TextSpan>>,
 }
 
 /// A button of an app.
@@ -56,6 +72,14 @@ pub struct AppsState {
     pub environment: Option<String>,
     /// The name of the app to which the draft would be sent.
     pub draft_recipient: Option<String>,
+    /// The open modals, from the bottom.
+    pub forms: Vec<AppForm>,
+    /// The open App Home.
+    pub home: Option<AppHome>,
+    /// The apps that have an App Home or shortcuts.
+    pub launchers: Vec<AppLauncher>,
+    /// The name and the status of each app that is working in the active conversation.
+    pub statuses: Vec<(String, String)>,
 }
 
 /// An app, for administrators.
@@ -99,6 +123,16 @@ pub enum AppAction {
     Click(Click),
     /// Clicks a button whose question the user has confirmed.
     ClickConfirmed(Click),
+    /// Uses a control, or submits or closes a modal, with the values of all its controls.
+    Use(AppSurface, Gesture, Vec<Vec<String>>),
+    /// Runs an app's shortcut with this callback ID, on a message or by itself.
+    Shortcut(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId, String, Option<EntryId>),
+    /// Opens an App Home.
+    OpenHome(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId),
+    /// Closes it.
+    CloseHome,
+    /// Loads the commands and shortcuts again.
+    Refresh,
     /// Removes a private reply.
     Dismiss(EntryId),
     /// Loads the list.

@@ -111,6 +111,8 @@ table! {
         DisabledInForm => Change;
     }
     AppAction {
+        // Each says so where the user is looking, and a form can be closed at any time.
+        Local => Use, OpenHome, CloseHome, Refresh, Shortcut;
         Local => Dismiss, Close;
         Waits => Load;
         Disabled(Subject::Button) => Click, ClickConfirmed;

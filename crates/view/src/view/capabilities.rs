@@ -66,6 +66,13 @@ impl View {
         self
     }
 
+    /// Adds the blocks, [modals](crate::AppsState::forms) and App Homes of apps, for a front end that can draw them.
+    #[must_use]
+    pub const fn with_forms(mut self) -> Self {
+        self.apps.has_forms = true;
+        self
+    }
+
     /// Adds the commands of [apps](crate::Snapshot::apps).
     #[must_use]
     pub const fn with_apps(mut self) -> Self {

@@ -50,7 +50,12 @@ impl View {
             clock_ms: self.session.clock_ms(),
             push: self.push.render(&self.session),
             calls: self.calls.render(&self.preferences, &self.conversations, &self.session),
-            apps: self.apps.render(&self.composer, &self.conversations),
+            apps: crate::model::AppsState {
+                statuses: self
+                    .typists
+                    .statuses_in(self.conversations.active_id(), &self.preferences),
+                ..self.apps.render(&self.composer, &self.conversations)
+            },
             plans: self.render_plans(),
             reports: self.reports.render(&self.messages, &self.session),
             email: self.account.state().email.clone(),
@@ -324,7 +329,7 @@ impl View {
             is_call: entry.message_kind == Kind::Call,
             call_ending: CallEnding::in_text(&entry.text)
                 .filter(|_| entry.message_kind == Kind::Call),
-            app: crate::apps::render_entry(entry),
+            app: self.apps.render_entry(entry, matcher),
             groups: Some(groups).filter(|groups| !groups.is_empty()),
             file: self.files.render(conv, entry, &self.session),
             ..TimelineEntry::default()

@@ -541,6 +541,7 @@ impl View {
             RequestPurpose::Restrictions if is_too_old => return,
             RequestPurpose::Background => return,
             RequestPurpose::Interaction(id) => {
+                self.changed = true;
                 return self.apps.on_refused(id, failure, &mut self.conversations, &self.session);
             }
             RequestPurpose::ChangeApp => {

@@ -29,6 +29,7 @@ const PATHS = {
   lock: "M6 11h12v9H6zM8 11V8a4 4 0 0 1 8 0v3",
   star: "M12 3.5l2.6 5.6 6 .7-4.4 4.2 1.1 6-5.3-3-5.3 3 1.1-6-4.4-4.2 6-.7z",
   archive: "M3 5h18v4H3zM5 9v10h14V9M10 13h4",
+  app: "M13 3L5 14h6l-1 7 9-11h-6z",
   home: "M4 11l8-7 8 7v9H4z",
   back: "M15 5l-7 7 7 7",
   microphone: "M9 6a3 3 0 0 1 6 0v5a3 3 0 0 1-6 0zM6 11a6 6 0 0 0 12 0M12 17v4",

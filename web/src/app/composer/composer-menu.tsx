@@ -6,6 +6,7 @@ import { t } from "../../i18n";
 import { Dialog } from "../components/dialog";
 import { Icon, IconButton, type IconName } from "../components/icon";
 import { moveButtonFocus } from "../messages/message-focus";
+import { useNavigation } from "../navigation";
 import { useAfterRender } from "../util/hooks";
 
 export interface MenuItem {
@@ -17,6 +18,7 @@ export interface MenuItem {
 
 export function ComposerMenu({ items }: { items: MenuItem[] }): JSX.Element {
   const [beside, setBeside] = useState<DOMRect | null>(null);
+  const { act } = useNavigation();
   const afterRender = useAfterRender();
   const name = t("composer-menu");
   return (
@@ -25,7 +27,11 @@ export function ComposerMenu({ items }: { items: MenuItem[] }): JSX.Element {
         icon="plus"
         label={name}
         opensDialog
-        onClick={(button) => setBeside(button.getBoundingClientRect())}
+        onClick={(button) => {
+          setBeside(button.getBoundingClientRect());
+          // An app may have been added since.
+          act({ apps: "refresh" });
+        }}
       />
       {beside &&
         createPortal(

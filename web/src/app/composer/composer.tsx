@@ -46,6 +46,8 @@ interface Props {
   /** Called when the user saves an edit that has no text left. */
   onEmptyEdit: (entry: EntryId) => void;
   onPoll: () => void;
+  /** Opens the list of apps. Null if none has a home page or a shortcut. */
+  onApps: (() => void) | null;
   onAttach: (source: "files" | "camera") => void;
 }
 
@@ -259,7 +261,8 @@ export class Composer extends Component<Props, State> {
 
   /** What can be added to a new message. */
   #menu(): MenuItem[] {
-    const { conversation, isInThread, canBeUrgent, hasPlans, hasFiles, onAttach, onPoll } = this.props;
+    const { conversation, isInThread, canBeUrgent, hasPlans, hasFiles, onAttach, onPoll, onApps } =
+      this.props;
     const record = () => this.setState({ recordings: [...this.state.recordings, this.#destination()] });
     const items: (MenuItem | false)[] = [
       hasFiles && { icon: "file", label: t("composer-attach"), run: () => onAttach("files") },
@@ -271,6 +274,7 @@ export class Composer extends Component<Props, State> {
         },
       hasFiles && { icon: "microphone", label: t("voice-record"), run: record },
       hasPlans && !isInThread && { icon: "poll", label: t("poll-title"), run: onPoll },
+      onApps !== null && { icon: "app", label: t("apps-menu"), run: onApps },
       canBeUrgent &&
         !conversation.is_draft_urgent && {
           icon: "urgent",

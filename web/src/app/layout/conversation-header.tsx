@@ -1,6 +1,7 @@
 // The header with the conversation's name and topic, and buttons for its panels and its menu.
 
 import { t } from "../../i18n";
+import { AppHomeButton } from "../apps/apps";
 import { CallButton } from "../calls/calls";
 import type { ActiveConversation, Snapshot } from "../../types";
 import { Icon, IconButton } from "../components/icon";
@@ -56,6 +57,7 @@ export function ConversationHeader({ conversation, snapshot, hasMemberPanel, tog
           />
         </span>
       )}
+      <AppHomeButton apps={snapshot.apps} conversation={id} />
       <CallButton conversation={conversation} />
       <SearchButton />
       <IconButton

@@ -8,17 +8,20 @@ import { Confirm } from "../components/confirm";
 
 interface Props {
   app: AppEntry;
+  /** Whether its blocks are drawn, which include its buttons. */
+  hasBlocks: boolean;
   entry: EntryId;
   tabIndex: number;
   act: (action: Action) => void;
 }
 
-export function AppButtons({ app, entry, tabIndex, act }: Props): JSX.Element {
+export function AppButtons({ app, hasBlocks, entry, tabIndex, act }: Props): JSX.Element | null {
   // It keeps the button as it was clicked, so that a change meanwhile is noticed.
   const [asking, setAsking] = useState<AppButton | null>(null);
+  if (hasBlocks && !app.is_private) return null;
   return (
     <div class="app-buttons">
-      {app.buttons.map((button) => (
+      {(hasBlocks ? [] : app.buttons).map((button) => (
         <button
           key={button.click.index}
           class={button.is_dangerous ? "primary danger" : button.is_primary ? "primary" : "secondary"}

@@ -107,6 +107,7 @@ function MessageMenu({
   hasActivity,
   onClose,
 }: Props & { entry: TimelineEntry }) {
+  useEffect(() => actions.act({ apps: "refresh" }), []);
   const next = (kind: MessageDialog["kind"]) => () => actions.openDialog({ ...open, kind });
   const item = (icon: IconName, label: string, run: (entry: TimelineEntry) => void) => (
     <button
@@ -170,6 +171,16 @@ function MessageMenu({
             (entry.is_pinned
               ? item("pin", t("message-unpin"), () => actions.act({ rooms: { unpin: link } }))
               : item("pin", t("message-pin"), ({ id }) => actions.act({ pin: id })))}
+          {isStored &&
+            snapshot.apps.launchers.flatMap(({ app, shortcuts }) =>
+              shortcuts
+                .filter((shortcut) => shortcut.is_for_message)
+                .map(({ name, callback_id: callback }) =>
+                  item("app", `${name} (${app.nick})`, ({ id }) =>
+                    actions.act({ apps: { shortcut: [app.account, callback, id] } }),
+                  ),
+                ),
+            )}
           {snapshot.reports &&
             isStored &&
             !entry.author?.is_me &&

@@ -16,6 +16,7 @@ import {
   type RowHighlight,
   isMessage,
 } from "../messages/message-actions";
+import { EntryBlocks } from "../apps/apps";
 import { AppButtons } from "../messages/app-buttons";
 import { LinkedMessage, PagePreview } from "../messages/linked";
 import { Poll } from "../messages/poll";
@@ -126,6 +127,12 @@ export class MessageRow extends Component<Props, State> {
       typeof entry.delivery === "object";
     const isActive = hasPointer || hasKeyboardFocus;
     const tabIndex = hasKeyboardFocus ? 0 : -1;
+    const notes = (
+      <>
+        {entry.is_edited && <span class="edited"> {t("timeline-edited")}</span>}
+        {!part && <DeliveryStatus entry={entry} actions={actions} />}
+      </>
+    );
     const text = hasText && !isTile && (
       <div class={isOnlyEmoji(entry) ? "text only-emoji" : "text"} dir={directionOf(entry.text)}>
         {isInline && urgency && (
@@ -136,8 +143,7 @@ export class MessageRow extends Component<Props, State> {
         {isInline && name}
         {isInline && (kind === "emote" ? " " : ": ")}
         <EntryText entry={entry} tabIndex={tabIndex} />
-        {entry.is_edited && <span class="edited"> {t("timeline-edited")}</span>}
-        {!part && <DeliveryStatus entry={entry} actions={actions} />}
+        {notes}
       </div>
     );
     return (
@@ -170,6 +176,10 @@ export class MessageRow extends Component<Props, State> {
           <Poll poll={entry.poll} entry={entry.id} tabIndex={tabIndex} act={actions.act}>
             {text}
           </Poll>
+        ) : entry.app?.parts && !isInline ? (
+          <EntryBlocks {...{ entry, tabIndex, notes }} act={actions.act}>
+            {text}
+          </EntryBlocks>
         ) : (
           text
         )}
@@ -194,7 +204,13 @@ export class MessageRow extends Component<Props, State> {
         {part !== "heading" && (
           <>
             {entry.app && (
-              <AppButtons app={entry.app} entry={entry.id} tabIndex={tabIndex} act={actions.act} />
+              <AppButtons
+                app={entry.app}
+                hasBlocks={entry.app.parts !== undefined && !isInline}
+                entry={entry.id}
+                tabIndex={tabIndex}
+                act={actions.act}
+              />
             )}
             <Reactions entry={entry} actions={actions} tabIndex={tabIndex} />
             {summary(tabIndex)}

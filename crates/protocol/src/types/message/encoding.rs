@@ -44,8 +44,11 @@ pub struct EditTrailer {
 }
 
 impl EditTrailer {
-    /// Its bytes. It leaves out the names if it would otherwise take `space` bytes or more.
+    /// Its bytes. It leaves out the layout, and then the names, if it would otherwise take `space` bytes or more.
     pub fn encode(mut self, space: usize) -> Vec<u8> {
+        if to_bytes(&self).len() >= space {
+            self.extensions.remove_layout();
+        }
         if to_bytes(&self).len() >= space {
             self.mentioned = MentionedUsers::UNRECORDED;
         }
@@ -208,6 +211,7 @@ impl Event {
         let AnnotationKind::Edit { text, .. } = annotation.kind else { return None };
         let EditTrailer { mentioned, buttons, extensions } =
             postcard::from_bytes(rest).unwrap_or_default();
-        Some(Edit { mid: self.mid, time_ms: self.wall_ms, text, mentioned, buttons, extensions })
+        let time_ms = if extensions.is_streamed() { 0 } else { self.wall_ms };
+        Some(Edit { mid: self.mid, time_ms, text, mentioned, buttons, extensions })
     }
 }

@@ -154,9 +154,10 @@ impl WebGateway {
         // Check the secret first, so that strangers can't make the server hold and parse bodies.
         let check = PostWebhook::new(secret.clone(), String::new(), None);
         session.call_feature(Mid::default(), &check).await?;
-        let Message { text, is_urgent } = payload::message(&read_body(body).await?)?;
+        let Message { text, layout, is_urgent } = payload::message(&read_body(body).await?)?;
         let retry = retry_ids(&mut session, &request.headers).await?;
-        let post = PostWebhook::new(secret, text, retry);
+        let mut post = PostWebhook::new(secret, text, retry);
+        post.layout = layout;
         if is_urgent {
             session.call_feature(Mid::default(), &PostUrgentWebhook::new(post)).await?;
         } else {

@@ -1,9 +1,13 @@
 //! `app` and its subcommands.
 
+mod manifest;
+
+use std::path::PathBuf;
+
 use chatty_client::sanitize::{one_line, rfc3339};
 use chatty_client::{AppCredentials, AppInfo, AppSetup};
 use chatty_protocol::features::apps::posting_only;
-use clap::Subcommand;
+use clap::{Subcommand, ValueEnum};
 use serde_json::json;
 
 use crate::Trouble;
@@ -26,6 +30,9 @@ pub enum AppCommand {
         /// Where commands and clicks are sent if it doesn't use Socket Mode.
         #[arg(long, default_value = "", hide_default_value = true)]
         url: String,
+        /// The app's manifest for Slack, in JSON or YAML. It gives its commands, shortcuts and App Home.
+        #[arg(long, value_name = "FILE")]
+        manifest: Option<PathBuf>,
     },
     /// List the apps. Administrators also see whether each is connected, and what it was last refused.
     List,
@@ -37,7 +44,7 @@ pub enum AppCommand {
         #[arg(required = true)]
         rooms: Vec<String>,
     },
-    /// Replace an app's commands or its request URL.
+    /// Replace an app's commands, its request URL or its manifest.
     Change {
         /// The app.
         name: String,
@@ -47,6 +54,14 @@ pub enum AppCommand {
         /// Its request URL, or "" for none.
         #[arg(long)]
         url: Option<String>,
+        /// A manifest, which replaces its commands, shortcuts and App Home.
+        #[arg(long, value_name = "FILE")]
+        manifest: Option<PathBuf>,
+    },
+    /// Print a file that makes Slack's libraries use SLACK_API_URL. Its first lines say how to load it.
+    Preload {
+        /// The app's language.
+        language: Language,
     },
     /// End an app's tokens, and print new ones.
     ReplaceTokens {
@@ -60,7 +75,36 @@ pub enum AppCommand {
     },
 }
 
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum Language {
+    Python,
+    Node,
+}
+
+/// The commands of a manifest are added to those that were typed.
+fn setup(commands: &[String], url: &str, manifest: Option<&PathBuf>) -> Result<AppSetup, Trouble> {
+    let Some(path) = manifest else { return Ok(AppSetup::parse(&commands.join(" "), url)) };
+    let manifest = manifest::read(path)
+        .map_err(|error| Trouble::Say(format!("{}: {error}", path.display())))?;
+    manifest
+        .unsupported
+        .iter()
+        .for_each(|part| printer::note(&format!("Not supported: {}.", one_line(part))));
+    let mut setup = AppSetup::parse(&[commands, &manifest.commands].concat().join(" "), url);
+    setup.surfaces = Some(manifest.surfaces);
+    Ok(setup)
+}
+
 pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), Trouble> {
+    if let AppCommand::Preload { language } = command {
+        let text = match language {
+            Language::Python => include_str!("apps/sitecustomize.py"),
+            Language::Node => include_str!("apps/preload.cjs"),
+        };
+        return context
+            .out
+            .print(&json!({ "type": "preload", "text": text }), |_| text.trim_end().to_owned());
+    }
     let chat = context.connect(Answers::Anywhere).await?;
     let find = async |name: &str| {
         let found = chat
@@ -76,10 +120,17 @@ pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), T
         context.out.print(&json!({ "type": kind, "name": name }), |_| text.to_owned())
     };
     match command {
-        AppCommand::Create { name, command, url } => print_credentials(
-            context,
-            &chat.create_app(name, AppSetup::parse(&command.join(" "), url)).await?,
-        ),
+        AppCommand::Create { name, command, url, manifest } => {
+            print_credentials(
+                context,
+                &chat.create_app(name, setup(command, url, manifest.as_ref())?).await?,
+            )?;
+            printer::note(
+                "A program that ignores SLACK_API_URL sends these tokens to Slack. `chatty app preload --help` says how to prevent that.",
+            );
+            Ok(())
+        }
+        AppCommand::Preload { .. } => Ok(()),
         AppCommand::ReplaceTokens { name } => {
             print_credentials(context, &chat.replace_app_tokens(find(name).await?.app).await?)
         }
@@ -97,12 +148,13 @@ pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), T
             }
             done("added", name, "The app was added.")
         }
-        AppCommand::Change { name, command, url } => {
+        AppCommand::Change { name, command, url, manifest } => {
             let AppInfo { app, commands, details, .. } = find(name).await?;
             let url = url.clone().or(details.map(|details| details.url)).unwrap_or_default();
+            let kept = if manifest.is_some() { Vec::new() } else { commands };
             chat.change_app(
                 app,
-                AppSetup::parse(&command.as_ref().unwrap_or(&commands).join(" "), &url),
+                setup(command.as_ref().unwrap_or(&kept), &url, manifest.as_ref())?,
             )
             .await?;
             done("changed", name, "The app was changed.")

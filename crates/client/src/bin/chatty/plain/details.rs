@@ -14,7 +14,8 @@ pub fn text(entry: &TimelineEntry) -> String {
         };
         return format!("{}{hint}", poll_text(poll));
     }
-    let text = entry.plain_text();
+    let with_controls = entry.app.as_ref().and_then(|app| app.text.as_deref());
+    let text = with_controls.map_or_else(|| entry.plain_text(), TextSpan::plain_text);
     match entry.quotation.as_ref().and_then(Quotation::plain_text) {
         Some(quoted) if text.is_empty() => quoted,
         Some(quoted) => format!("{text} ({quoted})"),

@@ -43,7 +43,7 @@ pub struct AppRequest {
 }
 
 #[derive(Serialize, Deserialize)]
-enum Delivery {
+pub(super) enum Delivery {
     ToApp(Interaction),
     Handled(InteractionHandled),
     Reply(PrivateReply),
@@ -52,9 +52,11 @@ enum Delivery {
         user: AccountId,
         room: RoomId,
     },
+    View(AppView),
+    Form(FormAnswered),
 }
 
-fn send(context: &mut RequestContext<'_>, account: AccountId, delivery: &Delivery) {
+pub(super) fn send(context: &mut RequestContext<'_>, account: AccountId, delivery: &Delivery) {
     let event = RawEphemeral {
         account,
         room: RoomId::cluster(),
@@ -79,11 +81,13 @@ pub(crate) fn deliver(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEph
         }
         Ok(Delivery::Handled(handled)) => chat.send_update(node, sessions, &handled),
         Ok(Delivery::Reply(reply)) => chat.send_update(node, sessions, &reply),
+        Ok(Delivery::View(view)) => chat.send_update(node, sessions, &view),
+        Ok(Delivery::Form(answer)) => chat.send_update(node, sessions, &answer),
         _ => {}
     }
 }
 
-fn require_can_post(
+pub(super) fn require_can_post(
     context: &RequestContext<'_>,
     app: AccountId,
     room: RoomId,
@@ -101,7 +105,7 @@ fn require_can_post(
     context.authorize_conversation(room, Permission::Say).map_err(plain)
 }
 
-fn start(
+pub(super) fn start(
     context: &mut RequestContext<'_>,
     trigger: &Trigger,
     app: AccountId,
@@ -121,6 +125,10 @@ fn start(
         );
         return Err((Why::Expired, reason));
     }
+    if context.chat.interactions.is_used(context.account(), trigger.id) {
+        context.done();
+        return Ok(());
+    }
     let (socket, deadline_ms) =
         (socket(rooms, context.node, app), trigger.deadline_ms.min(now_ms + INTERACTION_MS));
     let interaction =
@@ -128,7 +136,10 @@ fn start(
     if socket.is_open {
         send(context, app, &Delivery::ToApp(interaction));
     } else {
-        let can_send = !setup.url.is_empty() && context.chat.app_requests.len() < REQUESTS_MAX;
+        // Events only go to a socket.
+        let can_send = !setup.url.is_empty()
+            && interaction.input != InteractionInput::HomeOpened
+            && context.chat.app_requests.len() < REQUESTS_MAX;
         let token = api_tokens::active(rooms, app)
             .max_by_key(|token| token.created_ms)
             .filter(|_| can_send);
@@ -143,6 +154,8 @@ fn start(
         context.chat.app_requests.push(request);
         send(context, app, &Delivery::Requested { user: context.account(), room });
     }
+    let user = context.account();
+    context.chat.interactions.set_used(now_ms, user, trigger);
     context.done();
     Ok(())
 }
@@ -188,6 +201,42 @@ impl FeatureHandler for UseCommand {
     }
 }
 
+/// An app that was removed from a private room must not learn who is in it.
+pub(super) fn require_app_reads(
+    context: &RequestContext<'_>,
+    app: AccountId,
+    room: RoomId,
+) -> Result<(), Refusal> {
+    let can_read =
+        context.chat.check_access(context.clock_ms(), app, room, Permission::Read).is_ok();
+    if can_read || room == RoomId::direct(app, context.account()) {
+        return Ok(());
+    }
+    Err((Why::Forbidden, text!("app-not-in-room", "that app is no longer in this room")))
+}
+
+pub(super) fn changed() -> Refusal {
+    (
+        Why::Conflict,
+        text!("button-changed", "that message has changed; read it again before you click"),
+    )
+}
+
+pub(super) const MAY_REPLY: &str = "Can react there, or answers that user's command or click";
+
+pub(super) fn require_may_reply(
+    context: &RequestContext<'_>,
+    user: AccountId,
+    room: RoomId,
+) -> Result<(), Refusal> {
+    let app = context.account();
+    let is_answer = context.chat.interactions.has(context.now.time, app, user, room);
+    if is_answer || bug!(AppRepliesAnywhere) || room == RoomId::direct(app, user) {
+        return Ok(());
+    }
+    context.authorize(room, Permission::React)
+}
+
 fn app_and_room(source: &ButtonSource) -> (AccountId, RoomId) {
     match source {
         ButtonSource::Message(message, _) => (message.account, message.room),
@@ -224,18 +273,7 @@ impl FeatureHandler for ClickButton {
                 let Some(details) = annotations::find(context, *message)? else { return Ok(()) };
                 let edit = details.annotations.and_then(|state| state.edit).map(|edit| edit.mid);
                 let button = details.buttons.get(index).filter(|_| edit == *seen);
-                // An app that was removed from a private room must not learn who is in it.
-                let is_in = context
-                    .chat
-                    .check_access(context.clock_ms(), app, room, Permission::Read)
-                    .is_ok()
-                    || room == RoomId::direct(app, context.account());
-                if !is_in {
-                    return Err((
-                        Why::Forbidden,
-                        text!("app-not-in-room", "that app is no longer in this room"),
-                    ));
-                }
+                require_app_reads(context, app, room)?;
                 button.map(|button| InteractionInput::Click((*message).into(), button.clone()))
             }
             ButtonSource::Private(reply)
@@ -248,36 +286,16 @@ impl FeatureHandler for ClickButton {
             }
             _ => None,
         };
-        let changed = (
-            Why::Conflict,
-            text!("button-changed", "that message has changed; read it again before you click"),
-        );
-        start(context, &self.trigger, app, room, input.ok_or(changed)?)
+        start(context, &self.trigger, app, room, input.ok_or_else(changed)?)
     }
 }
 
 impl FeatureHandler for ReplyPrivately {
     const ACCESS: Access<Self> = Access::new(
         Scopes::BOT,
-        Needs::Rule(
-            "Can react there, or answers that user's command or click",
-            |request, context| {
-                let app = context.account();
-                let is_answer = context.chat.interactions.has(
-                    context.now.time,
-                    app,
-                    request.user,
-                    request.room,
-                );
-                if is_answer
-                    || bug!(AppRepliesAnywhere)
-                    || request.room == RoomId::direct(app, request.user)
-                {
-                    return Ok(());
-                }
-                context.authorize(request.room, Permission::React)
-            },
-        ),
+        Needs::Rule(MAY_REPLY, |request, context| {
+            require_may_reply(context, request.user, request.room)
+        }),
         Audit::None,
     );
 

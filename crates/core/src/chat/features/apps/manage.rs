@@ -19,7 +19,13 @@ fn setup_texts(setup: &AppSetup) -> Vec<TextField<'_>> {
         text,
         max: COMMAND_BYTES_MAX,
     });
-    commands.chain([TextField { what: "URL", text: &setup.url, max: URL_BYTES_MAX }]).collect()
+    let shortcuts = setup.surfaces.iter().flat_map(|surfaces| &surfaces.shortcuts);
+    let labels = shortcuts.flat_map(|shortcut| [&shortcut.name, &shortcut.callback_id]);
+    let labels = labels.map(|text| TextField { what: "name", text, max: LABEL_BYTES_MAX });
+    commands
+        .chain(labels)
+        .chain([TextField { what: "URL", text: &setup.url, max: URL_BYTES_MAX }])
+        .collect()
 }
 
 fn check_setup(setup: &AppSetup) -> Result<(), Refusal> {
@@ -37,6 +43,12 @@ fn check_setup(setup: &AppSetup) -> Result<(), Refusal> {
         )
     } else if !setup.url.is_empty() && !is_url {
         text!("app-url-invalid", "a request URL starts with https:// and has no spaces")
+    } else if setup
+        .surfaces
+        .as_ref()
+        .is_some_and(|surfaces| surfaces.shortcuts.len() > SHORTCUTS_MAX)
+    {
+        text!("app-shortcuts-invalid", "an app can have up to {max} shortcuts", max = SHORTCUTS_MAX)
     } else {
         return Ok(());
     };
@@ -106,6 +118,10 @@ impl FeatureHandler for CreateApp {
         cost::WRITE
     }
 
+    fn has_bounded_list(&self) -> bool {
+        true
+    }
+
     fn texts(&self) -> Vec<TextField<'_>> {
         [TextField::name(&self.name)].into_iter().chain(setup_texts(&self.setup)).collect()
     }
@@ -157,6 +173,10 @@ impl FeatureHandler for ChangeApp {
         cost::WRITE
     }
 
+    fn has_bounded_list(&self) -> bool {
+        true
+    }
+
     fn texts(&self) -> Vec<TextField<'_>> {
         setup_texts(&self.setup)
     }
@@ -165,7 +185,9 @@ impl FeatureHandler for ChangeApp {
         check_setup(&self.setup)?;
         let user = context.account();
         context.audit(Draft::new(AuditAction::AppChanged, user).target(self.app));
-        context.change(registers::app(self.app), &(user, self.setup.clone()))?;
+        let mut setup = self.setup.clone();
+        setup.surfaces = setup.surfaces.or(require(context.rooms(), self.app)?.1.surfaces);
+        context.change(registers::app(self.app), &(user, setup))?;
         context.rerun_when_settled();
         Ok(())
     }
@@ -248,7 +270,11 @@ impl FeatureHandler for ListApps {
         };
         let mut apps = Vec::from_iter(all(context.rooms()).filter_map(describe));
         apps.sort_by(|a, b| a.name.cmp(&b.name));
-        context.answer(Item::Fact(AppList::new(apps).to_fact()));
+        let mut list = AppList::new(apps);
+        let surfaces =
+            |info: &AppInfo| Some((info.app, context.rooms().app(info.app)?.1.surfaces?));
+        list.surfaces = list.apps.iter().filter_map(surfaces).collect();
+        context.answer(Item::Fact(list.to_fact()));
         context.done();
         Ok(())
     }

@@ -5,13 +5,18 @@
 //!
 //! - `manage.rs`: what administrators do
 //! - `interact.rs`: commands, clicks and private replies, which are never stored
+//! - `views.rs`: controls, modals, shortcuts and App Homes, which are never stored either
+//! - `rooms.rs`: the rooms that an app creates
 //! - `own.rs`: the other requests of an app
 
 mod interact;
 mod manage;
 mod own;
 pub(crate) mod recent;
+mod rooms;
+mod views;
 
+pub use chatty_protocol::features::app_views::*;
 pub use chatty_protocol::features::apps::*;
 pub use interact::AppRequest;
 pub(crate) use interact::{APP_EVENT, deliver};

@@ -1,5 +1,7 @@
 //! An app's messages with buttons, and what it records about its connection.
 
+use std::sync::Arc;
+
 use super::*;
 use crate::chat::access::Permission;
 use crate::chat::access::Scope;
@@ -10,7 +12,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::button::{self, BUTTONS_BYTES_MAX, BUTTONS_MAX, Button};
 use crate::types::content::Kind;
 use crate::types::event::TEXT_BYTES_MAX;
-use crate::types::message::Extras;
+use crate::types::message::{EditTrailer, Extras};
 use crate::wire::session::Level;
 
 /// How long the same refusal is not recorded again, and how long no other one is.
@@ -42,6 +44,7 @@ impl FeatureHandler for SendAsApp {
         let mut extras = Extras::new(self.reply, None).of_kind(Kind::Text);
         extras.is_thread_only = self.is_thread_only && self.reply.is_some();
         extras.buttons.clone_from(&self.buttons);
+        extras.layout = self.layout.clone().map(Arc::new);
         context.send_message(self.to.clone(), self.text.clone(), Level::Replicated, extras);
         Ok(())
     }
@@ -66,7 +69,12 @@ impl FeatureHandler for EditAsApp {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_buttons(&self.buttons)?;
-        edit(context, self.message, &self.text, &self.buttons)
+        let trailer = EditTrailer {
+            buttons: self.buttons.clone(),
+            extensions: self.extensions.clone(),
+            ..EditTrailer::default()
+        };
+        edit(context, self.message, &self.text, trailer)
     }
 }
 

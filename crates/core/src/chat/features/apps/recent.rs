@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use super::Trigger;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Time;
 
@@ -14,6 +15,15 @@ const RECENT_MAX: usize = 16_384;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct RecentInteractions {
     until: VecDeque<(Parties, Time)>,
+    /// The triggers that were used here and have not expired. A client repeats a request after it has reconnected.
+    triggers: VecDeque<UsedTrigger>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct UsedTrigger {
+    user: AccountId,
+    id: u64,
+    deadline_ms: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -29,6 +39,20 @@ impl RecentInteractions {
         self.until.retain(|(parties, until)| *parties != new && now < *until);
         self.until.push_back((new, now + ANSWER_WITHIN));
         self.until.drain(..self.until.len().saturating_sub(RECENT_MAX));
+    }
+
+    pub(super) fn is_used(&self, user: AccountId, trigger: u64) -> bool {
+        self.triggers.iter().any(|used| used.user == user && used.id == trigger)
+    }
+
+    pub(super) fn set_used(&mut self, now_ms: u64, user: AccountId, trigger: &Trigger) {
+        self.triggers.retain(|used| now_ms <= used.deadline_ms);
+        self.triggers.push_back(UsedTrigger {
+            user,
+            id: trigger.id,
+            deadline_ms: trigger.deadline_ms,
+        });
+        self.triggers.drain(..self.triggers.len().saturating_sub(RECENT_MAX));
     }
 
     pub(super) fn has(&self, now: Time, app: AccountId, user: AccountId, room: RoomId) -> bool {

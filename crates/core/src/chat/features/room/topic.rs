@@ -2,7 +2,7 @@
 
 pub use chatty_protocol::features::room::topic::{Topic, TopicLine};
 
-use crate::chat::access::Permission;
+use crate::chat::access::{Permission, Scope};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
@@ -54,7 +54,7 @@ fn set_topic(
 
 impl FeatureHandler for Topic {
     const ACCESS: Access<Self> =
-        Access::new(Scopes::CHAT, Needs::Permit(Permission::SetTopic), Audit::None);
+        Access::new(Scopes::CHAT.and(Scope::Bot), Needs::Permit(Permission::SetTopic), Audit::None);
 
     fn cost(&self) -> u64 {
         if self.text.is_some() { cost::WRITE } else { cost::LOOKUP }

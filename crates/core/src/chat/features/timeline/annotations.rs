@@ -21,11 +21,10 @@ use crate::types::annotation::{
     AnnotationKind, EMOJI_BYTES_MAX, check_reaction, custom_emoji_name,
 };
 use crate::types::attention::ACKNOWLEDGEMENT;
-use crate::types::button::Button;
 use crate::types::content::{Content, Kind, forward_text, forward_url};
 use crate::types::event::{Identity, TEXT_BYTES_MAX};
 use crate::types::id::Mid;
-use crate::types::message::{EMOJI_PER_MESSAGE_MAX, MessageDetails, Reaction};
+use crate::types::message::{EMOJI_PER_MESSAGE_MAX, EditTrailer, MessageDetails, Reaction};
 use crate::types::poll::Poll;
 use crate::wire::session::{Why, validate_text};
 
@@ -61,7 +60,7 @@ impl FeatureHandler for EditMessage {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        edit(context, self.message, &self.text, &[])
+        edit(context, self.message, &self.text, EditTrailer::default())
     }
 }
 
@@ -69,7 +68,7 @@ pub(crate) fn edit(
     context: &mut RequestContext<'_>,
     message: Identity,
     text: &str,
-    buttons: &[Button],
+    trailer: EditTrailer,
 ) -> Result<(), Refusal> {
     let Some(details) = find(context, message)? else { return Ok(()) };
     let before = context.found_text().to_owned();
@@ -81,7 +80,7 @@ pub(crate) fn edit(
     context.check_annotation(message.room)?;
     previews::on_edit(context, message, &before, text)?;
     let salt = context.chat.salts.next();
-    context.annotate_with(message, AnnotationKind::Edit { text: text.to_owned(), salt }, buttons)
+    context.annotate_with(message, AnnotationKind::Edit { text: text.to_owned(), salt }, trailer)
 }
 
 /// The text to store for an edit of a message of this kind.
@@ -289,7 +288,6 @@ impl FeatureHandler for ClearReaction {
                 mid,
                 self.message,
                 AnnotationKind::Reaction { emoji: emoji.clone(), added: false },
-                &[],
             )?;
         }
         context.rerun_when_durable();

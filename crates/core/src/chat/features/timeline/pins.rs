@@ -4,7 +4,7 @@ pub use chatty_protocol::features::timeline::pins::{
     ListPins, PINS_MAX, Pin, PinCount, PinnedMessages, Place,
 };
 
-use crate::chat::access::Permission;
+use crate::chat::access::{Permission, Scope};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
@@ -95,7 +95,7 @@ pub(super) fn unpin_deleted(
 
 impl FeatureHandler for ListPins {
     const ACCESS: Access<Self> = Access::new(
-        Scopes::CHAT,
+        Scopes::CHAT.and(Scope::Bot),
         Needs::InRoom(Permission::Read, |request| request.room),
         Audit::None,
     );

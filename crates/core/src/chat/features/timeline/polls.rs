@@ -36,7 +36,7 @@ fn find_poll(
 fn close(context: &mut RequestContext<'_>, poll: Identity, mid: Mid) -> Result<(), Refusal> {
     context.check_annotation(poll.room)?;
     let closing = format::annotation(context.chat, context.node, context.now, &Note::Close);
-    context.annotate_as(poll.account, mid, poll, closing, &[])
+    context.annotate_as(poll.account, mid, poll, closing)
 }
 
 /// Closes a poll again before its author reacts, if it may have a closing of format 6, which reactions displace.
@@ -70,7 +70,7 @@ fn withdraw_imported_votes(
         Vec::from_iter(context.rooms().identities_of(context.account()).filter(has_voted))
     {
         let none = format::annotation(context.chat, context.node, context.now, &Note::Vote(0, id));
-        context.annotate_as(identity, context.mid.unwrap_or_default(), poll, none, &[])?;
+        context.annotate_as(identity, context.mid.unwrap_or_default(), poll, none)?;
     }
     Ok(())
 }

@@ -101,7 +101,6 @@ pub(super) fn on_edit(
             earlier,
             message,
             Note::Preview(None).to_annotation(),
-            &[],
         )?;
     }
     request(context.chat, context.node, message, text, mid);

@@ -13,7 +13,7 @@ use crate::node::Node;
 use crate::types::id::{AccountId, EventId, RoomId};
 use crate::wire::frame::RawEphemeral;
 
-/// The number of its ephemeral event, whose payload is the access changes that it depends on.
+/// The number of its ephemeral event, whose payload is the access changes that it depends on, and then any status.
 pub(crate) const TYPING_EVENT: u16 = 7;
 
 impl FeatureHandler for StartTyping {
@@ -28,38 +28,46 @@ impl FeatureHandler for StartTyping {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (room, account) = (self.room, context.account());
-        let RequestContext { chat, node, .. } = context;
-        let in_room = chat.rooms.direct_with(room, account).is_none().then_some(room);
-        // It does not travel in this server's log, so it must name that log's changes too.
-        let access = chat.withheld.newest_changes_except(&chat.rooms, node, in_room, None);
-        let payload = crate::types::to_bytes(&access);
-        chat.ephemeral_outbox.push(RawEphemeral {
-            account,
-            room,
-            number: TYPING_EVENT,
-            what: payload,
-        });
-        show(chat, node, room, account);
-        context.done();
+        announce(context, self.room, None);
         Ok(())
     }
 }
 
+/// Shows the requester as typing, or with an app's status, and responds.
+pub(crate) fn announce(context: &mut RequestContext<'_>, room: RoomId, status: Option<String>) {
+    let account = context.account();
+    let RequestContext { chat, node, .. } = context;
+    let in_room = chat.rooms.direct_with(room, account).is_none().then_some(room);
+    // It does not travel in this server's log, so it must name that log's changes too.
+    let access = chat.withheld.newest_changes_except(&chat.rooms, node, in_room, None);
+    let mut payload = crate::types::to_bytes(&access);
+    payload.extend(status.iter().flat_map(crate::types::to_bytes));
+    chat.ephemeral_outbox.push(RawEphemeral { account, room, number: TYPING_EVENT, what: payload });
+    show(chat, node, room, account, status);
+    context.done();
+}
+
 /// Shows another server's indicator, unless this one may not know yet who was removed.
 pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, event: &RawEphemeral) {
-    let access = postcard::from_bytes::<Vec<EventId>>(&event.what);
-    if access.is_ok_and(|access| chat.withheld.has_all(node, &access)) {
-        show(chat, node, event.room, event.account);
+    let Ok((access, rest)) = postcard::take_from_bytes::<Vec<EventId>>(&event.what) else { return };
+    if chat.withheld.has_all(node, &access) {
+        show(chat, node, event.room, event.account, postcard::from_bytes(rest).ok());
     }
 }
 
-fn show(chat: &mut Chat, node: &mut Node, room: RoomId, account: AccountId) {
+fn show(
+    chat: &mut Chat,
+    node: &mut Node,
+    room: RoomId,
+    account: AccountId,
+    status: Option<String>,
+) {
     let mut sessions = Vec::from_iter(chat.sessions_in(room));
     sessions
         .retain(|id| chat.sessions.takes_typing_of(*id, account) && !chat.is_backlogged(node, *id));
     if !sessions.is_empty() {
-        let typing = Typing::new(room, account, chat.nick_of(account));
+        let mut typing = Typing::new(room, account, chat.nick_of(account));
+        typing.status = status;
         chat.send_update(node, sessions, &typing);
     }
 }

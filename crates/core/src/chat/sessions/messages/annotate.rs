@@ -12,7 +12,6 @@ use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::text;
 use crate::types::annotation::{Annotation, AnnotationKind};
-use crate::types::button::Button;
 use crate::types::content::Kind;
 use crate::types::event::{BODY_BYTES_MAX, Identity};
 use crate::types::id::{AccountId, Mid, RoomId};
@@ -132,18 +131,24 @@ impl RequestContext<'_> {
         message: Identity,
         kind: AnnotationKind,
     ) -> Result<(), Refusal> {
-        self.annotate_with(message, kind, &[])
+        self.annotate_with(message, kind, EditTrailer::default())
     }
 
-    /// Like [`Self::annotate`], for an edit that has buttons.
+    /// Like [`Self::annotate`], for an edit that has buttons or extensions.
     pub(crate) fn annotate_with(
         &mut self,
         message: Identity,
         kind: AnnotationKind,
-        buttons: &[Button],
+        trailer: EditTrailer,
     ) -> Result<(), Refusal> {
         self.check_annotation(message.room)?;
-        self.annotate_as(self.account(), self.mid.unwrap_or_default(), message, kind, buttons)?;
+        self.write_annotation(
+            self.account(),
+            self.mid.unwrap_or_default(),
+            message,
+            kind,
+            trailer,
+        )?;
         self.rerun_when_settled();
         Ok(())
     }
@@ -155,10 +160,19 @@ impl RequestContext<'_> {
         mid: Mid,
         message: Identity,
         kind: AnnotationKind,
-        buttons: &[Button],
+    ) -> Result<(), Refusal> {
+        self.write_annotation(account, mid, message, kind, EditTrailer::default())
+    }
+
+    fn write_annotation(
+        &mut self,
+        account: AccountId,
+        mid: Mid,
+        message: Identity,
+        kind: AnnotationKind,
+        mut trailer: EditTrailer,
     ) -> Result<(), Refusal> {
         let Self { chat, node, now, id, lookup, .. } = self;
-        let mut trailer = EditTrailer { buttons: buttons.to_vec(), ..EditTrailer::default() };
         if let (AnnotationKind::Edit { text, .. }, MessageLookup::Found(before)) = (&kind, &*lookup)
         {
             trailer.mentioned =
@@ -168,7 +182,16 @@ impl RequestContext<'_> {
                 .message_kind()
                 .mark_for(text)
                 .filter(|mark| *mark == Kind::Text && !bug!(EditMakesPoll));
-            trailer.extensions = format::extensions(chat, node, *now, mark);
+            let wanted = std::mem::replace(
+                &mut trailer.extensions,
+                format::extensions(chat, node, *now, mark),
+            );
+            if !wanted.is_empty() && format::begin_format_7(chat, node, *now) {
+                wanted.layout().iter().for_each(|layout| trailer.extensions.set_layout(layout));
+                if wanted.is_streamed() {
+                    trailer.extensions.set_streamed();
+                }
+            }
         }
         let trailer = |length: usize| trailer.encode(BODY_BYTES_MAX.saturating_sub(length));
         let seen = chat.sessions.seen(*id);

@@ -275,6 +275,11 @@ impl Draft<'_> {
         details.attention = attention;
         if let Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) = self.body {
             details.extensions = format::extensions(chat, node, now, self.extras.mark_for(text));
+            if let Some(layout) = &self.extras.layout
+                && format::begin_format_7(chat, node, now)
+            {
+                details.extensions.set_layout(layout);
+            }
             details.mentioned = mentioned_users(
                 details.caption(text),
                 &chat.rooms,
@@ -283,6 +288,10 @@ impl Draft<'_> {
             );
         }
         let mut bytes = details.encode_after(self.body, besides);
+        if bytes.len() > BODY_BYTES_MAX {
+            details.extensions.remove_layout();
+            bytes = details.encode_after(self.body, besides);
+        }
         if bytes.len() > BODY_BYTES_MAX {
             details.mentioned = MentionedUsers::UNRECORDED;
             bytes = details.encode_after(self.body, besides);

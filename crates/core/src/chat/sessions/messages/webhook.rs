@@ -10,7 +10,7 @@ use crate::types::content::Kind;
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::Refusal;
-use crate::chat::features::room::webhooks::{RetryIds, StoredWebhook};
+use crate::chat::features::room::webhooks::{PostWebhook, RetryIds, StoredWebhook};
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
@@ -32,16 +32,16 @@ impl RequestContext<'_> {
     pub(crate) fn send_as_webhook(
         &mut self,
         webhook: &StoredWebhook,
-        text: &str,
-        retry: Option<RetryIds>,
+        post: &PostWebhook,
         is_urgent: bool,
     ) {
+        let retry = post.retry;
         if !bug!(WebhookRetryPosted) && retry.is_some_and(|ids| self.handle_duplicate(webhook, ids))
         {
             return;
         }
         let mid = retry.map(|ids| ids.current);
-        if let Err(rejection) = self.append_as_webhook(webhook, text, mid, is_urgent) {
+        if let Err(rejection) = self.append_as_webhook(webhook, post, mid, is_urgent) {
             self.chat.refuse(self.node, self.id, rejection);
         }
     }
@@ -77,7 +77,7 @@ impl RequestContext<'_> {
     fn append_as_webhook(
         &mut self,
         webhook: &StoredWebhook,
-        text: &str,
+        post: &PostWebhook,
         mid: Option<Mid>,
         is_urgent: bool,
     ) -> Result<(), RequestRejection> {
@@ -106,11 +106,12 @@ impl RequestContext<'_> {
         let mid = mid.filter(|mid| !is_before_cutoff(*mid, chat.rooms.cutoff_ms(room)));
         let mid = mid.unwrap_or_else(|| Mid::at(clock_ms, node.rng.bits128()));
 
-        let body = Body::Msg(Msg { nick: webhook.nick(), text: text.to_owned() });
+        let body = Body::Msg(Msg { nick: webhook.nick(), text: post.text.clone() });
         // Beyond the limit, an ordinary message is better than a lost alert.
         let is_urgent = is_urgent && chat.sessions.rates.check_urgent(now.time, account).is_ok();
         let mut extras = Extras::default().of_kind(Kind::Text);
         extras.is_urgent = is_urgent;
+        extras.layout = post.layout.clone().map(std::sync::Arc::new);
         let draft = Draft {
             to: Writable::of_webhook(webhook),
             author: account,

@@ -12,10 +12,10 @@ use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::text;
-use crate::types::event::{Body, RoomCreate};
-use crate::types::id::{Mid, RoomId, SessionId};
+use crate::types::event::{Body, EncodedBody, Identity, RoomCreate};
+use crate::types::id::{AccountId, Mid, RoomId, SessionId};
 use crate::types::strings::name::composed;
-use crate::types::time::Now;
+use crate::types::time::{Hlc, Now};
 use crate::wire::session::Why;
 
 /// The context that the token key signs to derive a new group's ID.
@@ -100,16 +100,21 @@ impl Chat {
         if !self.is_free(room) {
             return Ok(());
         }
-        // Keep the name as typed if the ID derives from it, and otherwise store its composed form.
-        let is_released = RoomId::public(name) == room;
-        let name = if is_released { name.to_string() } else { composed(name) };
-        let body = Body::RoomCreate(RoomCreate { name });
+        let body = creation(room, name);
         let write = RegisterWrite { register: RegisterKey::Room(room), room, mid };
         self.write(node, now, id, write, &body)?;
         self.sessions.charge_extra(now, id, NEW_ROOM);
         self.sessions.uncommitted.creating.insert(room);
         Ok(())
     }
+}
+
+/// It keeps the name as typed if the ID derives from it, and otherwise stores its composed form.
+fn creation(room: RoomId, name: &str) -> Body {
+    let is_released = RoomId::public(name) == room;
+    Body::RoomCreate(RoomCreate {
+        name: if is_released { name.to_string() } else { composed(name) },
+    })
 }
 
 impl RequestContext<'_> {
@@ -122,6 +127,26 @@ impl RequestContext<'_> {
     pub(crate) fn create_room(&mut self, room: RoomId, name: &str) -> Result<(), Refusal> {
         self.chat.check_can_create(self.node, self.now, self.id, room, name, Naming::Explicit)?;
         self.chat.create_room(self.node, self.now, self.id, room, name, self.mid)
+    }
+
+    /// Creates a room with someone else as its founder.
+    pub(crate) fn create_room_for(
+        &mut self,
+        founder: AccountId,
+        room: RoomId,
+        name: &str,
+    ) -> Result<(), Refusal> {
+        self.chat.check_can_create(self.node, self.now, self.id, room, name, Naming::Explicit)?;
+        Chat::check_writable(self.node, self.request)?;
+        let mid = Mid::at(self.now.wall_ms, self.node.rng.bits128());
+        let identity = Identity { room, account: founder, mid };
+        let (register, body) = (RegisterKey::Room(room), EncodedBody::from(&creation(room, name)));
+        let key =
+            self.chat.append_write(self.node, self.now, Hlc::default(), register, identity, body);
+        self.chat.sessions.await_own(self.id, key.map_err(|error| (Why::Invalid, error))?);
+        self.chat.sessions.charge_extra(self.now, self.id, NEW_ROOM);
+        self.chat.sessions.uncommitted.creating.insert(room);
+        Ok(())
     }
 
     /// Counts a group conversation that the requester starts.

@@ -4,6 +4,7 @@ use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::Mid;
+use crate::types::layout::Layout;
 use crate::types::secret::Secret;
 
 /// Posts a message as a webhook. It is sent before the attach, and answered by `Sent` once the
@@ -12,7 +13,7 @@ use crate::types::secret::Secret;
 /// - Response: `Sent`. An empty text only checks the secret, and gets `Done`. So may a duplicate.
 // Messages are deduplicated by their identity, not as changes.
 #[request(67, Reads)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PostWebhook {
     /// The end of the webhook's URL.
@@ -21,6 +22,17 @@ pub struct PostWebhook {
     pub text: String,
     /// How to recognize a retry. Without this, each request posts a message.
     pub retry: Option<RetryIds>,
+    /// Its blocks.
+    #[doc(hidden)]
+    #[serde(deserialize_with = "crate::types::trailing", skip_serializing_if = "Option::is_none")]
+    pub layout: Option<Layout>,
+}
+
+impl PostWebhook {
+    /// Creates it without blocks.
+    pub const fn new(secret: Secret, text: String, retry: Option<RetryIds>) -> Self {
+        Self { secret, text, retry, layout: None }
+    }
 }
 
 /// The message IDs that are derived from a sender's idempotency key. If the webhook has a message

@@ -49,7 +49,7 @@ pub(super) struct NewMessage {
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Receipt {
     room: String,
-    mid: String,
+    pub(super) mid: String,
     key: String,
     /// `replicated` if a majority of the servers have it on disk. `stored` if that took over two
     /// seconds: it is then on this server's disk, and the others get it when they are reachable.
@@ -136,14 +136,15 @@ impl Destination {
         extras: &Extras,
     ) -> Result<Vec<Item>, Rejection> {
         let (to, text) = (self.conversation.target.clone(), text.to_owned());
-        if !extras.buttons.is_empty() {
-            let message = SendAsApp::new(
+        if !extras.buttons.is_empty() || extras.layout.is_some() {
+            let mut message = SendAsApp::new(
                 to,
                 text,
                 extras.reply,
                 extras.is_thread_only,
                 extras.buttons.clone(),
             );
+            message.layout = extras.layout.as_deref().cloned();
             return call.feature_as(mid, message).await;
         }
         let extras = extras.clone().of_kind(extras.kind.unwrap_or_default());

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 
 use chatty_archive::slack;
 use chatty_core::event::TEXT_BYTES_MAX;
+use chatty_core::types::layout::Layout;
 use hyper::StatusCode;
 use serde_json::Value;
 
@@ -26,6 +27,7 @@ pub(super) fn invalid(reason: impl Into<String>) -> HookError {
 pub(super) struct Message {
     /// It is not empty, and fits.
     pub(super) text: String,
+    pub(super) layout: Option<Layout>,
     pub(super) is_urgent: bool,
 }
 
@@ -37,8 +39,11 @@ pub(super) fn message(body: &[u8]) -> Result<Message, HookError> {
             r#"the payload needs "text", "blocks" or "attachments" with something to show"#;
         return Err(HookError::new(StatusCode::BAD_REQUEST, "no_text", reason));
     }
+    // A sender can't be warned, so blocks that can't be stored are only shown as text.
+    let layout =
+        slack::message_layout(&payload, &Default::default(), text.len()).unwrap_or_default();
     // Any other value is the sender's own data, which must not cost it the message.
-    Ok(Message { text: shorten(text), is_urgent: payload["urgent"] == true })
+    Ok(Message { text: shorten(text), layout, is_urgent: payload["urgent"] == true })
 }
 
 /// Reads JSON, or a form with the JSON in [`FORM_FIELD`].

@@ -351,7 +351,9 @@ impl TimelineLayout<'_> {
         let theme = self.theme;
         let is_dim = entry.delivery == DeliveryState::Sending || entry.is_placeholder;
         let style = if is_dim { theme.dim } else { Style::new() };
-        let text = entry.poll.as_ref().map_or(&entry.text, |poll| &poll.question);
+        let with_controls = entry.app.as_ref().and_then(|app| app.text.as_ref());
+        let text =
+            entry.poll.as_ref().map_or(with_controls.unwrap_or(&entry.text), |poll| &poll.question);
         let mut rows = TextLayout { theme, style, width }.rows(lead, text, notes);
         // A forward without a comment starts beside its author.
         if entry.quotation.is_some() {

@@ -20,7 +20,7 @@ fn post_message(
     if request.text.is_empty() {
         context.done();
     } else {
-        context.send_as_webhook(&webhook, &request.text, request.retry, is_urgent);
+        context.send_as_webhook(&webhook, request, is_urgent);
     }
     Ok(())
 }

@@ -1,10 +1,10 @@
 //! What an app can be, and what follows from the person behind it.
 
 use super::administrators::team;
-use super::cluster::{Cluster, User};
+use super::cluster::{Cluster, User, updates_of};
 use crate::chat::features::account::delete::DeleteAccount;
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::apps::{AppCredentials, AppSetup, CreateApp, ReplyPrivately};
+use crate::chat::features::apps::*;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::quiet::SetReadOnly;
 use crate::chat::features::moderation::reports::{ListReports, Recipients, ReportMessage, Reports};
@@ -21,6 +21,7 @@ use crate::kit;
 use crate::store::register::Register;
 use crate::types::event::{Merge, Rank};
 use crate::types::id::{Mid, RoomId};
+use crate::types::layout::{Block, Choice, Control, ControlKind, Layout, Part};
 use crate::types::time::Key;
 use crate::types::to_bytes;
 use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Request};
@@ -178,4 +179,73 @@ fn lifting_the_restriction_of_an_app_names_that_of_its_user() {
     cluster.succeeds(&bob, &read_only(&ada, Switch::On));
     let response = cluster.submit(&bob, &read_only(&app, Switch::Off));
     assert!(response.contains("ada is responsible for this app"), "{response}");
+}
+
+/// The app has a socket, and has shown ada a form with a required menu in bob's room.
+fn with_form() -> (Cluster, [User; 4], AppView) {
+    let (mut cluster, [olga, ada, bob, app]) = with_app();
+    let app = User { session: cluster.connect(0).session, ..app };
+    assert_eq!(attach(&mut cluster, &app, Direct::Take), "welcome deploy");
+    let mut socket = AppSocket::default();
+    socket.is_open = true;
+    cluster.succeeds(&app, &SaveAppSocket::new(socket, true));
+    let choices = vec![Choice { value: "minor".into(), ..Choice::default() }];
+    let control =
+        Control { kind: ControlKind::Select, choices, is_required: true, ..Control::default() };
+    let blocks = vec![Block::Input { label: "Severity".into(), hint: String::new(), control }];
+    let layout = Layout { parts: vec![Part { bar: None, blocks }], ..Layout::default() };
+    let mut modal = Modal::default();
+    modal.submit = "Declare".into();
+    cluster.succeeds(
+        &app,
+        &ShowView::new(
+            ada.account,
+            ViewContent::new(den(), ViewPlace::Modal(modal), 1, None, layout),
+        ),
+    );
+    let view = updates_of::<AppView>(&cluster.take(&ada)).remove(0);
+    add(&mut cluster, &bob, &ada);
+    (cluster, [olga, ada, bob, app], view)
+}
+
+fn submission(user: &User, id: u64, view: &AppView, values: &[&str]) -> UseControl {
+    let trigger = Trigger::new(id, kit::slot(user.server as u8 + 1), u64::MAX);
+    let values = vec![values.iter().map(ToString::to_string).collect()];
+    UseControl::new(
+        trigger,
+        ControlSource::View(Box::new(view.clone())),
+        Gesture::Submit,
+        values,
+        Vec::new(),
+    )
+}
+
+#[test]
+fn submission_that_is_repeated_at_one_server_or_at_another_runs_once() {
+    let (mut cluster, [_, ada, _, app], view) = with_form();
+    let request = submission(&ada, 1, &view, &["minor"]);
+    cluster.succeeds(&ada, &request);
+    cluster.succeeds(&ada, &request);
+    let phone = cluster.second_device((ada.server + 1) % 3, &ada);
+    assert!(cluster.submit(&phone, &request).contains("interrupted"));
+    assert_eq!(updates_of::<Interaction>(&cluster.take(&app)).len(), 1);
+}
+
+#[test]
+fn submission_needs_its_own_seal_an_offered_value_and_access() {
+    let (mut cluster, [_, ada, bob, app], view) = with_form();
+    let mut forged = view.clone();
+    forged.content.layout.parts.clear();
+    for (user, request, reason) in [
+        (&ada, submission(&ada, 1, &view, &["critical"]), "not allowed"),
+        (&ada, submission(&ada, 2, &view, &[]), "missing"),
+        (&ada, submission(&ada, 3, &forged, &["minor"]), "has changed"),
+        (&bob, submission(&bob, 4, &view, &["minor"]), "has changed"),
+    ] {
+        let response = cluster.submit(user, &request);
+        assert!(response.contains(reason), "{response}");
+    }
+    cluster.succeeds(&ada, &LeaveRoom { room: "den".into(), reason: String::new() });
+    cluster.submit(&ada, &submission(&ada, 5, &view, &["minor"]));
+    assert_eq!(updates_of::<Interaction>(&cluster.take(&app)), []);
 }

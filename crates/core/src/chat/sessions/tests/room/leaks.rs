@@ -307,6 +307,36 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
             &ReplyPrivately::new(eve.account, room, message.mid, "a".into(), Vec::new()),
         ),
         numbered_request(n, &AcknowledgeInteraction::new(eve.account, 1)),
+        numbered_request(
+            n,
+            &ShowView::new(
+                eve.account,
+                ViewContent::new(room, ViewPlace::Home, 0, None, Default::default()),
+            ),
+        ),
+        numbered_request(
+            n,
+            &UseControl::new(
+                Trigger::new(1, eve.server.clone(), u64::MAX),
+                ControlSource::Message(message, None),
+                Gesture::Control(0),
+                Vec::new(),
+                Vec::new(),
+            ),
+        ),
+        numbered_request(
+            n,
+            &UseShortcut::new(
+                Trigger::new(1, eve.server.clone(), u64::MAX),
+                eve.account,
+                Some("a".into()),
+                Some(message),
+            ),
+        ),
+        numbered_request(n, &AnswerForm::new(eve.account, 1, FormOutcome::Close)),
+        numbered_request(n, &SetAppStatus::new(room, "a".into())),
+        numbered_request(n, &CreateAppRoom::new(name(), false)),
+        numbered_request(n, &ChangeAppRoom::new(room, AppRoomChange::Add(eve.account))),
         numbered_request(n, &SaveAppSocket::new(AppSocket::default(), true)),
         numbered_request(n, &NoteAppRefusal::new(String::new())),
         numbered_request(

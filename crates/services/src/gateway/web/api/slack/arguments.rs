@@ -9,7 +9,8 @@ use super::SlackError;
 /// The largest body. It fits 50 full blocks, encoded as a form.
 const BODY_BYTES_MAX: usize = 512 << 10;
 /// The arguments that a form has as JSON, each with the error for a malformed one.
-const NESTED: [(&str, &str); 3] = [
+const NESTED: [(&str, &str); 4] = [
+    ("chunks", "invalid_chunks"),
     ("blocks", "invalid_blocks_format"),
     ("attachments", "invalid_attachments"),
     ("files", "invalid_arguments"),
@@ -58,6 +59,32 @@ impl Arguments {
             value @ (Value::Number(_) | Value::Bool(_)) => Some(value.to_string()),
             _ => None,
         }
+    }
+
+    /// A JSON object, which a form has as a string.
+    pub(super) fn object(&self, name: &str) -> Result<Value, SlackError> {
+        let value = match &self.0[name] {
+            Value::String(json) => serde_json::from_str(json).unwrap_or_default(),
+            value => value.clone(),
+        };
+        let missing = || {
+            SlackError::invalid(format!("[ERROR] must provide an object [json-pointer:/{name}]"))
+        };
+        Some(value).filter(Value::is_object).ok_or_else(missing)
+    }
+
+    /// The items of an array, or of a text with commas.
+    pub(super) fn items(&self, name: &str) -> Vec<String> {
+        let text = self.text(name).unwrap_or_default();
+        let json =
+            serde_json::from_str(&text).or_else(|_| serde_json::from_value(self.0[name].clone()));
+        json.unwrap_or_else(|_| {
+            text.split(',')
+                .map(str::trim)
+                .filter(|item| !item.is_empty())
+                .map(str::to_owned)
+                .collect()
+        })
     }
 
     pub(super) fn required(&self, name: &str) -> Result<String, SlackError> {

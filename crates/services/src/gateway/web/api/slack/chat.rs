@@ -1,19 +1,21 @@
-//! The methods that post, change and react to messages.
+//! The methods that post, change and delete messages.
 
-use chatty_archive::slack::reaction_named;
-use chatty_core::chat::features::apps::{EditAsApp, ReplyPrivately};
-use chatty_core::chat::features::timeline::annotations::{DeleteMessage, React};
+use std::sync::Arc;
+
+use chatty_core::chat::features::apps::EditAsApp;
+use chatty_core::chat::features::timeline::annotations::DeleteMessage;
 use chatty_core::event::Identity;
-use chatty_core::id::AccountId;
+use chatty_core::id::Mid;
 use chatty_core::session::Line;
 use chatty_core::types::message::{Extras, Reply};
-use serde_json::json;
+use chatty_core::types::message_link;
+use serde_json::{Value, json};
 
 use super::super::call::{Call, Conversation};
 use super::super::messages::Destination;
 use super::content::Content;
 use super::ids::{self, channel_id, find_channel, find_message, ts};
-use super::{Arguments, Outcome, SlackError, objects};
+use super::{Arguments, Client, Outcome, SlackError, objects};
 
 /// Where a message goes, given its `thread_ts`.
 pub(super) async fn destination(
@@ -23,8 +25,8 @@ pub(super) async fn destination(
 ) -> Result<(Destination, Extras), SlackError> {
     let mut reply = None;
     if let Some(ts) = arguments.text("thread_ts") {
-        let (parent, message) = find_message(call, &conversation, &ts).await?;
-        reply = Some(Reply::to(parent.into(), message.event.details().reply));
+        let (parent, message) = ids::find_in_thread(call, &conversation, &ts).await?;
+        reply = Some(Reply::to(parent, message.and_then(|message| message.event.details().reply)));
     }
     let mut extras = Extras::new(reply, None);
     extras.is_thread_only = reply.is_some() && !arguments.flag("reply_broadcast");
@@ -34,90 +36,118 @@ pub(super) async fn destination(
 pub(super) async fn post(
     call: &mut Call,
     conversation: Conversation,
+    content: &Content,
     arguments: &Arguments,
 ) -> Outcome {
-    let content = Content::of(call, &arguments.0).await?;
     let (to, mut extras) = destination(call, conversation, arguments).await?;
-    extras.buttons = content.buttons;
+    extras.buttons.clone_from(&content.buttons);
+    extras.layout = content.layout.clone().map(Arc::new);
     let sent = to.post(call, &content.text, &extras).await?;
-    let mut message = objects::by(call.account());
-    (message["ts"], message["text"]) =
-        (ts(sent.mid).into(), arguments.text("text").unwrap_or(content.text).into());
+    let mut message = objects::written(call, sent.mid, content, arguments);
     if let Some(reply) = to.reply {
         message["thread_ts"] = ts(reply.root.mid).into();
+        message["parent_user_id"] = ids::user_id(reply.root.author).into();
     }
-    Ok(json!({ "channel": channel_id(&to.conversation), "ts": ts(sent.mid), "message": message }))
+    Ok(content.warn(
+        json!({ "channel": channel_id(&to.conversation), "ts": ts(sent.mid), "message": message }),
+    ))
 }
 
 pub(super) async fn post_message(call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
-    post(call, conversation, arguments).await
+    let content = Content::of(call, &arguments.0).await?;
+    post(call, conversation, &content, arguments).await
 }
 
 pub(super) async fn post_ephemeral(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let conversation = find_channel(call, &arguments.required("channel")?).await?;
-    let user = ids::decode('U', &arguments.required("user")?).map(AccountId::new);
-    let user =
-        user.ok_or_else(|| SlackError::new("user_not_found", "`user` is not the ID of a user"))?;
-    let (Content { text, buttons }, id) = (Content::of(call, &arguments.0).await?, call.new_mid()?);
-    call.feature(ReplyPrivately::new(user, conversation.id, id, text, buttons)).await?;
-    Ok(json!({ "message_ts": ts(id) }))
+    let channel = arguments.required("channel")?;
+    // The core knows whether this answers a command in a room that the app can't see.
+    let room = match ids::decode('C', &channel) {
+        Some(room) => chatty_core::id::RoomId::new(room),
+        None => find_channel(call, &channel).await?.id,
+    };
+    let user = ids::account(&arguments.required("user")?)?;
+    let content = Content::of(call, &arguments.0).await?;
+    let id = call.new_mid()?;
+    content.reply_privately(call, user, room, id).await?;
+    Ok(content.warn(json!({ "message_ts": ts(id) })))
 }
 
-/// The message whose timestamp is in this argument, and the ID of its channel.
-async fn subject(
-    call: &mut Call,
-    arguments: &Arguments,
-    name: &str,
-) -> Result<(String, Identity, Line), SlackError> {
-    let conversation = find_channel(call, &arguments.required("channel")?).await?;
-    let (message, entry) = find_message(call, &conversation, &arguments.required(name)?).await?;
-    Ok((channel_id(&conversation), message, entry))
+/// A message that a call refers to.
+pub(super) struct Subject {
+    pub(super) conversation: Conversation,
+    pub(super) message: Identity,
+    pub(super) entry: Line,
+}
+
+impl Subject {
+    /// The message whose timestamp is in this argument.
+    pub(super) async fn find(
+        call: &mut Call,
+        arguments: &Arguments,
+        name: &str,
+    ) -> Result<Self, SlackError> {
+        let conversation = find_channel(call, &arguments.required("channel")?).await?;
+        let (message, entry) =
+            find_message(call, &conversation, &arguments.required(name)?).await?;
+        Ok(Self { conversation, message, entry })
+    }
+
+    /// The app's own message in the argument `ts`.
+    pub(super) async fn own(
+        call: &mut Call,
+        arguments: &Arguments,
+        code: &'static str,
+    ) -> Result<Self, SlackError> {
+        let subject = Self::find(call, arguments, "ts").await?;
+        let is_own = subject.message.account == call.account();
+        is_own
+            .then_some(subject)
+            .ok_or_else(|| SlackError::new(code, "an app can only change its own messages"))
+    }
+
+    /// Edits it with an ID above that of its last edit, which may be of the same millisecond or of a faster clock.
+    pub(super) async fn edit(&self, call: &mut Call, edit: EditAsApp) -> Result<Mid, SlackError> {
+        let last = self.entry.event.details().annotations.and_then(|state| state.edit);
+        let random = call.new_mid()?;
+        // A `ts` leaves out an ID's last bits, and must differ too.
+        let next = last.map_or(0, |edit| {
+            edit.mid.bits().saturating_add(1 << 40 | random.bits() & 0xffff_ffff)
+        });
+        let mid = random.max(Mid::new(next));
+        let items = call.feature_as(mid, edit).await?;
+        call.level_after(items).await;
+        Ok(mid)
+    }
+
+    /// The keys of a response that name it.
+    pub(super) fn response(&self) -> Value {
+        json!({ "channel": channel_id(&self.conversation), "ts": ts(self.message.mid) })
+    }
 }
 
 pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let (channel, message, _) = subject(call, arguments, "ts").await?;
-    if message.account != call.account() {
-        return Err(SlackError::new(
-            "cant_update_message",
-            "an app can only change its own messages",
-        ));
-    }
-    let Content { text, buttons } = Content::of(call, &arguments.0).await?;
-    call.change(EditAsApp::new(message, text.clone(), buttons)).await?;
-    Ok(
-        json!({ "channel": channel, "ts": ts(message.mid), "text": arguments.text("text").unwrap_or(text) }),
-    )
+    let subject = Subject::own(call, arguments, "cant_update_message").await?;
+    let content = Content::of(call, &arguments.0).await?;
+    let edit = subject.edit(call, content.edit_of(subject.message)).await?;
+    let mut message = objects::written(call, subject.message.mid, &content, arguments);
+    message["edited"] = json!({ "user": ids::user_id(call.account()), "ts": ts(edit) });
+    let mut response = subject.response();
+    response["text"] = message["text"].clone();
+    response["message"] = message;
+    Ok(content.warn(response))
 }
 
 pub(super) async fn delete(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let (channel, message, _) = subject(call, arguments, "ts").await?;
-    if message.account != call.account() {
-        return Err(SlackError::new(
-            "cant_delete_message",
-            "an app can only delete its own messages",
-        ));
-    }
-    call.change(DeleteMessage::new(message)).await?;
-    Ok(json!({ "channel": channel, "ts": ts(message.mid) }))
+    let subject = Subject::own(call, arguments, "cant_delete_message").await?;
+    call.change(DeleteMessage::new(subject.message)).await?;
+    Ok(subject.response())
 }
 
-pub(super) async fn react(call: &mut Call, arguments: &Arguments, add: bool) -> Outcome {
-    let (_, message, entry) = subject(call, arguments, "timestamp").await?;
-    let emoji = reaction_named(arguments.required("name")?.trim_matches(':'));
-    let reactions = entry.event.details().annotations.unwrap_or_default().reactions;
-    if reactions.iter().any(|it| it.emoji == emoji && it.includes(call.account())) == add {
-        return Err(SlackError::new(
-            if add { "already_reacted" } else { "no_reaction" },
-            "nothing has changed",
-        ));
-    }
-    match call.change(React::new(message, emoji, add)).await.map_err(SlackError::from) {
-        Err(SlackError(error))
-            if matches!(error.code, "invalid_arguments" | "message_not_found") =>
-        {
-            Err(SlackError::new("invalid_name", error.reason))
-        }
-        outcome => outcome.map(|_| json!({})),
-    }
+pub(super) async fn permalink(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
+    let Subject { conversation, message, .. } =
+        Subject::find(call, arguments, "message_ts").await?;
+    Ok(
+        json!({ "channel": channel_id(&conversation), "permalink": message_link::url(&client.origin, message) }),
+    )
 }

@@ -23,6 +23,14 @@ impl SlackError {
         Self::new("invalid_arguments", reason)
     }
 
+    /// Gives an error with one code another.
+    pub(super) fn renamed(mut self, from: &str, to: &'static str) -> Self {
+        if self.0.code == from {
+            self.0.code = to;
+        }
+        self
+    }
+
     /// For the URLs whose callers only look at the status.
     pub(super) fn with_status(mut self) -> Self {
         if self.0.status == StatusCode::OK {
@@ -61,6 +69,8 @@ impl From<ApiError> for SlackError {
             StatusCode::BAD_REQUEST | StatusCode::LENGTH_REQUIRED => "invalid_arguments",
             _ if is(Why::NoSuchRoom) => "channel_not_found",
             _ if is(Why::NoSuchPerson) => "user_not_found",
+            _ if is(Why::NameTaken) => "name_taken",
+            _ if is(Why::PersonIn) => "already_in_channel",
             _ if is(Why::NotIn) => "not_in_channel",
             StatusCode::NOT_FOUND => "message_not_found",
             _ => "restricted_action",

@@ -5,10 +5,11 @@ use chatty_core::session::{Line, PAGE_LINES_MAX};
 use chatty_core::types::time::{Hlc, Key};
 use serde_json::json;
 
-use super::super::call::{Call, Conversation, inspect, into_page};
+use super::super::call::{Call, Conversation, into_page};
 use super::super::parameters::Position;
 use super::ids::{self, find_channel, find_message};
-use super::{Arguments, Client, Outcome, SlackError, objects};
+use super::objects::Reader;
+use super::{Arguments, Client, Outcome, SlackError};
 
 /// The most replies of a thread that are read. Its pages start with the oldest, and the store's with the newest.
 const REPLIES_MAX: usize = 10_000;
@@ -57,11 +58,8 @@ async fn page(
     entries: &[Line],
     has_more: bool,
 ) -> Outcome {
-    let (app, room) = (call.account(), conversation.id);
-    let name = inspect(&call.gateway, move |replica| replica.conversation_name(app, room)).await?;
-    let messages = Vec::from_iter(
-        entries.iter().filter_map(|entry| objects::message(&entry.event, &client.origin, &name)),
-    );
+    let reader = Reader::new(client, call, conversation.id).await?;
+    let messages = Vec::from_iter(entries.iter().filter_map(|entry| reader.message(&entry.event)));
     let next = entries.last().filter(|_| has_more).map(|entry| entry.key().to_string());
     Ok(
         json!({ "messages": messages, "has_more": has_more, "response_metadata": { "next_cursor": next.unwrap_or_default() } }),
@@ -94,18 +92,13 @@ pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Argume
 
 pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
-    let (message, mut first) = find_message(call, &conversation, &arguments.required("ts")?)
+    let (message, mut first) = ids::find_in_thread(call, &conversation, &arguments.required("ts")?)
         .await
-        .map_err(|SlackError(error)| {
-            if error.code == "message_not_found" {
-                SlackError::new("thread_not_found", error.reason)
-            } else {
-                SlackError(error)
-            }
-        })?;
-    let root = first.event.details().reply.map_or_else(|| message.into(), |reply| reply.root);
-    if root.mid != message.mid {
-        first = find_message(call, &conversation, &ids::ts(root.mid)).await?.1;
+        .map_err(|error| error.renamed("message_not_found", "thread_not_found"))?;
+    let reply = first.as_ref().and_then(|first| first.event.details().reply);
+    let root = reply.map_or(message, |reply| reply.root);
+    if root != message {
+        first = ids::find_in_thread(call, &conversation, &ids::ts(root.mid)).await?.1;
     }
     let ((oldest, latest), cursor) =
         (bounds(call, &conversation, arguments).await?, cursor(arguments)?);
@@ -118,9 +111,23 @@ pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Argume
         before = found.lines.first().map(Line::key).filter(|key| found.more && *key > after);
         entries.extend(found.lines.into_iter().rev().filter(|entry| entry.key() > after));
     }
-    entries.extend(cursor.is_none().then_some(first));
+    let has_tombstone = cursor.is_none() && first.is_none();
+    entries.extend(first.filter(|_| cursor.is_none()));
     entries.reverse();
     let limit = arguments.limit(PAGE_LINES_MAX) as usize;
-    page(client, call, &conversation, &entries[..limit.min(entries.len())], entries.len() > limit)
-        .await
+    let mut page = page(
+        client,
+        call,
+        &conversation,
+        &entries[..limit.min(entries.len())],
+        entries.len() > limit,
+    )
+    .await?;
+    if let Some(messages) = page["messages"].as_array_mut().filter(|_| has_tombstone) {
+        let ts = ids::ts(root.mid);
+        let text = "This message was deleted.";
+        let user = ids::user_id(root.author);
+        messages.insert(0, json!({ "type": "message", "subtype": "tombstone", "hidden": true, "user": user, "text": text, "ts": ts, "thread_ts": ts }));
+    }
+    Ok(page)
 }

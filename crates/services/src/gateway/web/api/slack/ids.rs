@@ -3,7 +3,10 @@
 use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RoomId};
-use chatty_core::session::{Line, Target};
+use chatty_core::session::{Line, PAGE_LINES_MAX, Target};
+use chatty_core::types::first_sixteen;
+use chatty_core::types::message::MessageRef;
+use chatty_core::types::time::{Hlc, Key};
 
 use super::super::call::{Call, Conversation, inspect, into_page};
 use super::SlackError;
@@ -13,6 +16,10 @@ const ID_DIGITS: usize = 26;
 /// A timestamp has this many decimals: three of milliseconds, and then the start of the ID's random bits.
 const DECIMALS: usize = 18;
 const PER_MS: u128 = 10_u128.pow(15);
+/// How far a timestamp can move by being stored as a 64-bit float.
+const FLOAT_ERROR: u128 = PER_MS / 2000;
+/// How many pages after a deleted message are searched for a reply to it.
+const THREAD_PAGES_MAX: usize = 20;
 
 /// `U` is for a user, `C` for a room, and `D` for the direct conversation with a user.
 pub(super) fn encode(kind: char, bits: u128) -> String {
@@ -29,6 +36,31 @@ pub(super) fn decode(kind: char, id: &str) -> Option<u128> {
 
 pub(super) fn user_id(account: AccountId) -> String {
     encode('U', account.bits())
+}
+
+/// The account with a user's or a bot's ID.
+pub(super) fn account(id: &str) -> Result<AccountId, SlackError> {
+    let bits = decode('U', id).or_else(|| decode('B', id));
+    bits.map(AccountId::new)
+        .ok_or_else(|| SlackError::new("user_not_found", "that is not the ID of a user"))
+}
+
+pub(super) fn group_id(name: &str) -> String {
+    encode('S', first_sixteen(&blake3::hash(name.as_bytes())))
+}
+
+/// A posted file's ID names its message, and then its conversation.
+pub(super) fn file_id(room: RoomId, mid: Mid) -> String {
+    encode('F', mid.bits()) + &encode('C', room.bits())
+}
+
+/// The ID under which an app knows a conversation in which it meets this user.
+pub(super) fn channel_with(app: AccountId, user: AccountId, room: RoomId) -> String {
+    if room == RoomId::direct(app, user) {
+        encode('D', user.bits())
+    } else {
+        encode('C', room.bits())
+    }
 }
 
 pub(super) fn team_id(call: &Call) -> String {
@@ -77,18 +109,58 @@ fn id_range(ts: &str) -> Option<(Mid, Mid)> {
     Some((first_mid(first), Mid::new(first_mid(end).bits().checked_sub(1)?)))
 }
 
+/// The IDs that a timestamp can mean if it went through a float.
+fn float_range(ts: &str) -> Option<(Mid, Mid)> {
+    let (ticks, _) = parse_ts(ts)?;
+    Some((first_mid(ticks.checked_sub(FLOAT_ERROR)?), first_mid(ticks + FLOAT_ERROR)))
+}
+
+fn no_message() -> SlackError {
+    SlackError::new("message_not_found", "no single message there has that timestamp")
+}
+
 pub(super) async fn find_message(
     call: &mut Call,
     conversation: &Conversation,
     ts: &str,
 ) -> Result<(Identity, Line), SlackError> {
-    let missing =
-        || SlackError::new("message_not_found", "no single message there has that timestamp");
-    let (first, last) = id_range(ts).ok_or_else(missing)?;
-    let mut found =
-        into_page(call.select(conversation, Selection::WithIds(first, last)).await?)?.lines;
-    let only = found.pop().filter(|_| found.is_empty());
-    only.and_then(|message| Some((message.identity()?, message))).ok_or_else(missing)
+    // No float has as many decimals as a timestamp that is intact, whose message may have been deleted.
+    let is_intact = parse_ts(ts).is_some_and(|(_, unit)| unit == 1);
+    for (first, last) in id_range(ts).into_iter().chain(float_range(ts).filter(|_| !is_intact)) {
+        let mut found =
+            into_page(call.select(conversation, Selection::WithIds(first, last)).await?)?.lines;
+        if let Some(message) = found.pop() {
+            let identity = message.identity().filter(|_| found.is_empty());
+            return Ok((identity.ok_or_else(no_message)?, message));
+        }
+    }
+    Err(no_message())
+}
+
+/// Like [`find_message`], but also finds the deleted first message of a thread, which has no entry.
+pub(super) async fn find_in_thread(
+    call: &mut Call,
+    conversation: &Conversation,
+    ts: &str,
+) -> Result<(MessageRef, Option<Line>), SlackError> {
+    match find_message(call, conversation, ts).await {
+        Err(SlackError(error)) if error.code == "message_not_found" => {}
+        found => return found.map(|(message, entry)| (message.into(), Some(entry))),
+    }
+    let (first, last) = id_range(ts).ok_or_else(no_message)?;
+    let mut key = Key { hlc: Hlc::at_ms(first.unix_ms()), ..Key::MIN };
+    for _ in 0..THREAD_PAGES_MAX {
+        let page = into_page(
+            call.select(conversation, Selection::After { key, limit: PAGE_LINES_MAX }).await?,
+        )?;
+        let mut roots =
+            page.lines.iter().filter_map(|entry| Some(entry.event.details().reply?.root));
+        if let Some(root) = roots.find(|root| (first..=last).contains(&root.mid)) {
+            return Ok((root, None));
+        }
+        key = page.lines.last().filter(|_| page.more).ok_or_else(no_message)?.key();
+    }
+    Err(no_message())
 }
 
 pub(super) fn direct(call: &Call, user: AccountId) -> Conversation {
@@ -139,6 +211,11 @@ mod tests {
                     "{ts}"
                 );
             }
+            let float = ts(mid).parse::<f64>().unwrap().to_string();
+            assert!(
+                float_range(&float).is_some_and(|(first, last)| (first..=last).contains(&mid)),
+                "{float}"
+            );
             assert_eq!(unix_ms(&rounded), Some(mid.unix_ms()));
         }
         for bad in

@@ -1,186 +1,279 @@
-//! Commands and clicks as Slack's payloads, and what an app responds to them.
+//! Commands, clicks, shortcuts and submissions as Slack's payloads.
 
+use chatty_archive::slack::unpack;
 use chatty_core::chat::features::apps::{
-    AcknowledgeInteraction, EditAsApp, Interaction, InteractionInput, ReplyPrivately,
+    ControlInput, ControlOrigin, Gesture, Interaction, InteractionInput, ViewPlace,
 };
-use chatty_core::chat::features::timeline::annotations::DeleteMessage;
-use chatty_core::id::{AccountId, Mid, RoomId};
+use chatty_core::id::{Mid, RoomId};
+use chatty_core::types::button::Button;
 use chatty_core::types::message::MessageRef;
-use hyper::http::request::Parts;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::super::call::{Call, inspect};
-use super::super::input::RequestBody;
 use super::super::parameters::{Account, MessageId};
-use super::content::Content;
 use super::ids::{self, encode, ts, user_id};
-use super::{
-    ApiError, Arguments, Client, Link, Outcome, Purpose, SlackError, chat, note_refusal, objects,
-};
+use super::objects::{self, Reader};
+use super::responses::Place;
+use super::tickets::{Target, Ticket};
+use super::{ApiError, Client, Link, Outcome, Purpose, SlackError, actions, events, views};
 
-/// Where a response goes.
-#[derive(Clone, Copy, Serialize, Deserialize)]
-pub(super) struct Place {
-    user: AccountId,
-    room: RoomId,
-    /// What had the button.
-    original: Option<Original>,
+/// The IDs of the modals that are open, from the bottom.
+pub(super) fn open_modals(interaction: &Interaction) -> Vec<Mid> {
+    match &interaction.input {
+        InteractionInput::Control(input) => match &input.origin {
+            ControlOrigin::View(ViewPlace::Modal(modal), _) => {
+                [&input.below[..], &[modal.id]].concat()
+            }
+            _ => Vec::new(),
+        },
+        _ => Vec::new(),
+    }
 }
 
-#[derive(Clone, Copy, Serialize, Deserialize)]
-enum Original {
-    Message(MessageRef),
-    Private(Mid),
-}
-
-impl Place {
-    fn of(interaction: &Interaction) -> Self {
-        let original = match interaction.input {
-            InteractionInput::Click(message, _) => Some(Original::Message(message)),
-            InteractionInput::PrivateClick(id, _) => Some(Original::Private(id)),
-            _ => None,
-        };
-        Self { user: interaction.user, room: interaction.room, original }
-    }
-
-    fn channel(self, app: AccountId) -> String {
-        if self.room == RoomId::direct(app, self.user) {
-            encode('D', self.user.bits())
-        } else {
-            encode('C', self.room.bits())
-        }
-    }
+pub(super) fn trigger(call: &Call, interaction: &Interaction) -> Ticket {
+    let target = Target::Trigger {
+        id: interaction.id,
+        made_ms: call.now_ms(),
+        modals: open_modals(interaction),
+    };
+    Ticket { user: interaction.user, room: interaction.room, target }
 }
 
 /// What an app is sent.
 pub(super) async fn payload(client: &Client, interaction: &Interaction) -> Outcome {
-    let (mut call, place) = (client.open().await?, Place::of(interaction));
-    let (app, team, user) = (call.account(), ids::team_id(&call), user_id(place.user));
-    let (nick, room) = inspect(&call.gateway, move |replica| {
-        // The app learns nothing of a private room that it is not in.
-        let is_known =
-            !replica.is_private_room(place.room) || replica.memberships(app).contains(&place.room);
-        let is_direct = place.room == RoomId::direct(app, place.user)
-            || replica.correspondent(place.user, place.room).is_some();
-        let name = (is_known && !is_direct).then(|| replica.conversation_name(app, place.room));
-        (
-            replica.user(place.user).nick,
-            name.unwrap_or_else(|| if is_direct { "directmessage" } else { "privategroup" }.into()),
-        )
-    })
-    .await?;
-    let (channel, now) = (place.channel(app), ts(call.new_mid()?));
-    let mut payload = json!({
-        "api_app_id": encode('A', app.bits()), "trigger_id": now, "is_enterprise_install": false,
-        "response_url": Link::make(client, Purpose::Response(place)).await?,
-    });
-    let (id, button, message) = match &interaction.input {
-        InteractionInput::Command(command, text) => {
-            let keys = [
-                "command",
-                "text",
-                "team_id",
-                "user_id",
-                "user_name",
-                "channel_id",
-                "channel_name",
-            ];
-            let values = [format!("/{command}"), text.clone(), team, user, nick, channel, room];
-            keys.into_iter().zip(values).for_each(|(key, value)| payload[key] = value.into());
-            return Ok(payload);
-        }
+    let mut builder = Builder::new(client, interaction).await?;
+    match &interaction.input {
+        InteractionInput::Command(command, text) => builder.command(command, text).await,
         InteractionInput::Click(message, button) => {
-            let conversation = ids::find_channel(&mut call, &channel).await?;
-            let (_, entry) = call
-                .find_message(&conversation, MessageId(message.mid), Some(Account(app)))
-                .await?;
-            (message.mid, button, objects::message(&entry.event, &client.origin, &room))
+            builder.click(message.mid, Some(*message), button).await
         }
-        InteractionInput::PrivateClick(id, button) => (*id, button, None),
-        _ => return Err(ApiError::unexpected().into()),
-    };
-    payload["team"] = json!({ "id": team, "domain": "chatty" });
-    payload["user"] = json!({ "id": user, "username": nick, "name": nick, "team_id": team });
-    payload["channel"] = json!({ "id": channel, "name": room });
-    payload["container"] = json!({ "type": "message", "message_ts": ts(id), "channel_id": channel, "is_ephemeral": message.is_none() });
-    let (kind, key, mut action) = if button.is_legacy {
-        (payload["callback_id"], payload["message_ts"]) =
-            (button.block_id.clone().into(), ts(id).into());
-        (
-            "interactive_message",
-            "original_message",
-            json!({ "type": "button", "name": button.action_id, "value": button.value }),
-        )
-    } else {
-        ("block_actions", "message", objects::button(button))
-    };
-    action["action_ts"] = now.into();
-    (payload["type"], payload["actions"]) = (kind.into(), json!([action]));
-    message.into_iter().for_each(|message| payload[key] = message);
-    Ok(payload)
-}
-
-/// Tells the user that the app has it, and shows what came with the acknowledgement.
-pub(super) async fn acknowledge(
-    client: &Client,
-    interaction: &Interaction,
-    response: Value,
-) -> Result<(), SlackError> {
-    let mut call = client.open().await?;
-    call.feature(AcknowledgeInteraction::new(interaction.user, interaction.id)).await?;
-    if ["text", "markdown_text", "blocks", "attachments"]
-        .iter()
-        .any(|key| !response[key].is_null() && response[key] != "")
-    {
-        let outcome = respond(&mut call, Place::of(interaction), &Arguments(response)).await;
-        note_refusal(&mut call, "acknowledgement", outcome).await?;
+        InteractionInput::PrivateClick(id, button) => builder.click(*id, None, button).await,
+        InteractionInput::Control(input) => builder.control(input).await,
+        InteractionInput::Shortcut(callback_id, message) => {
+            builder.shortcut(callback_id, *message).await
+        }
+        InteractionInput::HomeOpened => Ok(builder.home_opened()),
+        _ => Err(ApiError::unexpected().into()),
     }
-    Ok(())
 }
 
-pub(super) async fn respond_at_url(
-    client: &Client,
-    head: &Parts,
-    body: RequestBody,
-    place: Place,
-) -> Outcome {
-    let (arguments, mut call) = (Arguments::read(head, body).await?, client.open().await?);
-    let outcome = respond(&mut call, place, &arguments).await;
-    note_refusal(&mut call, "response_url", outcome).await
+struct Builder<'a> {
+    client: &'a Client,
+    call: Call,
+    interaction: &'a Interaction,
+    team: String,
+    nick: String,
+    channel: String,
+    channel_name: String,
+    /// The current time, as a `ts`.
+    now: String,
 }
 
-async fn respond(call: &mut Call, place: Place, arguments: &Arguments) -> Outcome {
-    let (Place { user, room, original }, is_deletion) = (place, arguments.flag("delete_original"));
-    // As in Slack, the response to a click replaces its message unless it says otherwise.
-    let replaces =
-        arguments.text("replace_original").is_none() || arguments.flag("replace_original");
-    let private_id = match original.filter(|_| replaces || is_deletion) {
-        Some(Original::Message(message)) if is_deletion => {
-            return Ok(call
-                .change(DeleteMessage::new(message.in_room(room)))
-                .await
-                .map(|_| json!({}))?);
+impl<'a> Builder<'a> {
+    async fn new(client: &'a Client, interaction: &'a Interaction) -> Result<Self, SlackError> {
+        let call = client.open().await?;
+        let app = call.account();
+        let Interaction { user, room, .. } = *interaction;
+        let (nick, channel_name) = inspect(&call.gateway, move |replica| {
+            // The app learns nothing of a private room that it is not in.
+            let is_known =
+                !replica.is_private_room(room) || replica.memberships(app).contains(&room);
+            let is_direct =
+                room == RoomId::direct(app, user) || replica.correspondent(user, room).is_some();
+            let name = match (is_direct, is_known) {
+                (true, _) => "directmessage".into(),
+                (false, false) => "privategroup".into(),
+                (false, true) => replica.conversation_name(app, room),
+            };
+            (replica.user(user).nick, name)
+        })
+        .await?;
+        Ok(Self {
+            client,
+            interaction,
+            team: ids::team_id(&call),
+            nick,
+            channel: ids::channel_with(app, user, room),
+            channel_name,
+            now: ts(call.new_mid()?),
+            call,
+        })
+    }
+
+    fn app_id(&self) -> String {
+        encode('A', self.call.account().bits())
+    }
+
+    async fn trigger_id(&self) -> Result<String, SlackError> {
+        trigger(&self.call, self.interaction).seal(&self.call).await
+    }
+
+    async fn response_url(&self, place: Place) -> Result<String, SlackError> {
+        Link::make(self.client, Purpose::Response(place)).await
+    }
+
+    /// Slack sends a command as a form, so every value is a string.
+    async fn command(&self, command: &str, text: &str) -> Outcome {
+        Ok(json!({
+            "token": "", "api_app_id": self.app_id(), "is_enterprise_install": "false", "team_id": self.team, "team_domain": "chatty",
+            "user_id": user_id(self.interaction.user), "user_name": self.nick, "channel_id": self.channel, "channel_name": self.channel_name,
+            "command": format!("/{command}"), "text": text, "trigger_id": self.trigger_id().await?,
+            "response_url": self.response_url(Place::of(self.interaction)).await?,
+        }))
+    }
+
+    fn home_opened(&self) -> Value {
+        let event = json!({
+            "type": "app_home_opened", "user": user_id(self.interaction.user), "channel": self.channel, "tab": "home", "event_ts": self.now,
+        });
+        events::callback(
+            self.call.account(),
+            &self.team,
+            &format!("H{}", self.interaction.id),
+            self.call.now_ms(),
+            event,
+        )
+    }
+
+    /// The keys that every payload but those of commands and events has.
+    async fn interactive(&self, kind: &str) -> Outcome {
+        Ok(json!({
+            "type": kind, "token": "", "api_app_id": self.app_id(), "is_enterprise_install": false, "enterprise": null,
+            "team": { "id": self.team, "domain": "chatty" }, "trigger_id": self.trigger_id().await?, "action_ts": self.now,
+            "user": { "id": user_id(self.interaction.user), "username": self.nick, "name": self.nick, "team_id": self.team },
+        }))
+    }
+
+    /// The same for something that was done with a message, or with the private reply that has this ID.
+    async fn with_message(&mut self, kind: &str, id: Mid, message: Option<MessageRef>) -> Outcome {
+        let mut payload = self.interactive(kind).await?;
+        payload["response_url"] = self.response_url(Place::of(self.interaction)).await?.into();
+        payload["channel"] = json!({ "id": self.channel, "name": self.channel_name });
+        payload["message_ts"] = ts(id).into();
+        payload["container"] = json!({ "type": "message", "message_ts": ts(id), "channel_id": self.channel, "is_ephemeral": message.is_none() });
+        if let Some(message) = message {
+            let conversation = ids::find_channel(&mut self.call, &self.channel).await?;
+            let (_, entry) = self
+                .call
+                .find_message(&conversation, MessageId(id), Some(Account(message.author)))
+                .await?;
+            let key = if kind == "interactive_message" { "original_message" } else { "message" };
+            payload[key] = json!(
+                Reader::new(self.client, &self.call, conversation.id).await?.message(&entry.event)
+            );
         }
-        Some(Original::Message(message)) => {
-            let Content { text, buttons } = Content::of(call, &arguments.0).await?;
-            return Ok(call
-                .change(EditAsApp::new(message.in_room(room), text, buttons))
-                .await
-                .map(|_| json!({}))?);
+        Ok(payload)
+    }
+
+    /// `callback_id` is that of an attachment, if the action is one of its own.
+    async fn action(
+        &mut self,
+        id: Mid,
+        message: Option<MessageRef>,
+        callback_id: Option<&str>,
+        mut action: Value,
+    ) -> Outcome {
+        let kind = if callback_id.is_some() { "interactive_message" } else { "block_actions" };
+        let mut payload = self.with_message(kind, id, message).await?;
+        callback_id.into_iter().for_each(|id| payload["callback_id"] = id.into());
+        action["action_ts"] = self.now.as_str().into();
+        payload["actions"] = json!([action]);
+        Ok(payload)
+    }
+
+    /// A click by a client that doesn't draw blocks, or on a message that has only buttons.
+    async fn click(&mut self, id: Mid, message: Option<MessageRef>, button: &Button) -> Outcome {
+        if !button.is_legacy {
+            return self.action(id, message, None, objects::button(button)).await;
         }
-        Some(Original::Private(id)) => id,
-        None if arguments.0["response_type"] == "in_channel" => {
-            let conversation = ids::find_channel(call, &place.channel(call.account())).await?;
-            return chat::post(call, conversation, arguments).await;
+        let action = json!({ "type": "button", "name": button.action_id, "value": button.value });
+        self.action(id, message, Some(&button.block_id), action).await
+    }
+
+    async fn shortcut(&mut self, callback_id: &str, message: Option<MessageRef>) -> Outcome {
+        let mut payload = match message {
+            Some(message) => {
+                self.with_message("message_action", message.mid, Some(message)).await?
+            }
+            None => self.interactive("shortcut").await?,
+        };
+        payload["callback_id"] = callback_id.into();
+        Ok(payload)
+    }
+
+    async fn control(&mut self, input: &ControlInput) -> Outcome {
+        let (id, message) = match input.origin {
+            ControlOrigin::Message(message) => (message.mid, Some(message)),
+            ControlOrigin::View(ViewPlace::Reply(id), _) => (id, None),
+            ControlOrigin::View(_, version) => return self.in_view(input, version).await,
+            _ => return Err(ApiError::unexpected().into()),
+        };
+        let source = unpack(&input.layout.source);
+        let (control, values) = used(input).ok_or_else(ApiError::unexpected)?;
+        let callback_id = actions::is_legacy(control).then_some(control.block_id.as_str());
+        let mut payload = self
+            .action(id, message, callback_id, actions::action(&source, control, values))
+            .await?;
+        payload["state"] = actions::state(&source, &input.layout, &input.values);
+        Ok(payload)
+    }
+
+    async fn in_view(&self, input: &ControlInput, version: u64) -> Outcome {
+        let sealed = input.layout.source.clone();
+        let source =
+            inspect(&self.call.gateway, move |replica| replica.open_app_view(&sealed)).await?;
+        let source = unpack(&source.ok_or_else(ApiError::unexpected)?);
+        let mut payload = match input.gesture {
+            Gesture::Submit => self.submission(input, &source).await?,
+            Gesture::Close | Gesture::CloseAll => {
+                let mut payload = self.interactive("view_closed").await?;
+                payload["is_cleared"] = (input.gesture == Gesture::CloseAll).into();
+                payload
+            }
+            _ => self.interactive("block_actions").await?,
+        };
+        let action = used(input).map(|(control, values)| actions::action(&source, control, values));
+        let state = actions::state(&source, &input.layout, &input.values);
+        let ticket = trigger(&self.call, self.interaction);
+        let view = views::object(
+            &self.call,
+            &ticket,
+            source,
+            &open_modals(self.interaction),
+            version,
+            state,
+        )
+        .await?;
+        if let Some(mut action) = action {
+            action["action_ts"] = self.now.as_str().into();
+            payload["actions"] = json!([action]);
+            payload["container"] = json!({ "type": "view", "view_id": view["id"] });
         }
-        None => call.new_mid()?,
-    };
-    let Content { text, buttons } = if is_deletion {
-        Content { text: String::new(), buttons: Vec::new() }
-    } else {
-        Content::of(call, &arguments.0).await?
-    };
-    call.feature(ReplyPrivately::new(user, room, private_id, text, buttons)).await?;
-    Ok(json!({}))
+        payload["view"] = view;
+        Ok(payload)
+    }
+
+    async fn submission(&self, input: &ControlInput, source: &Value) -> Outcome {
+        let mut urls = Vec::new();
+        for (control, values) in input.layout.controls().zip(&input.values) {
+            let Some(value) = values.first() else { continue };
+            if let Ok(room) = value.parse()
+                && actions::element(source, control)["response_url_enabled"] == true
+            {
+                urls.push(json!({
+                    "block_id": control.block_id, "action_id": control.action_id, "channel_id": actions::room_id(value),
+                    "response_url": self.response_url(Place::new(self.interaction.user, room)).await?,
+                }));
+            }
+        }
+        let mut payload = self.interactive("view_submission").await?;
+        payload["response_urls"] = urls.into();
+        Ok(payload)
+    }
+}
+
+/// The control that was used, and its values.
+fn used(input: &ControlInput) -> Option<(&chatty_core::types::layout::Control, &Vec<String>)> {
+    let Gesture::Control(index) = input.gesture else { return None };
+    input.layout.controls().zip(&input.values).nth(index.into())
 }

@@ -4,7 +4,7 @@ use chatty_core::id::Mid;
 use chatty_core::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 
-use super::interactions::Place;
+use super::responses::Place;
 use super::{ApiError, Client, PREFIX, SlackError};
 
 /// The first part of their paths.

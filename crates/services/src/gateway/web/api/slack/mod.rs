@@ -1,26 +1,33 @@
 //! The subset of Slack's Web API and Socket Mode that apps use. See `docs/integrate/apps.md`.
 //!
 //! - `arguments`, `error`, `ids`: how a call and its result are written
-//! - `chat`, `directory`, `history`, `uploads`: the methods
+//! - `chat`, `streams`, `views`, `users`, `conversations`, `history`, `marks`, `uploads`: the methods
 //! - `content`, `objects`: messages from and for an app
 //! - `socket`, `events`: Socket Mode
-//! - `interactions`, `request_url`: commands, clicks and the responses to them
-//! - `links`: the URLs that stand for a token
+//! - `interactions`, `actions`, `responses`, `request_url`: what users do with an app, and its answers
+//! - `links`, `tickets`: the URLs that stand for a token, and the IDs of triggers and views
 
+mod actions;
 mod arguments;
 mod chat;
 mod content;
-mod directory;
+mod conversations;
 mod error;
 mod events;
 mod history;
 mod ids;
 mod interactions;
 mod links;
+mod marks;
 mod objects;
 mod request_url;
+mod responses;
 mod socket;
+mod streams;
+mod tickets;
 mod uploads;
+mod users;
+mod views;
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -47,7 +54,7 @@ use links::{Link, Purpose};
 /// Python's client doesn't retry, so a call waits this long for a rate limit or a server that is not ready.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Errbot takes a token without this header for one of a classic app.
-const SCOPES: &str = "app_mentions:read,channels:history,channels:read,chat:write,commands,files:write,im:history,reactions:write,users:read";
+const SCOPES: &str = "app_mentions:read,assistant:write,channels:history,channels:join,channels:manage,channels:read,chat:write,commands,files:read,files:write,im:history,pins:read,pins:write,reactions:read,reactions:write,usergroups:read,users:read";
 
 type Outcome = Result<Value, SlackError>;
 
@@ -126,7 +133,7 @@ pub(super) async fn respond(
                     uploads::receive(&client, head, body, id, name).await
                 }
                 Ok((client, Purpose::Response(place))) => {
-                    interactions::respond_at_url(&client, &head, body, place).await
+                    responses::respond_at_url(&client, &head, body, place).await
                 }
                 Err(error) => Err(error),
             }
@@ -143,6 +150,9 @@ pub(super) async fn respond(
 }
 
 async fn call_method(mut client: Client, method: &str, head: &Parts, body: RequestBody) -> Outcome {
+    if method == "api.test" {
+        return Ok(json!({}));
+    }
     let arguments = Arguments::read(head, body).await;
     let header =
         head.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()?.split_once(' '));
@@ -173,10 +183,14 @@ async fn call_method(mut client: Client, method: &str, head: &Parts, body: Reque
 
 /// Programs such as Alertmanager hide errors, so administrators get to see the last one.
 async fn note_refusal(call: &mut Call, what: &str, outcome: Outcome) -> Outcome {
-    if let Err(SlackError(error)) = &outcome {
-        // The reason might name a private room.
+    // The reason might name a private room.
+    let code = match &outcome {
+        Err(SlackError(error)) => Some(error.code),
+        Ok(response) => response["warning"].as_str(),
+    };
+    if let Some(code) = code {
         let what = String::from_iter(what.chars().take(64));
-        _ = call.feature(NoteAppRefusal::new(format!("{what}: {}", error.code))).await;
+        _ = call.feature(NoteAppRefusal::new(format!("{what}: {code}"))).await;
     }
     outcome
 }
@@ -188,8 +202,8 @@ async fn dispatch(
     arguments: &Arguments,
 ) -> Outcome {
     match method {
-        "auth.test" => Ok(directory::identity(client, call)),
-        "team.info" => directory::team(client, call).await,
+        "auth.test" => Ok(users::identity(client, call)),
+        "team.info" => users::team(client, call).await,
         "apps.connections.open" => {
             let url = Link::make(client, Purpose::Socket).await?;
             Ok(json!({ "url": url.replacen("http", "ws", 1) }))
@@ -198,18 +212,38 @@ async fn dispatch(
         "chat.postEphemeral" => chat::post_ephemeral(call, arguments).await,
         "chat.update" => chat::update(call, arguments).await,
         "chat.delete" => chat::delete(call, arguments).await,
-        "reactions.add" => chat::react(call, arguments, true).await,
-        "reactions.remove" => chat::react(call, arguments, false).await,
-        "users.info" => directory::user(call, arguments).await,
-        "users.list" => directory::users(call, arguments).await,
-        "users.conversations" => directory::conversations(call, arguments, true).await,
-        "conversations.list" => directory::conversations(call, arguments, false).await,
-        "conversations.info" => {
-            directory::conversation(call, &arguments.required("channel")?).await
-        }
-        "conversations.members" => directory::members(call, arguments).await,
-        "conversations.open" => directory::open(call, arguments).await,
-        "conversations.join" => directory::join(call, arguments).await,
+        "chat.getPermalink" => chat::permalink(client, call, arguments).await,
+        "chat.startStream" => streams::start(call, arguments).await,
+        "chat.appendStream" | "chat.stopStream" => streams::append(call, arguments).await,
+        "assistant.threads.setStatus" => streams::set_status(call, arguments).await,
+        "views.open" => views::open(call, arguments, false).await,
+        "views.push" => views::open(call, arguments, true).await,
+        "views.update" => views::update(call, arguments).await,
+        "views.publish" => views::publish(call, arguments).await,
+        "reactions.add" => marks::react(call, arguments, true).await,
+        "reactions.remove" => marks::react(call, arguments, false).await,
+        "reactions.get" => marks::reactions(client, call, arguments).await,
+        "pins.add" => marks::pin(call, arguments, true).await,
+        "pins.remove" => marks::pin(call, arguments, false).await,
+        "pins.list" => marks::pins(client, call, arguments).await,
+        "users.info" => users::info(call, arguments).await,
+        "users.list" => users::list(call, arguments).await,
+        "users.profile.get" => users::profile(call, arguments).await,
+        "users.getPresence" => users::presence(call, arguments).await,
+        "bots.info" => users::bot(call, arguments).await,
+        "usergroups.list" => users::groups(call, arguments).await,
+        "usergroups.users.list" => users::group_members(call, arguments).await,
+        "users.conversations" => conversations::list(call, arguments, true).await,
+        "conversations.list" => conversations::list(call, arguments, false).await,
+        "conversations.info" => conversations::info(call, &arguments.required("channel")?).await,
+        "conversations.members" => conversations::members(call, arguments).await,
+        "conversations.open" => conversations::open(call, arguments).await,
+        "conversations.join" => conversations::join(call, arguments).await,
+        "conversations.leave" => conversations::leave(call, arguments).await,
+        "conversations.create" => conversations::create(call, arguments).await,
+        "conversations.invite" => conversations::invite(call, arguments).await,
+        "conversations.setTopic" => conversations::set_topic(call, arguments).await,
+        "files.info" => uploads::info(client, call, arguments).await,
         "conversations.history" => history::history(client, call, arguments).await,
         "conversations.replies" => history::replies(client, call, arguments).await,
         "files.getUploadURLExternal" => uploads::begin(client, call, arguments).await,

@@ -15,7 +15,7 @@ use hyper::{Request, Response, Uri};
 use ring::hmac;
 use serde_json::{Value, json};
 
-use super::{Client, Outcome, SlackError, interactions, note_refusal};
+use super::{Client, Outcome, SlackError, interactions, note_refusal, responses};
 use crate::gateway::web::WebGateway;
 use crate::gateway::web::deadline::Deadline;
 use crate::push::addresses;
@@ -40,7 +40,7 @@ impl WebGateway {
             let sent = tokio::time::timeout(limit, send(&client, &request)).await;
             match sent.unwrap_or_else(|_| Err(SlackError::new("operation_timeout", ""))) {
                 Ok(response) => {
-                    interactions::acknowledge(&client, &request.interaction, response).await
+                    responses::acknowledge(&client, &request.interaction, response).await
                 }
                 failure => {
                     note_refusal(&mut client.open().await?, "request URL", failure).await.map(drop)

@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chatty_core::chat::features::Tell as _;
-use chatty_core::chat::features::apps::{AppSocket, INTERACTION_MS, Interaction, SaveAppSocket};
+use chatty_core::chat::features::apps::{
+    AppSocket, INTERACTION_MS, Interaction, InteractionInput, SaveAppSocket,
+};
 use chatty_core::id::AccountId;
 use chatty_core::session::{Item, Line, Moved, Shown, Why};
 use chatty_runtime::gateway::local::{LocalSession, Rejection};
@@ -23,7 +25,7 @@ use tokio_tungstenite::tungstenite::Message;
 use super::super::call::{attach, inspect};
 use super::super::cursor::{Cursor, LastEventId};
 use super::ids::{self, encode};
-use super::{Client, SlackError, events, interactions};
+use super::{Client, SlackError, events, interactions, responses};
 use crate::gateway::web::files::{StreamedResponse, streamed};
 use crate::gateway::web::{upgrade, websocket};
 
@@ -264,7 +266,7 @@ impl<'a> Socket<'a> {
                     let (client, response) =
                         (self.client.clone(), acknowledgement["payload"].take());
                     tokio::spawn(async move {
-                        interactions::acknowledge(&client, &interaction, response).await
+                        responses::acknowledge(&client, &interaction, response).await
                     });
                 }
             }
@@ -319,15 +321,13 @@ impl<'a> Socket<'a> {
         if time_ms + AGE_MAX_MS < self.now_ms() {
             self.state.missed += 1;
         } else {
-            for (nth, event) in
-                events::of(self.client, self.app, &entry.event).await?.into_iter().enumerate()
+            for (nth, event) in events::of(self.client, self.app, self.team, &entry.event)
+                .await?
+                .into_iter()
+                .enumerate()
             {
-                let authorization = json!({ "team_id": self.team, "user_id": ids::user_id(self.app), "is_bot": true, "is_enterprise_install": false });
-                let payload = json!({
-                    "type": "event_callback", "team_id": self.team, "api_app_id": encode('A', self.app.bits()), "event": event,
-                    "event_id": format!("Ev{}{}{nth}", encode('0', id.log.origin.bits()), id.seq), "event_time": time_ms / 1000,
-                    "authorizations": [authorization],
-                });
+                let id = format!("{}{}{nth}", encode('0', id.log.origin.bits()), id.seq);
+                let payload = events::callback(self.app, self.team, &id, time_ms, event);
                 self.send("events_api", payload).await?;
             }
         }
@@ -344,7 +344,11 @@ impl<'a> Socket<'a> {
         let now_ms = self.now_ms();
         self.unacknowledged.retain(|_, it| now_ms < it.deadline_ms + INTERACTION_MS);
         if now_ms <= interaction.deadline_ms {
-            let kind = if payload["command"].is_null() { "interactive" } else { "slash_commands" };
+            let kind = match interaction.input {
+                InteractionInput::Command(..) => "slash_commands",
+                InteractionInput::HomeOpened => "events_api",
+                _ => "interactive",
+            };
             let envelope = self.send(kind, payload).await?;
             self.unacknowledged.insert(envelope, interaction);
         }

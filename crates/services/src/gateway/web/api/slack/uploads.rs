@@ -12,12 +12,13 @@ use chatty_core::types::time::{Hlc, Key};
 use hyper::http::request::Parts;
 use serde_json::json;
 
-use super::super::call::{Call, into_page};
+use super::super::call::{Call, inspect, into_page};
 use super::super::files;
 use super::super::input::RequestBody;
 use super::super::messages::Destination;
 use super::super::parameters::{Account, MessageId};
 use super::content::Content;
+use super::objects::Reader;
 use super::{ApiError, Arguments, Client, Link, Outcome, Purpose, SlackError, chat, ids};
 
 /// How long an upload waits for its last step.
@@ -111,11 +112,33 @@ pub(super) async fn complete(call: &mut Call, arguments: &Arguments) -> Outcome 
         };
         let spool = copy.await?;
         let text = attachment.text_with(&std::mem::take(&mut caption));
-        posted.push(json!({ "id": file["id"], "title": attachment.name, "name": attachment.name }));
+        let (room, name) = (to.conversation.id, attachment.name.clone());
         extras.file = Some(Box::new(attachment));
-        files::post(call, to, &spool, &text, &extras).await?;
+        let receipt = files::post(call, to, &spool, &text, &extras).await?;
+        let mid = receipt.0.mid.parse().map_err(|_| ApiError::unexpected())?;
+        posted.push(json!({ "id": ids::file_id(room, mid), "title": name, "name": name }));
         // Otherwise it is deleted as abandoned.
         _ = call.feature(DeleteMessage::new(waiting)).await;
     }
     Ok(json!({ "files": posted }))
+}
+
+pub(super) async fn info(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
+    let missing = || SlackError::new("file_not_found", "use the ID of a file that was posted");
+    let id = arguments.required("file")?;
+    let (file, channel) = id.split_at_checked(id.len() / 2).ok_or_else(missing)?;
+    let mid = ids::decode('F', file).map(Mid::new).ok_or_else(missing)?;
+    let room = ids::decode('C', channel).map(chatty_core::id::RoomId::new).ok_or_else(missing)?;
+    let app = call.account();
+    let conversation =
+        match inspect(&call.gateway, move |replica| replica.correspondent(app, room)).await? {
+            Some(user) => ids::direct(call, user),
+            None => ids::find_channel(call, channel)
+                .await
+                .map_err(|error| error.renamed("channel_not_found", "file_not_found"))?,
+        };
+    let found = ids::find_message(call, &conversation, &ids::ts(mid)).await;
+    let (_, entry) = found.map_err(|error| error.renamed("message_not_found", "file_not_found"))?;
+    let message = Reader::new(client, call, room).await?.message(&entry.event).unwrap_or_default();
+    Ok(json!({ "file": message["files"].get(0).ok_or_else(missing)? }))
 }

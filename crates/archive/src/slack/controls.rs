@@ -1,0 +1,226 @@
+//! Turns Slack's buttons, menus and input fields into controls.
+
+use std::collections::BTreeMap;
+
+use chatty_protocol::types::layout::{Choice, Control, ControlKind as Kind};
+use serde_json::Value;
+
+use super::blocks::{Drawing, InvalidBlocks, require};
+use super::mrkdwn::{Converter, Names, unescape};
+use super::{first_text, list, text};
+
+/// Slack allows 100 groups of 100. That many wouldn't fit anywhere.
+const OPTIONS_MAX: usize = 1000;
+/// The keys that can have a control's initial values.
+const INITIAL_KEYS: [&str; 12] = [
+    "initial_option",
+    "initial_options",
+    "initial_value",
+    "initial_date",
+    "initial_time",
+    "initial_date_time",
+    "initial_user",
+    "initial_users",
+    "initial_conversation",
+    "initial_conversations",
+    "initial_channel",
+    "initial_channels",
+];
+
+/// The users, groups and rooms that a payload refers to, by Slack's IDs.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Directory {
+    /// Their names.
+    pub names: BTreeMap<String, String>,
+    /// chatty's IDs for them.
+    pub ids: BTreeMap<String, String>,
+}
+
+/// A string, or the text of a text object, with its emoji and without markup.
+pub fn plain_label(value: &Value) -> String {
+    let label = value.as_str().unwrap_or_else(|| text(value, "text"));
+    unescape(&Converter::new(&Names::default()).with_emoji(label))
+}
+
+fn kind_of(element: &Value) -> Kind {
+    match text(element, "type") {
+        "button" | "icon_button" => Kind::Button,
+        "static_select" => Kind::Select,
+        "select" if matches!(text(element, "data_source"), "" | "static") => Kind::Select,
+        "multi_static_select" => Kind::MultiSelect,
+        "overflow" => Kind::Overflow,
+        "radio_buttons" => Kind::Radio,
+        "checkboxes" => Kind::Checkboxes,
+        "datepicker" => Kind::Date,
+        "timepicker" => Kind::Time,
+        "datetimepicker" => Kind::DateTime,
+        "plain_text_input" if element["multiline"] != true => Kind::Text,
+        "plain_text_input" | "rich_text_input" => Kind::Multiline,
+        "number_input" if element["is_decimal_allowed"] == true => Kind::Decimal,
+        "number_input" => Kind::Integer,
+        "email_text_input" => Kind::Email,
+        "url_text_input" => Kind::Url,
+        "users_select" => Kind::User,
+        "multi_users_select" => Kind::Users,
+        "conversations_select" | "channels_select" => Kind::Room,
+        "multi_conversations_select" | "multi_channels_select" => Kind::Rooms,
+        _ => Kind::Unsupported,
+    }
+}
+
+/// An object's `url`, if that is a web or mail address.
+fn safe_url(object: &Value) -> String {
+    let url = text(object, "url").trim();
+    let starts_with = |scheme: &str| {
+        url.get(..scheme.len()).is_some_and(|start| start.eq_ignore_ascii_case(scheme))
+    };
+    let is_safe = ["https://", "http://", "mailto:"].into_iter().any(starts_with);
+    if is_safe { url.to_owned() } else { String::new() }
+}
+
+fn scalar(value: &Value) -> Option<String> {
+    value.as_str().map(str::to_owned).or_else(|| value.as_number().map(ToString::to_string))
+}
+
+/// An option's label is plain in a client, so the marks that Slack allows in a checkbox's are left out.
+fn option_label(value: &Value) -> String {
+    let label = plain_label(value);
+    if value["type"] == "mrkdwn" { label.replace(['*', '`'], "") } else { label }
+}
+
+fn choices(element: &Value) -> Vec<Choice> {
+    let grouped = list(element, "option_groups").iter().flat_map(|group| {
+        list(group, "options").iter().map(move |option| (option, &group["label"]))
+    });
+    let all = list(element, "options")
+        .iter()
+        .map(|option| (option, &option["description"]))
+        .chain(grouped);
+    all.map(|(option, description)| Choice {
+        label: option_label(&option["text"]),
+        value: scalar(&option["value"]).unwrap_or_default(),
+        description: option_label(description),
+        url: safe_url(option),
+    })
+    .collect()
+}
+
+fn question(element: &Value) -> String {
+    let confirm = &element["confirm"];
+    let question = format!("{} {}", plain_label(&confirm["title"]), option_label(&confirm["text"]));
+    match question.trim() {
+        "" if confirm.is_object() => format!("{}?", plain_label(&element["text"])),
+        question => question.to_owned(),
+    }
+}
+
+impl Drawing<'_> {
+    pub(super) fn controls(
+        &mut self,
+        elements: &[Value],
+        block_id: &str,
+        path: &str,
+    ) -> Result<Vec<Control>, InvalidBlocks> {
+        let mut controls = Vec::new();
+        for (index, element) in elements.iter().enumerate() {
+            let path = format!("{path}/{index}");
+            if element["type"] != "feedback_buttons" {
+                controls.push(self.control(element, block_id, path)?);
+                continue;
+            }
+            for key in ["positive_button", "negative_button"] {
+                require(
+                    element[key].is_object(),
+                    &format!("missing required field: {key}"),
+                    &path,
+                )?;
+                controls.push(Control {
+                    path: format!("{path}/{key}"),
+                    block_id: block_id.to_owned(),
+                    action_id: text(element, "action_id").to_owned(),
+                    label: plain_label(&element[key]["text"]),
+                    is_reported: true,
+                    ..Control::default()
+                });
+            }
+        }
+        Ok(controls)
+    }
+
+    pub(super) fn control(
+        &mut self,
+        element: &Value,
+        block_id: &str,
+        path: String,
+    ) -> Result<Control, InvalidBlocks> {
+        require(!text(element, "type").is_empty(), "missing required field: type", &path)?;
+        let kind = kind_of(element);
+        let label = match kind {
+            Kind::Unsupported => text(element, "type").to_owned(),
+            _ if element["placeholder"].is_null() => plain_label(&element["text"]),
+            _ => plain_label(&element["placeholder"]),
+        };
+        require(
+            kind != Kind::Button || !label.trim().is_empty(),
+            "missing required field: text",
+            &path,
+        )?;
+        let choices = choices(element);
+        let needs_choices = matches!(
+            kind,
+            Kind::Select | Kind::MultiSelect | Kind::Overflow | Kind::Radio | Kind::Checkboxes
+        );
+        let has_choices = (1..=OPTIONS_MAX).contains(&choices.len());
+        require(
+            !needs_choices || has_choices,
+            &format!("must have 1 to {OPTIONS_MAX} options"),
+            &path,
+        )?;
+        let limit =
+            |keys: &[&str]| keys.iter().find_map(|key| scalar(&element[*key])).unwrap_or_default();
+        let mut control = Control {
+            kind,
+            path,
+            block_id: block_id.to_owned(),
+            action_id: first_text(element, &["name", "action_id"]).to_owned(),
+            label,
+            choices,
+            initial: Vec::new(),
+            min: limit(&["min_length", "min_value"]),
+            max: limit(&["max_length", "max_value", "max_selected_items"]),
+            is_primary: element["style"] == "primary",
+            is_dangerous: element["style"] == "danger",
+            question: question(element),
+            url: safe_url(element),
+            is_required: false,
+            is_reported: true,
+            starts_here: element["default_to_current_conversation"] == true,
+        };
+        self.set_initial(&mut control, element);
+        Ok(control)
+    }
+
+    /// Leaves out the values that the control doesn't offer.
+    fn set_initial(&mut self, control: &mut Control, element: &Value) {
+        let given = INITIAL_KEYS.iter().map(|key| &element[*key]).filter(|value| !value.is_null());
+        for value in given
+            .flat_map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice))
+        {
+            let mut initial = match scalar(value).or_else(|| scalar(&value["value"])) {
+                Some(initial) => initial,
+                None => self.converter.element(value),
+            };
+            if matches!(control.kind, Kind::User | Kind::Users | Kind::Room | Kind::Rooms) {
+                let label = self.directory.names.get(&initial).cloned().unwrap_or_default();
+                let Some(id) = self.directory.ids.get(&initial) else { continue };
+                initial.clone_from(id);
+                control.choices.push(Choice { label, value: id.clone(), ..Choice::default() });
+            }
+            control.initial.push(initial);
+            if !control.allows(&control.initial) {
+                control.initial.pop();
+            }
+        }
+    }
+}

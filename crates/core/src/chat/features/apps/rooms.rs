@@ -1,0 +1,122 @@
+//! The rooms that an app creates. It can't hold a role, so its responsible user is their founder.
+//!
+//! The app records that it has added itself, which nobody else can write. While that stands, it can add people and pin messages
+//! there, as far as its responsible user could.
+
+use super::*;
+use crate::chat::access::{Permission, removal_of};
+use crate::chat::features::moderation::admit::{check_admissible, not_addable};
+use crate::chat::features::room::policy::make_private;
+use crate::chat::features::timeline::pins::{Pin, Place};
+use crate::chat::features::{FeatureHandler, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::sessions::request::write::Author;
+use crate::types::audit::AuditAction;
+use crate::types::message::MessageRef;
+
+impl FeatureHandler for CreateAppRoom {
+    const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        4 * cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.name)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let app = context.account();
+        let (person, _) = require(context.rooms(), app)?;
+        let named = context.room_of(&self.name)?;
+        if !context.is_free(named) {
+            let name = &self.name;
+            let reason = text!(
+                "group-name-unavailable",
+                "{name} can't be created; choose another name",
+                name
+            );
+            return Err((Why::NameTaken, reason));
+        }
+        context.require_changes_enabled()?;
+        // A private room must never merge with another of its name.
+        let room = if self.is_private { context.new_group_id() } else { named };
+        context.create_room_for(person, room, &self.name)?;
+        if self.is_private {
+            make_private(context, room)?;
+        }
+        context.change_as(Author::without_session(app), registers::added(room, person), &())?;
+        context.write_join(room, person)?;
+        context.change(registers::added(room, app), &())?;
+        context.write_join(room, app)?;
+        context.rerun_when_settled();
+        Ok(())
+    }
+}
+
+fn require_creator(
+    request: &ChangeAppRoom,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    let (room, app) = (request.room, context.account());
+    context.authorize(room, Permission::Say)?;
+    let rooms = context.rooms();
+    let (person, _) = require(rooms, app)?;
+    let is_creator =
+        rooms.author(registers::added(room, app)) == Some(app) && rooms.is_member(room, app);
+    if is_creator
+        && context.chat.check_access(context.clock_ms(), person, room, Permission::LetIn).is_ok()
+    {
+        return Ok(());
+    }
+    let reason = "an app can only do that in a room that it has created, while its responsible user moderates it";
+    Err((Why::Forbidden, reason.into()))
+}
+
+fn add(context: &mut RequestContext<'_>, room: RoomId, user: AccountId) -> Result<(), Refusal> {
+    let user = context.resolve_user(&crate::chat::features::user_ref::UserRef::Account(user))?;
+    check_admissible(context, room, user)?;
+    let (rooms, now_ms) = (context.rooms(), context.clock_ms());
+    // Unlike a moderator, an app can't undo a kick or let an outsider in.
+    let is_kept_out = removal_of(rooms, now_ms, user, room).is_some()
+        || context.chat.access().is_address_banned(now_ms, room, user)
+        || rooms.is_visitor(user)
+        || rooms.is_external(user);
+    if is_kept_out || !context.can_add(user) {
+        return Err(not_addable(context, user));
+    }
+    if !rooms.is_member(room, user) {
+        context.change(registers::added(room, user), &())?;
+        context.write_join(room, user)?;
+    }
+    context.done();
+    Ok(())
+}
+
+impl FeatureHandler for ChangeAppRoom {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::BOT,
+        Needs::Rule("Has created the room, which its responsible user moderates", require_creator),
+        Audit::One(&[AuditAction::UserAdded]),
+    );
+
+    fn cost(&self) -> u64 {
+        2 * cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let room = self.room;
+        let pin = |message: MessageRef, place| Pin {
+            room,
+            author: message.author,
+            line: message.mid,
+            place,
+        };
+        match self.change {
+            AppRoomChange::Add(user) => add(context, room, user),
+            AppRoomChange::Pin(message) => pin(message, Place::Up).execute(context),
+            AppRoomChange::Unpin(message) => pin(message, Place::Down).execute(context),
+            _ => Err((Why::Invalid, "this server can't do that".into())),
+        }
+    }
+}

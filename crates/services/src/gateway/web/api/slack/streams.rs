@@ -1,0 +1,86 @@
+//! Answers that an app writes piece by piece. Each piece is an edit that doesn't mark the message as edited.
+
+use chatty_core::chat::features::apps::{LABEL_BYTES_MAX, SetAppStatus};
+use serde_json::{Value, json};
+
+use super::super::call::Call;
+use super::chat::{self, Subject};
+use super::content::Content;
+use super::ids::find_channel;
+use super::{Arguments, Outcome, objects};
+
+/// The text of a stream that has none yet.
+const WAITING: &str = "…";
+
+/// The Markdown that a call adds to a text. A task gets a line once it has ended, because lines are never changed.
+fn extended(mut text: String, arguments: &Arguments) -> String {
+    text += arguments.0["markdown_text"].as_str().unwrap_or_default();
+    for chunk in arguments.0["chunks"].as_array().into_iter().flatten() {
+        let field = |key: &str| chunk[key].as_str().unwrap_or_default();
+        let line = match (field("type"), field("status")) {
+            ("markdown_text", _) => {
+                text += field("text");
+                continue;
+            }
+            ("plan_update", _) => format!("**{}**", field("title")),
+            ("task_update", "complete") => format!("✓ {}", field("title")),
+            ("task_update", "error") => format!("✗ {}", field("title")),
+            _ => continue,
+        };
+        let start = if text.is_empty() || text.ends_with('\n') { "" } else { "\n" };
+        text.extend([start, &line, "\n"]);
+    }
+    if text.trim().is_empty() { WAITING.into() } else { text }
+}
+
+pub(super) async fn start(call: &mut Call, arguments: &Arguments) -> Outcome {
+    let conversation = find_channel(call, &arguments.required("channel")?).await?;
+    let content =
+        Content::of(call, &json!({ "markdown_text": extended(String::new(), arguments) })).await?;
+    chat::post(call, conversation, &content, arguments).await
+}
+
+/// Also ends a stream, which only differs in that it can add blocks.
+pub(super) async fn append(call: &mut Call, arguments: &Arguments) -> Outcome {
+    let subject = Subject::own(call, arguments, "message_not_owned_by_app").await?;
+    let before = subject.entry.event.text().filter(|text| *text != WAITING).unwrap_or_default();
+    let text = extended(before.to_owned(), arguments);
+    let payload = match arguments.0["blocks"].as_array().filter(|blocks| !blocks.is_empty()) {
+        None => json!({ "markdown_text": text }),
+        Some(blocks) => {
+            let answer = json!({ "type": "markdown", "text": text });
+            json!({ "blocks": Value::from_iter([&answer].into_iter().chain(blocks).cloned()) })
+        }
+    };
+    let content = Content::of(call, &payload).await?;
+    let mut edit = content.edit_of(subject.message);
+    edit.extensions.set_streamed();
+    subject.edit(call, edit).await?;
+    let mut response = subject.response();
+    response["message"] = objects::written(call, subject.message.mid, &content, arguments);
+    Ok(content.warn(response))
+}
+
+pub(super) async fn set_status(call: &mut Call, arguments: &Arguments) -> Outcome {
+    let conversation = find_channel(call, &arguments.required("channel_id")?).await?;
+    let mut status = chatty_archive::slack::plain_label(&arguments.0["status"]);
+    status.truncate(status.floor_char_boundary(LABEL_BYTES_MAX));
+    call.feature(SetAppStatus::new(conversation.id, status)).await?;
+    Ok(json!({}))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pieces_are_joined_as_they_are_and_finished_tasks_get_a_line() {
+        let task = |status| json!({ "type": "task_update", "title": "Search", "status": status });
+        let chunks = json!([{ "type": "markdown_text", "text": "rld**" }, task("in_progress"), task("complete")]);
+        assert_eq!(
+            extended("**wo".into(), &Arguments(json!({ "chunks": chunks }))),
+            "**world**\n✓ Search\n"
+        );
+        assert_eq!(extended(String::new(), &Arguments(json!({}))), WAITING);
+    }
+}

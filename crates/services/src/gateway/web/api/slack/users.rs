@@ -1,0 +1,238 @@
+//! The methods about the chat, its users and its user groups.
+
+use chatty_core::chat::features::members::user_groups::{ListUserGroups, UserGroup, UserGroups};
+use chatty_core::chat::features::profiles::{
+    GetProfiles, PROFILES_MAX, PeoplePage, ProfileList, SearchPeople, UserProfile,
+};
+use chatty_core::id::AccountId;
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::super::call::{Call, inspect, updates};
+use super::super::parameters::UserPosition;
+use super::ids::{self, encode, team_id, user_id};
+use super::{ApiError, Arguments, Client, Outcome, SlackError};
+
+pub(super) fn identity(client: &Client, call: &Call) -> Value {
+    let app = call.account();
+    json!({
+        "url": format!("{}/", client.origin), "team": "chatty", "team_id": team_id(call), "user": call.welcome.nick,
+        "user_id": user_id(app), "bot_id": encode('B', app.bits()), "app_id": encode('A', app.bits()), "is_enterprise_install": false,
+    })
+}
+
+pub(super) async fn team(client: &Client, call: &Call) -> Outcome {
+    let name = inspect(&call.gateway, |replica| replica.chat_name())
+        .await?
+        .unwrap_or_else(|| "chatty".into());
+    let url = format!("{}/", client.origin);
+    Ok(
+        json!({ "team": { "id": team_id(call), "name": name, "domain": "chatty", "email_domain": "", "url": url, "icon": {} } }),
+    )
+}
+
+/// Slack's user. A field for which chatty has nothing keeps its default.
+#[derive(Default, Serialize)]
+struct User {
+    id: String,
+    team_id: String,
+    name: String,
+    real_name: String,
+    deleted: bool,
+    color: &'static str,
+    tz: String,
+    tz_label: String,
+    tz_offset: i32,
+    profile: Profile,
+    is_admin: bool,
+    is_owner: bool,
+    is_primary_owner: bool,
+    is_restricted: bool,
+    is_ultra_restricted: bool,
+    is_bot: bool,
+    is_app_user: bool,
+    is_email_confirmed: bool,
+    updated: u64,
+    locale: &'static str,
+}
+
+#[derive(Default, Serialize)]
+struct Profile {
+    title: String,
+    phone: String,
+    skype: String,
+    real_name: String,
+    real_name_normalized: String,
+    display_name: String,
+    display_name_normalized: String,
+    first_name: String,
+    last_name: String,
+    status_text: String,
+    status_emoji: String,
+    status_expiration: u64,
+    avatar_hash: String,
+    image_24: String,
+    image_32: String,
+    image_48: String,
+    image_72: String,
+    image_192: String,
+    image_512: String,
+    team: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    bot_id: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    api_app_id: Option<String>,
+}
+
+impl User {
+    fn new(call: &Call, user: UserProfile) -> Self {
+        let account = user.account;
+        let real_name = if user.name.is_empty() { user.nick.clone() } else { user.name };
+        let (first_name, last_name) = real_name.split_once(' ').unwrap_or((&real_name, ""));
+        let status = user.status.unwrap_or_default();
+        let emoji = Some(&status.emoji).filter(|emoji| !emoji.is_empty());
+        let zone = TimeZone::get(&user.time_zone).unwrap_or(TimeZone::UTC);
+        let profile = Profile {
+            title: user.title,
+            real_name: real_name.clone(),
+            real_name_normalized: real_name.clone(),
+            display_name: user.nick.clone(),
+            display_name_normalized: user.nick.clone(),
+            first_name: first_name.into(),
+            last_name: last_name.into(),
+            status_emoji: emoji
+                .map(|emoji| format!(":{}:", chatty_archive::slack::reaction_name(emoji)))
+                .unwrap_or_default(),
+            status_text: status.text,
+            status_expiration: status.expires_ms.unwrap_or(0) / 1000,
+            team: team_id(call),
+            bot_id: account.is_bot().then(|| encode('B', account.bits())),
+            api_app_id: account.is_app().then(|| encode('A', account.bits())),
+            ..Profile::default()
+        };
+        Self {
+            id: user_id(account),
+            team_id: team_id(call),
+            name: user.nick,
+            real_name,
+            deleted: user.is_deleted,
+            color: "757575",
+            tz_offset: zone.to_offset(Timestamp::now()).seconds(),
+            tz_label: user.time_zone.clone(),
+            tz: user.time_zone,
+            profile,
+            is_restricted: user.is_external,
+            is_bot: account.is_bot(),
+            // chatty doesn't record when a profile was changed, and no cache should keep one for ever.
+            updated: call.now_ms() / 1000,
+            locale: "en-US",
+            ..Self::default()
+        }
+    }
+}
+
+pub(super) async fn find(call: &mut Call, account: AccountId) -> Result<UserProfile, SlackError> {
+    let missing = || SlackError::new("user_not_found", "there is no such user");
+    if account.is_webhook() {
+        let mut profile = UserProfile::default();
+        profile.account = account;
+        profile.nick = inspect(&call.gateway, move |replica| replica.webhook_name(account))
+            .await?
+            .ok_or_else(missing)?;
+        return Ok(profile);
+    }
+    let response = call.feature(GetProfiles::new(vec![account], Vec::new())).await?;
+    updates(&response).find_map(|mut list: ProfileList| list.profiles.pop()).ok_or_else(missing)
+}
+
+/// The user in an argument, or else the app itself.
+async fn given(
+    call: &mut Call,
+    arguments: &Arguments,
+    name: &str,
+) -> Result<UserProfile, SlackError> {
+    let account = arguments.text(name).map_or(Ok(call.account()), |id| ids::account(&id))?;
+    find(call, account).await
+}
+
+pub(super) async fn info(call: &mut Call, arguments: &Arguments) -> Outcome {
+    let user = find(call, ids::account(&arguments.required("user")?)?).await?;
+    Ok(json!({ "user": User::new(call, user) }))
+}
+
+pub(super) async fn profile(call: &mut Call, arguments: &Arguments) -> Outcome {
+    let user = given(call, arguments, "user").await?;
+    Ok(json!({ "profile": User::new(call, user).profile }))
+}
+
+pub(super) async fn presence(call: &mut Call, arguments: &Arguments) -> Outcome {
+    let user = given(call, arguments, "user").await?;
+    Ok(json!({ "presence": if user.is_online { "active" } else { "away" } }))
+}
+
+pub(super) async fn bot(call: &mut Call, arguments: &Arguments) -> Outcome {
+    let user = given(call, arguments, "bot")
+        .await
+        .map_err(|error| error.renamed("user_not_found", "bot_not_found"))?;
+    let User { id, name, deleted, updated, profile, .. } = User::new(call, user);
+    let bot_id =
+        profile.bot_id.ok_or_else(|| SlackError::new("bot_not_found", "that is a person"))?;
+    let icons = json!({ "image_36": "", "image_48": "", "image_72": "" });
+    let app_id = profile.api_app_id.unwrap_or_default();
+    Ok(
+        json!({ "bot": { "id": bot_id, "name": name, "deleted": deleted, "updated": updated, "app_id": app_id, "user_id": id, "icons": icons } }),
+    )
+}
+
+pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
+    let after = arguments.text("cursor").map(UserPosition::try_from).transpose();
+    let after = after.map_err(|_| {
+        SlackError::new("invalid_cursor", "use the `next_cursor` of the previous page")
+    })?;
+    let search = SearchPeople::new(
+        String::new(),
+        after.map(|position| position.0),
+        arguments.limit(PROFILES_MAX as u32),
+    );
+    let page: PeoplePage =
+        updates(&call.feature(search).await?).next().ok_or_else(ApiError::unexpected)?;
+    let members = Vec::from_iter(page.profiles.into_iter().map(|user| User::new(call, user)));
+    let next = page.next.map(|next| UserPosition(next).to_string()).unwrap_or_default();
+    Ok(
+        json!({ "members": members, "cache_ts": call.now_ms() / 1000, "response_metadata": { "next_cursor": next } }),
+    )
+}
+
+pub(super) async fn all_groups(call: &mut Call) -> Result<Vec<UserGroup>, SlackError> {
+    let list: Option<UserGroups> = updates(&call.feature(ListUserGroups::default()).await?).next();
+    Ok(list.ok_or_else(ApiError::unexpected)?.groups)
+}
+
+fn member_ids(group: &UserGroup) -> Value {
+    group.members.iter().map(|(account, _)| user_id(*account)).collect()
+}
+
+pub(super) async fn groups(call: &mut Call, arguments: &Arguments) -> Outcome {
+    let groups = all_groups(call).await?.into_iter().map(|group| {
+        let mut object = json!({
+            "id": ids::group_id(&group.name), "team_id": team_id(call), "is_usergroup": true, "is_subteam": true, "name": group.name,
+            "handle": group.name, "description": "", "is_external": false, "date_create": 0, "date_update": 0, "date_delete": 0,
+            "auto_type": null, "prefs": { "channels": [], "groups": [] }, "user_count": group.members.len(),
+        });
+        if arguments.flag("include_users") {
+            object["users"] = member_ids(&group);
+        }
+        object
+    });
+    Ok(json!({ "usergroups": Value::from_iter(groups) }))
+}
+
+pub(super) async fn group_members(call: &mut Call, arguments: &Arguments) -> Outcome {
+    let id = arguments.required("usergroup")?;
+    let group = all_groups(call).await?.into_iter().find(|group| ids::group_id(&group.name) == id);
+    let group =
+        group.ok_or_else(|| SlackError::new("no_such_subteam", "there is no such user group"))?;
+    Ok(json!({ "users": member_ids(&group) }))
+}

@@ -1,1 +1,0 @@
-import"./part-chunk-7LHMU4GW.js";import"./part-chunk-Q7T2MKSN.js";
