@@ -43,6 +43,7 @@ ROWS = [
     },
     {"type": "context", "elements": [{"type": "mrkdwn", "text": HOSTILE}]},
     {"type": "future"},
+    field("note", "Note", type="plain_text_input", multiline=True),
 ]
 
 
@@ -114,8 +115,11 @@ def delete(ack, action, say):
 
 
 @app.action("version")
-def choose(ack, action, say):
+def choose(ack, action, body, client, say):
     ack()
+    message = body["message"]
+    client.chat_update(channel=body["channel"]["id"], ts=message["ts"], text="Rows", blocks=message["blocks"][1:])
+    say(text="Undo?", thread_ts=message["ts"], blocks=[section("in a thread", accessory={**DELETE, "value": "a reply"})])
     say(f"chose {action['selected_option']['value']}")
 
 

@@ -51,8 +51,22 @@ async function use_blocks() {
   await ann.check("blocks");
   await blocks.locator(".app-section", { hasText: "gamma" }).getByRole("button").click();
   await ann.read("deleted gamma");
+  const note = ann.role("textbox", "Note");
+  await note.fill("first");
+  for (const key of ["ArrowUp", "End", "!"]) await ann.page.keyboard.press(key);
   await ann.role("combobox", "Choose a version").selectOption({ label: "New" });
   await ann.read("chose new");
+  await ann.lose(".app-blocks", "Environments");
+  assert.equal(
+    await ann.role("combobox", "Choose a version").inputValue(),
+    "1",
+    "an update keeps the choice",
+  );
+  assert.equal(await note.inputValue(), "first!");
+  await (await ann.find(".log button", "1 reply")).click();
+  await (await ann.find(".thread .app-section", "in a thread")).getByRole("button").click();
+  await ann.page.locator(".panel-header > :last-child").click();
+  await ann.read("deleted a reply");
 }
 
 async function use_the_shortcut_and_the_home_page() {

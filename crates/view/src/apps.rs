@@ -280,8 +280,11 @@ impl Apps {
         let outcome = match self.parse(draft) {
             None => return false,
             Some(AppInput::Click(label)) => {
-                let entries =
-                    conversations.get(&conv).into_iter().flat_map(|it| it.timeline.newest_first());
+                let conversation = conversations.get(&conv);
+                let in_thread =
+                    conversation.iter().flat_map(|open| &open.thread).map(|thread| &thread.replies);
+                let timelines = in_thread.chain(conversation.map(|open| &open.timeline));
+                let entries = timelines.flat_map(|timeline| timeline.newest_first());
                 find_click(entries, label)
                     .and_then(|click| self.click(conv, click, false, conversations, session))
             }

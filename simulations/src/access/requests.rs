@@ -567,8 +567,10 @@ generators! { d;
     Api App SetAppStatus => Self::new(d.room, "is thinking".into());
     Api App CreateAppRoom => Self::new(format!("made{}", d.number()), d.flip());
     Api App ChangeAppRoom => {
-        // The story's rooms were all created by people.
-        d.need = Need::Impossible;
+        if !d.name().contains("made") {
+            d.need = Need::Impossible;
+        }
+        d.newcomer();
         Self::new(d.room, AppRoomChange::Add(d.user))
     };
     Api App AcknowledgeInteraction => Self::new(d.user, 1);

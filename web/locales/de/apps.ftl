@@ -41,3 +41,4 @@ apps-discard-title = Deine Eingaben verwerfen?
 apps-discard = Verwerfen
 apps-discard-effect = Das Formular wird geschlossen, und nichts wird gesendet.
 apps-confirm = Bestätigen
+apps-cannot-complete = Dieses Formular braucht dieses Feld und kann deshalb hier nicht gesendet werden.

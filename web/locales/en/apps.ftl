@@ -41,3 +41,4 @@ apps-discard-title = Discard what you have entered?
 apps-discard = Discard
 apps-discard-effect = The form closes, and nothing is submitted.
 apps-confirm = Confirm
+apps-cannot-complete = This form needs this field, so it can’t be submitted here.

@@ -41,3 +41,4 @@ apps-discard-title = ¿Descartar lo que has escrito?
 apps-discard = Descartar
 apps-discard-effect = El formulario se cierra y no se envía nada.
 apps-confirm = Confirmar
+apps-cannot-complete = Este formulario necesita este campo, así que no se puede enviar aquí.

@@ -41,3 +41,4 @@ apps-discard-title = Abandonner votre saisie ?
 apps-discard = Abandonner
 apps-discard-effect = Le formulaire se ferme et rien n’est envoyé.
 apps-confirm = Confirmer
+apps-cannot-complete = Ce formulaire a besoin de ce champ et ne peut donc pas être envoyé ici.

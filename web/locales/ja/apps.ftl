@@ -41,3 +41,4 @@ apps-discard-title = 入力内容を破棄しますか？
 apps-discard = 破棄
 apps-discard-effect = フォームは閉じられ、何も送信されません。
 apps-confirm = 確認
+apps-cannot-complete = この欄が必須のため、ここではフォームを送信できません。

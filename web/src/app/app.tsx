@@ -406,7 +406,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           <div hidden={isEditingInThread || conversation.is_archived}>
             {composerOf(withThreadDraft(conversation), "thread", threadComposer, () => undefined)}
           </div>
-          {isCovered && statuses.length > 0 && <AppStatuses statuses={statuses} />}
+          {statuses.length > 0 && <AppStatuses statuses={statuses} />}
         </ThreadPanel>
       )}
       {!hasSidebar && <Tabs snapshot={snapshot} shown={panel?.kind} isHome={isHome} />}

@@ -223,9 +223,7 @@ impl Drawing<'_> {
                     self.control(&block["element"], block_id, format!("{path}/element"))?;
                 require(control.kind != ControlKind::Button, "a button is no input", path)?;
                 control.is_reported = block["dispatch_action"] == true;
-                control.is_required = self.surface == Surface::Modal
-                    && block["optional"] != true
-                    && control.kind != ControlKind::Unsupported;
+                control.is_required = self.surface == Surface::Modal && block["optional"] != true;
                 Block::Input {
                     label: plain_label(&block["label"]),
                     hint: plain_label(&block["hint"]),
@@ -285,7 +283,10 @@ impl Drawing<'_> {
             });
         }
         blocks.extend(self.blocks(attachment, path)?);
-        if blocks.is_empty() && text(attachment, "pretext").is_empty() {
+        if blocks.is_empty()
+            && text(attachment, "pretext").is_empty()
+            && list(attachment, "actions").is_empty()
+        {
             blocks.extend(paragraph(self.converter.field(attachment, "fallback")));
         }
         let actions = list(attachment, "actions");

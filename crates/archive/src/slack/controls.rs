@@ -108,7 +108,8 @@ fn choices(element: &Value) -> Vec<Choice> {
 
 fn question(element: &Value) -> String {
     let confirm = &element["confirm"];
-    let question = format!("{} {}", plain_label(&confirm["title"]), option_label(&confirm["text"]));
+    let question =
+        format!("{}\n{}", plain_label(&confirm["title"]), option_label(&confirm["text"]));
     match question.trim() {
         "" if confirm.is_object() => format!("{}?", plain_label(&element["text"])),
         question => question.to_owned(),

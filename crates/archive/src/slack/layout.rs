@@ -178,7 +178,7 @@ impl Converter<'_> {
         }
         match text(element, "type") {
             "header" => marked(&self.field(element, "text"), "**"),
-            "markdown" => simplify(text(element, "text")),
+            "markdown" => self.references(&simplify(text(element, "text"))),
             "plain_text" | "raw_text" if element["text"].is_string() => {
                 self.plain(text(element, "text"))
             }

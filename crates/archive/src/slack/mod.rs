@@ -39,6 +39,13 @@ pub fn payload_text_with(payload: &Value, names: &BTreeMap<String, String>) -> S
     mrkdwn::Converter::new(&names).message(payload)
 }
 
+/// Converts the mentions in Markdown that an app has written, given the names for their IDs.
+pub fn markdown_with(markdown: &str, names: &BTreeMap<String, String>) -> String {
+    let names =
+        mrkdwn::Names { users: names.clone(), channels: names.clone(), emoji: BTreeMap::new() };
+    mrkdwn::Converter::new(&names).references(markdown)
+}
+
 /// The reaction with one of Slack's names. Any other name is taken for a custom emoji.
 pub fn reaction_named(name: &str) -> String {
     emoji::by_name(name).map_or_else(|| format!(":{name}:"), str::to_owned)

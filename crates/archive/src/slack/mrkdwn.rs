@@ -73,6 +73,29 @@ impl<'a> Converter<'a> {
         block_quote(emphasis.apply(&out))
     }
 
+    /// Converts the mentions of users, groups and channels in Markdown, outside code.
+    pub(super) fn references(&mut self, markdown: &str) -> String {
+        let mut out = String::with_capacity(markdown.len());
+        let mut rest = markdown;
+        while let Some(at) = rest.find(['<', '`']) {
+            out += &rest[..at];
+            rest = &rest[at..];
+            let mark = if rest.starts_with(FENCE) { FENCE } else { "`" };
+            let code = rest
+                .strip_prefix(mark)
+                .and_then(|inside| inside.find(mark))
+                .map(|end| end + 2 * mark.len());
+            let is_mention =
+                rest.starts_with("<@") || rest.starts_with("<#") || rest.starts_with("<!");
+            let mention = is_mention.then(|| self.reference(rest, false)).flatten();
+            let (text, length) = mention
+                .unwrap_or_else(|| (rest[..code.unwrap_or(1)].to_owned(), code.unwrap_or(1)));
+            out += &text;
+            rest = &rest[length..];
+        }
+        out + rest
+    }
+
     /// The code at the start of a text, and its length there.
     fn code(&mut self, text: &str, starts_line: bool) -> Option<(String, usize)> {
         let mark = if text.starts_with(FENCE) { FENCE } else { "`" };
@@ -129,7 +152,12 @@ impl<'a> Converter<'a> {
             ("#", id) => self.channel(id, &label),
             _ if !is_url(&target) => return None,
             _ if is_in_code => or(&target),
-            _ => link(&label, &target),
+            _ => match label.strip_prefix('*').and_then(|rest| rest.strip_suffix('*')) {
+                Some(bold) if !bold.is_empty() && !bold.contains('*') => {
+                    link(&format!("**{bold}**"), &target)
+                }
+                _ => link(&label, &target),
+            },
         };
         Some((converted, length + 2))
     }

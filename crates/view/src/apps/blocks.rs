@@ -122,10 +122,12 @@ pub(super) fn targets(entry: &RawEntry) -> Vec<Target> {
                 ..target(index, &control.label, &control.question)
             }),
             ControlKind::Select | ControlKind::Overflow | ControlKind::Radio => {
-                all.extend(control.choices.iter().map(|choice| Target {
-                    choice: Some(choice.value.clone()),
-                    ..target(index, &choice.label, &control.question)
-                }));
+                all.extend(control.choices.iter().filter(|choice| choice.url.is_empty()).map(
+                    |choice| Target {
+                        choice: Some(choice.value.clone()),
+                        ..target(index, &choice.label, &control.question)
+                    },
+                ));
             }
             _ => {}
         }
@@ -155,6 +157,8 @@ fn control_text(control: &Control, index: usize, targets: &[Target]) -> String {
     if labels.len() > LISTED_MAX {
         labels[LISTED_MAX] = "…".into();
     }
+    let links = control.choices.iter().filter(|choice| !choice.url.is_empty());
+    labels.extend(links.map(|choice| format!("{}: {}", choice.label, choice.url)));
     match (labels.join(" "), control.kind) {
         _ if !control.url.is_empty() => format!("{}: {}", control.label, control.url),
         (labels, _) if labels.is_empty() => {
@@ -167,12 +171,26 @@ fn control_text(control: &Control, index: usize, targets: &[Target]) -> String {
     }
 }
 
+/// What stands for a red, amber or green bar, which is often all that says whether something failed.
+const fn sign(colour: u32) -> Option<&'static str> {
+    match colour.to_be_bytes() {
+        [_, 0xa0..=0xff, ..0x60, ..0x60] => Some("❌"),
+        [_, 0xd0..=0xff, 0x90..=0xc0, ..0x60] => Some("⚠️"),
+        [_, ..0x60, 0xa0..=0xff, ..0x90] => Some("✅"),
+        _ => None,
+    }
+}
+
 /// The blocks as lines of text, with each control in its row.
 pub(super) fn text(layout: &Layout, targets: &[Target], names: &MentionMatcher) -> Vec<TextSpan> {
     let mut controls =
         layout.controls().enumerate().map(|(index, control)| control_text(control, index, targets));
     let mut shown = Vec::new();
-    for block in layout.blocks() {
+    let signed = layout.parts.iter().flat_map(|part| {
+        let signs = part.bar.and_then(sign).into_iter().map(Some).chain(std::iter::repeat(None));
+        part.blocks.iter().zip(signs)
+    });
+    for (block, sign) in signed {
         let mut line = match block {
             Block::Header(text) => vec![TextSpan::Bold(vec![TextSpan::Text(plain(text))])],
             Block::Section { text, fields, .. } => {
@@ -191,6 +209,7 @@ pub(super) fn text(layout: &Layout, targets: &[Target], names: &MentionMatcher) 
             let is_in_line = line.last().is_some_and(|span| !span.is_block());
             line.push(TextSpan::Text(if is_in_line { format!(" {labels}") } else { labels }));
         }
+        line.splice(..0, sign.map(|sign| TextSpan::Text(format!("{sign} "))));
         let is_inline = |span: Option<&TextSpan>| span.is_some_and(|span| !span.is_block());
         if is_inline(shown.last()) && is_inline(line.first()) {
             shown.push(TextSpan::Text("\n".into()));

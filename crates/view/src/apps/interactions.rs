@@ -243,7 +243,7 @@ impl Apps {
         edit: Option<Mid>,
         conversations: &Conversations,
     ) -> Result<&RawEntry, String> {
-        let entry = conversations.get(&conv).and_then(|conversation| conversation.timeline.get(id));
+        let entry = conversations.get(&conv).and_then(|conversation| conversation.entry(id));
         entry.filter(|entry| entry.edit == edit).ok_or_else(changed)
     }
 
@@ -369,7 +369,7 @@ impl Apps {
         conversations: &Conversations,
         session: &mut Session,
     ) -> Result<(), String> {
-        let stored = |id| conversations.get(&conv)?.timeline.get(id)?.message();
+        let stored = |id| conversations.get(&conv)?.entry(id)?.message();
         let message = entry.map(|id| stored(id).ok_or_else(changed)).transpose()?;
         let message = message.map(|message| message.in_room(room_of(conv, session.me())));
         let request = |trigger| UseShortcut::new(trigger, app, Some(callback_id), message);

@@ -33,6 +33,7 @@ fn blocks_streams_and_ids_come_back_as_they_were_sent() {
     ids_are_accepted_back(&team, &ops);
     app_manages_only_the_rooms_that_it_has_created(&team, &ops);
     bad_views_get_slacks_errors(&team);
+    scheduled_message_is_listed_until_it_is_deleted(&team, &ops);
 }
 
 fn blocks_survive_a_round_trip(team: &Team, ops: &Value) {
@@ -140,6 +141,19 @@ fn ids_are_accepted_back(team: &Team, ops: &Value) {
     );
     team.wait_for("@on-call look", 1);
 
+    let mention = format!("<@{}>", ann.as_str().unwrap());
+    team.json(
+        "chat.postMessage",
+        json!({ "channel": ops, "markdown_text": format!("{mention} **in** `<@U1>`") }),
+    );
+    team.wait_for("@ann **in** `<@U1>`", 1);
+    let blocks = json!([{ "type": "header", "text": plain("Report") }]);
+    team.json(
+        "chat.postMessage",
+        json!({ "channel": ops, "text": format!("{mention} read"), "blocks": blocks }),
+    );
+    team.wait_for("@ann read\n**Report**", 1);
+
     let upload =
         team.json("files.getUploadURLExternal", json!({ "filename": "a.txt", "length": 2 }));
     assert_eq!(
@@ -195,6 +209,8 @@ fn app_manages_only_the_rooms_that_it_has_created(team: &Team, ops: &Value) {
     team.ann.ok(&["kick", "incident-1", "bob"]);
     team.cluster.wait_converged();
     assert_eq!(invite(&room["id"])["error"], "restricted_action");
+    let private = json!({ "channel": room["id"], "user": id("bob"), "text": "hello" });
+    assert_eq!(team.try_json("chat.postEphemeral", private)["error"], "user_not_in_channel");
     team.json("conversations.leave", json!({ "channel": room["id"] }));
     assert_eq!(invite(&room["id"])["error"], "channel_not_found");
 }
@@ -235,4 +251,19 @@ fn bad_views_get_slacks_errors(team: &Team) {
         )["error"],
         "not_found"
     );
+}
+
+fn scheduled_message_is_listed_until_it_is_deleted(team: &Team, ops: &Value) {
+    let tomorrow = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() + 86_400;
+    let message = |at: u64| json!({ "channel": ops, "text": "due", "post_at": at });
+    assert_eq!(team.try_json("chat.scheduleMessage", message(1))["error"], "time_in_past");
+    let scheduled = team.json("chat.scheduleMessage", message(tomorrow));
+    let listed =
+        || team.json("chat.scheduledMessages.list", json!({}))["scheduled_messages"].clone();
+    assert_eq!(
+        [&listed()[0]["id"], &listed()[0]["channel_id"]],
+        [&scheduled["scheduled_message_id"], ops]
+    );
+    team.json("chat.deleteScheduledMessage", scheduled);
+    assert_eq!(listed(), json!([]));
 }

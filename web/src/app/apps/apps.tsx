@@ -46,12 +46,7 @@ interface BlocksProps {
 
 export function EntryBlocks({ children, ...props }: BlocksProps): ComponentChildren {
   const renderer = useRenderer(true);
-  // An edit starts with its own initial values.
-  return renderer ? (
-    <renderer.MessageBlocks key={JSON.stringify(props.entry.app?.surface)} {...props} />
-  ) : (
-    children
-  );
+  return renderer ? <renderer.MessageBlocks {...props} /> : children;
 }
 
 interface DialogsProps {

@@ -8,7 +8,7 @@ import { Icon } from "../components/icon";
 import { MessageText, directionOf } from "../timeline/message-text";
 import { Mentioned, ReferenceTabIndex } from "../timeline/references";
 import { Control, type Labels, type Surface, Unsupported } from "./controls";
-import { useValues } from "./values";
+import { controlsOf, useValues } from "./values";
 
 const TYPED = ["text", "multiline", "integer", "decimal", "email", "url"];
 
@@ -71,7 +71,11 @@ function Block({ block, surface }: { block: AppBlock; surface: Surface }): Compo
           key={accessory.key}
           control={accessory}
           surface={surface}
-          labels={{ ...ownLabel(accessory), "aria-describedby": id }}
+          labels={
+            ["button", "overflow"].includes(accessory.kind)
+              ? { "aria-describedby": id }
+              : { "aria-labelledby": id }
+          }
         />
       )}
     </div>
@@ -98,7 +102,10 @@ function Input({ label, hint, control, surface }: InputProps): ComponentChildren
   return (
     <div class={problem === null ? "app-input" : "app-input has-problem"}>
       <label id={`${id}-label`} for={id}>
-        <bdi>{label}</bdi> {!control.is_required && <small class="app-optional">{t("apps-optional")}</small>}
+        <bdi>{label}</bdi>{" "}
+        {!control.is_required && !/optional/i.test(label) && (
+          <small class="app-optional">{t("apps-optional")}</small>
+        )}
       </label>
       <Control {...{ control, surface, labels }} />
       <div id={`${id}-notes`}>
@@ -121,7 +128,8 @@ export function Blocks({ parts, surface }: { parts: AppPart[]; surface: Surface 
       style={bar === null ? undefined : { borderColor: bar }}
     >
       {blocks.map((block, index) => (
-        <Block key={index} {...{ block, surface }} />
+        // A field keeps the focus when an update adds a block above it.
+        <Block key={controlsOf([{ bar, blocks: [block] }])[0]?.key ?? index} {...{ block, surface }} />
       ))}
     </div>
   ));
@@ -143,7 +151,7 @@ interface MessageProps {
 
 export function MessageBlocks({ entry, tabIndex, act, notes }: MessageProps): ComponentChildren {
   const { parts = [], surface: target } = entry.app ?? {};
-  const values = useValues(parts);
+  const values = useValues(parts, { message: entry.link ?? String(entry.id) });
   const report = target
     ? ({ index }: AppControl) => act({ apps: { use: [target, { control: index }, values.all()] } })
     : null;

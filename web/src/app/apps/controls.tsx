@@ -100,13 +100,19 @@ export function Control({
         return <Typed {...props} type={(values) => surface.values.set(control, values)} />;
     }
   };
+  const [title = "", ...question] = control.question.split("\n");
   const action = control.kind === "button" ? control.label : t("apps-confirm");
   return (
     <>
       {field()}
       {asking && (
-        <Confirm title={action} action={action} onConfirm={asking} onClose={() => setAsking(null)}>
-          <bdi>{control.question}</bdi>
+        <Confirm
+          title={question.length > 0 ? title : action}
+          action={action}
+          onConfirm={asking}
+          onClose={() => setAsking(null)}
+        >
+          <bdi>{question.join(" ") || title}</bdi>
         </Confirm>
       )}
     </>
@@ -321,6 +327,7 @@ function Moment({ control, values: [value = ""], change, attributes }: Props): C
       {...attributes}
       required={control.is_required}
       max={hasBoth ? "9999-12-31T23:59" : control.kind === "date" ? "9999-12-31" : undefined}
+      key={control.initial.join()}
       defaultValue={hasBoth && value ? localTime(value) : value}
       onChange={(event) => onChange(event.currentTarget)}
     />

@@ -72,14 +72,14 @@ function Form({ form, onDismiss, isStacked }: FormProps): ComponentChildren {
   const { act } = useNavigation();
   const afterRender = useAfterRender();
   const element = useRef<HTMLFormElement>(null);
-  const values = useValues(form.parts);
+  const values = useValues(form.parts, "form");
   /** The values at the last attempt to submit. A problem is shown until its field changes. */
   const [tried, setTried] = useState<Map<string, string> | null>(null);
   const [discarding, setDiscarding] = useState<Gesture | null>(null);
   const controls = controlsOf(form.parts);
   const use = (gesture: Gesture): void => act({ apps: { use: [form.surface, gesture, values.all()] } });
   const shownProblem = (control: AppControl): string | null =>
-    tried?.get(control.key) === values.of(control).join()
+    control.kind === "unsupported" || tried?.get(control.key) === values.of(control).join()
       ? (control.error ?? problemOf(control, values.of(control)))
       : null;
   const focusProblem = (): void =>
@@ -137,7 +137,7 @@ function Form({ form, onDismiss, isStacked }: FormProps): ComponentChildren {
 
 export function HomeDialog({ home: { app, surface, parts, error } }: { home: AppHome }): ComponentChildren {
   const { act } = useNavigation();
-  const values = useValues(parts ?? []);
+  const values = useValues(parts ?? [], "home");
   const report = ({ index }: AppControl): void =>
     act({ apps: { use: [surface, { control: index }, values.all()] } });
   const name = t("apps-home-of", { name: usePeople().name(app) });

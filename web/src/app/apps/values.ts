@@ -5,6 +5,8 @@ import { t } from "../../i18n";
 import type { AppControl, AppPart } from "../../types";
 import { store } from "../people/store";
 
+/** For how many messages the input is kept while they are off screen. */
+const MESSAGES_MAX = 200;
 const NUMBER = /^-?\d+(\.\d+)?$/;
 
 export const controlsOf = (parts: AppPart[]): AppControl[] =>
@@ -39,6 +41,7 @@ const normalised = (control: AppControl, value: string): string =>
 /** What keeps a form with these values from being submitted. */
 export function problemOf(control: AppControl, values: string[]): string | null {
   const { kind, min, max } = control;
+  if (kind === "unsupported") return control.is_required ? t("apps-cannot-complete") : null;
   const [typed] = values;
   if (typed === undefined || typed.trim() === "") return control.is_required ? t("apps-required") : null;
   const value = normalised(control, typed);
@@ -63,12 +66,38 @@ export interface Values {
   isChanged: boolean;
 }
 
-export function useValues(parts: AppPart[]): Values {
+/**
+ * What must stay the same in an update for the user's input to stay. An ID that the app didn't choose is only a position.
+ * Outside a form, a new initial value is how an app changes what it shows.
+ */
+function identityOf({ key, label, choices, initial }: AppControl, isForm: boolean): string {
+  return JSON.stringify([key, key.includes("\n_") && [label, choices], !isForm && initial]);
+}
+
+type Entered = Map<string, string[]>;
+
+/** By the message's link, from the one that was changed longest ago. */
+const inMessages = new Map<string, Entered>();
+
+function keep(link: string, entered: Entered): void {
+  inMessages.delete(link);
+  inMessages.set(link, entered);
+  for (const old of [...inMessages.keys()].slice(0, -MESSAGES_MAX)) inMessages.delete(old);
+}
+
+export function useValues(parts: AppPart[], place: "form" | "home" | { message: string }): Values {
+  const isForm = place === "form";
+  const link = typeof place === "string" ? null : place.message;
   // A change and the request that reports it happen before the next render.
-  const entered = useRef(new Map<string, string[]>()).current;
+  const entered = useRef<Entered>(inMessages.get(link ?? "") ?? new Map<string, string[]>()).current;
   const [changes, setChanges] = useState(0);
+  // A value must not come back when an app returns to an earlier initial one.
+  if (!isForm) {
+    const current = new Set(controlsOf(parts).map((control) => identityOf(control, false)));
+    for (const identity of entered.keys()) if (!current.has(identity)) entered.delete(identity);
+  }
   const of = (control: AppControl): string[] => {
-    const values = entered.get(control.key) ?? control.initial;
+    const values = entered.get(identityOf(control, isForm)) ?? control.initial;
     const isMenu = isForRooms(control) || (control.choices.length > 0 && !control.kind.startsWith("user"));
     if (!isMenu) return values;
     // An update may have removed an option.
@@ -82,7 +111,8 @@ export function useValues(parts: AppPart[]): Values {
   return {
     of,
     set: (control, values) => {
-      entered.set(control.key, values);
+      entered.set(identityOf(control, isForm), values);
+      if (link !== null) keep(link, entered);
       setChanges((count) => count + 1);
     },
     all: () => controlsOf(parts).map(sent),

@@ -16,8 +16,8 @@ export function moveMessageFocus(event: KeyboardEvent): void {
   if (key !== "ArrowUp" && key !== "ArrowDown") return;
   if (event.altKey || event.ctrlKey || event.metaKey || event.shiftKey) return;
   if (!(list instanceof Element && target instanceof Element && list.contains(target))) return;
-  // They change a player's volume.
-  if (target.matches("audio")) return;
+  // They change a player's volume, and move within an app's field.
+  if (target.matches("audio, input, textarea, select")) return;
   event.preventDefault();
   const rows = rowsOf(list);
   const at = rows.findIndex((row) => row.contains(target));

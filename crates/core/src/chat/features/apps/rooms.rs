@@ -11,7 +11,6 @@ use crate::chat::features::timeline::pins::{Pin, Place};
 use crate::chat::features::{FeatureHandler, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::request::write::Author;
-use crate::types::audit::AuditAction;
 use crate::types::message::MessageRef;
 
 impl FeatureHandler for CreateAppRoom {
@@ -97,7 +96,7 @@ impl FeatureHandler for ChangeAppRoom {
     const ACCESS: Access<Self> = Access::new(
         Scopes::BOT,
         Needs::Rule("Has created the room, which its responsible user moderates", require_creator),
-        Audit::One(&[AuditAction::UserAdded]),
+        Audit::None,
     );
 
     fn cost(&self) -> u64 {

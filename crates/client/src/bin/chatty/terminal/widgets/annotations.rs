@@ -147,6 +147,31 @@ fn names(people: &[Author]) -> String {
     people.iter().map(name).collect::<Vec<_>>().join(", ")
 }
 
+/// Makes the buttons in the rows of an app's text clickable. One that was wrapped needs `/click`.
+pub fn with_buttons<'a>(rows: Vec<Row<'a>>, entry: &TimelineEntry, theme: &Theme) -> Vec<Row<'a>> {
+    let Some(app) = entry.app.as_ref().filter(|app| app.text.is_some()) else { return rows };
+    let split = |span: StyledSpan<'a>| {
+        let mut pieces = Vec::new();
+        let mut rest = span.text.as_ref();
+        let piece = |text: &str| StyledSpan {
+            text: text.to_owned().into(),
+            style: span.style,
+            hit: span.hit.clone(),
+        };
+        for button in &app.buttons {
+            let label = format!("[{}]", button.label);
+            let Some((before, after)) = rest.split_once(&label) else { continue };
+            let style = if button.is_dangerous { theme.alert } else { theme.accent };
+            let click = ClickTarget::Act(Action::Apps(AppAction::Click(button.click)));
+            pieces.extend([piece(before), StyledSpan::new(label, style).clickable(click)]);
+            rest = after;
+        }
+        pieces.push(piece(rest));
+        pieces
+    };
+    rows.into_iter().map(|row| row.into_iter().flat_map(split).collect()).collect()
+}
+
 /// A message's buttons and reactions, and its reply count if it has no [`thread_row`]. A click toggles a reaction or opens
 /// the thread.
 pub fn reaction_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Row<'static>> {
@@ -158,14 +183,17 @@ pub fn reaction_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Ro
         let label = count(entry.reply_count.into(), "reply", "replies");
         (label, theme.accent, Action::OpenThread(entry.id))
     });
-    let buttons = entry.app.iter().flat_map(|app| &app.buttons).map(|button| {
-        let style = if button.is_dangerous { theme.alert } else { theme.accent };
-        (
-            format!("[{}]", one_line(&button.label)),
-            style,
-            Action::Apps(AppAction::Click(button.click)),
-        )
-    });
+    let buttons =
+        entry.app.iter().filter(|app| app.text.is_none()).flat_map(|app| &app.buttons).map(
+            |button| {
+                let style = if button.is_dangerous { theme.alert } else { theme.accent };
+                (
+                    format!("[{}]", one_line(&button.label)),
+                    style,
+                    Action::Apps(AppAction::Click(button.click)),
+                )
+            },
+        );
     let private = entry.app.iter().filter(|app| app.is_private).map(|_| {
         ("Only you can see this".to_owned(), theme.dim, Action::Apps(AppAction::Dismiss(entry.id)))
     });

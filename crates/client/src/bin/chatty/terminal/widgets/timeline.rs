@@ -354,7 +354,8 @@ impl TimelineLayout<'_> {
         let with_controls = entry.app.as_ref().and_then(|app| app.text.as_ref());
         let text =
             entry.poll.as_ref().map_or(with_controls.unwrap_or(&entry.text), |poll| &poll.question);
-        let mut rows = TextLayout { theme, style, width }.rows(lead, text, notes);
+        let rows = TextLayout { theme, style, width }.rows(lead, text, notes);
+        let mut rows = super::annotations::with_buttons(rows, entry, theme);
         // A forward without a comment starts beside its author.
         if entry.quotation.is_some() {
             rows.pop_if(|row| row.iter().all(|span| span.text.is_empty()));

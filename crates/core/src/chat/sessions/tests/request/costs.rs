@@ -42,7 +42,7 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
             1,
             BTreeSet::from([
                 26, 27, 33, 43, 48, 54, 56, 67, 74, 75, 76, 93, 95, 102, 110, 125, 126, 129, 134,
-                141, 151, 164, 173, 176, 180, 189, 191, 192, 193, 194,
+                141, 151, 164, 173, 176, 180, 189, 191, 192, 193, 194, 230, 233,
             ]),
         ),
         (5, BTreeSet::from([109, 124])),
@@ -53,11 +53,12 @@ fn requests_cost_a_lookup_a_page_or_each_write() {
                 77, 78, 80, 81, 83, 84, 86, 94, 97, 105, 106, 108, 111, 113, 114, 116, 117, 119,
                 120, 121, 122, 130, 131, 135, 145, 150, 154, 155, 161, 162, 170, 174, 179, 181,
                 186, 187, 188, 190, 196, 197, 198, 199, 200, 201, 202, 205, 210, 212, 224, 227,
+                231, 232, 234,
             ]),
         ),
         (20, BTreeSet::from(changes)),
-        (40, BTreeSet::from([7, 10, 15, 140, 220, 222])),
-        (80, BTreeSet::from([13, 22, 41, 152, 163, 175])),
+        (40, BTreeSet::from([7, 10, 15, 140, 220, 222, 236])),
+        (80, BTreeSet::from([13, 22, 41, 152, 163, 175, 235])),
         (100, BTreeSet::from([98, 115])),
     ];
     assert_eq!(costs, BTreeMap::from(expected));
@@ -109,7 +110,7 @@ fn every_text_field_has_a_length_limit() {
         ("push endpoint", BTreeSet::from([57, 58, 115])),
         ("query", BTreeSet::from([51])),
         ("query, name", BTreeSet::from([51])),
-        ("text", BTreeSet::from([45, 141, 190, 191])),
+        ("text", BTreeSet::from([45, 141, 190, 191, 234])),
         ("URL", BTreeSet::from([183])),
         ("name, URL", BTreeSet::from([182])),
         ("command, text", BTreeSet::from([187])),
@@ -125,7 +126,7 @@ fn every_text_field_has_a_length_limit() {
             "name",
             BTreeSet::from([
                 8, 10, 12, 23, 26, 27, 32, 42, 64, 66, 77, 80, 83, 96, 101, 102, 105, 106, 107,
-                108, 109, 114, 130, 131, 136, 137, 140, 161, 175, 203, 204, 229,
+                108, 109, 114, 130, 131, 136, 137, 140, 161, 175, 203, 204, 229, 232, 235,
             ]),
         ),
         ("name, key", BTreeSet::from([82, 84])),

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use chatty_core::chat::features::apps::EditAsApp;
 use chatty_core::chat::features::timeline::annotations::DeleteMessage;
 use chatty_core::event::Identity;
-use chatty_core::id::Mid;
+use chatty_core::id::{Mid, RoomId};
+use chatty_core::replica::Replica;
 use chatty_core::session::Line;
 use chatty_core::types::message::{Extras, Reply};
 use chatty_core::types::message_link;
 use serde_json::{Value, json};
 
-use super::super::call::{Call, Conversation};
+use super::super::call::{Call, Conversation, inspect};
 use super::super::messages::Destination;
 use super::content::Content;
 use super::ids::{self, channel_id, find_channel, find_message, ts};
@@ -61,12 +62,18 @@ pub(super) async fn post_message(call: &mut Call, arguments: &Arguments) -> Outc
 
 pub(super) async fn post_ephemeral(call: &mut Call, arguments: &Arguments) -> Outcome {
     let channel = arguments.required("channel")?;
-    // The core knows whether this answers a command in a room that the app can't see.
-    let room = match ids::decode('C', &channel) {
-        Some(room) => chatty_core::id::RoomId::new(room),
-        None => find_channel(call, &channel).await?.id,
-    };
     let user = ids::account(&arguments.required("user")?)?;
+    let room = match find_channel(call, &channel).await {
+        Ok(Conversation { id, .. }) => {
+            let is_in = move |replica: &Replica| replica.memberships(user).contains(&id);
+            if id != RoomId::direct(call.account(), user) && !inspect(&call.gateway, is_in).await? {
+                return Err(SlackError::new("user_not_in_channel", "that user would not see it"));
+            }
+            id
+        }
+        // The core knows whether this answers a command in a room that the app can't see.
+        Err(error) => ids::decode('C', &channel).map(RoomId::new).ok_or(error)?,
+    };
     let content = Content::of(call, &arguments.0).await?;
     let id = call.new_mid()?;
     content.reply_privately(call, user, room, id).await?;

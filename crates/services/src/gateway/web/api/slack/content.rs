@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use chatty_archive::slack::{Directory, assign_ids, message_layout, payload_text_with};
+use chatty_archive::slack::{
+    Directory, assign_ids, markdown_with, message_layout, payload_text_with,
+};
 use chatty_core::chat::features::apps::{
     EditAsApp, ReplyPrivately, ShowView, ViewContent, ViewPlace,
 };
@@ -51,16 +53,35 @@ fn shown_part(arguments: &Value, directory: &Directory) -> Value {
     payload
 }
 
+/// A message as Markdown. Blocks replace its `text`, unless that mentions someone whom they don't.
+fn flattened(payload: &Value, directory: &Directory) -> String {
+    let shown = payload_text_with(payload, &directory.names);
+    let fallback = payload["text"].as_str().unwrap_or_default();
+    let as_text = |mrkdwn: &str| payload_text_with(&json!({ "text": mrkdwn }), &directory.names);
+    let references =
+        fallback.split_inclusive('>').filter_map(|part| Some(&part[part.rfind('<')?..]));
+    let mut mentions = references.map(as_text).filter(|text| text.starts_with('@'));
+    if mentions.all(|mention| shown.contains(&mention)) {
+        shown
+    } else {
+        format!("{}\n{shown}", as_text(fallback))
+    }
+}
+
 impl Content {
     pub(super) async fn of(call: &mut Call, arguments: &Value) -> Result<Self, SlackError> {
-        let shown =
-            format!("{} {} {}", arguments["text"], arguments["blocks"], arguments["attachments"]);
+        let shown = ["text", "markdown_text", "blocks", "attachments"]
+            .map(|key| arguments[key].to_string())
+            .concat();
         let directory = directory(call, &shown).await?;
         let payload = shown_part(arguments, &directory);
         let mut buttons = buttons(&payload);
         let markdown = arguments["markdown_text"].as_str();
         let mut text = markdown
-            .map_or_else(|| payload_text_with(&payload, &directory.names), str::to_owned)
+            .map_or_else(
+                || flattened(&payload, &directory),
+                |markdown| markdown_with(markdown, &directory.names),
+            )
             .replace("\r\n", "\n");
         if text.trim().is_empty() {
             text = Vec::from_iter(buttons.iter().map(|button| format!("[{}]", button.label)))

@@ -1,7 +1,7 @@
 //! The subset of Slack's Web API and Socket Mode that apps use. See `docs/integrate/apps.md`.
 //!
 //! - `arguments`, `error`, `ids`: how a call and its result are written
-//! - `chat`, `streams`, `views`, `users`, `conversations`, `history`, `marks`, `uploads`: the methods
+//! - `chat`, `scheduled`, `streams`, `views`, `users`, `conversations`, `history`, `marks`, `uploads`: the methods
 //! - `content`, `objects`: messages from and for an app
 //! - `socket`, `events`: Socket Mode
 //! - `interactions`, `actions`, `responses`, `request_url`: what users do with an app, and its answers
@@ -22,6 +22,7 @@ mod marks;
 mod objects;
 mod request_url;
 mod responses;
+mod scheduled;
 mod socket;
 mod streams;
 mod tickets;
@@ -213,6 +214,9 @@ async fn dispatch(
         "chat.update" => chat::update(call, arguments).await,
         "chat.delete" => chat::delete(call, arguments).await,
         "chat.getPermalink" => chat::permalink(client, call, arguments).await,
+        "chat.scheduleMessage" => scheduled::schedule(call, arguments).await,
+        "chat.scheduledMessages.list" => scheduled::list(call, arguments).await,
+        "chat.deleteScheduledMessage" => scheduled::cancel(call, arguments).await,
         "chat.startStream" => streams::start(call, arguments).await,
         "chat.appendStream" | "chat.stopStream" => streams::append(call, arguments).await,
         "assistant.threads.setStatus" => streams::set_status(call, arguments).await,

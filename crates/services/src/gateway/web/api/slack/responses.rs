@@ -81,7 +81,7 @@ pub(super) async fn acknowledge(
 async fn answer_form(
     call: &mut Call,
     interaction: &Interaction,
-    mut response: Value,
+    response: Value,
 ) -> Result<FormOutcome, SlackError> {
     let mut stack = interactions::open_modals(interaction);
     let step = match response["response_action"].as_str() {
@@ -106,7 +106,7 @@ async fn answer_form(
         }
         Some(_) => return Err(SlackError::invalid("unknown `response_action`")),
     };
-    let view = View::check(call, response["view"].take(), true).await?;
+    let view = View::check(call, Arguments(response).object("view")?, true).await?;
     let ticket = interactions::trigger(call, interaction);
     view.show(call, &ticket, &stack, step).await?;
     Ok(FormOutcome::Stay(Vec::new()))

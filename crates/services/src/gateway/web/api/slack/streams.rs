@@ -7,7 +7,7 @@ use super::super::call::Call;
 use super::chat::{self, Subject};
 use super::content::Content;
 use super::ids::find_channel;
-use super::{Arguments, Outcome, objects};
+use super::{Arguments, Outcome, SlackError, objects};
 
 /// The text of a stream that has none yet.
 const WAITING: &str = "…";
@@ -43,6 +43,13 @@ pub(super) async fn start(call: &mut Call, arguments: &Arguments) -> Outcome {
 /// Also ends a stream, which only differs in that it can add blocks.
 pub(super) async fn append(call: &mut Call, arguments: &Arguments) -> Outcome {
     let subject = Subject::own(call, arguments, "message_not_owned_by_app").await?;
+    let details = subject.entry.event.details();
+    if details.extensions.layout().is_some() || !details.buttons.is_empty() {
+        return Err(SlackError::new(
+            "message_not_in_streaming_state",
+            "a piece would replace that message's blocks",
+        ));
+    }
     let before = subject.entry.event.text().filter(|text| *text != WAITING).unwrap_or_default();
     let text = extended(before.to_owned(), arguments);
     let payload = match arguments.0["blocks"].as_array().filter(|blocks| !blocks.is_empty()) {
