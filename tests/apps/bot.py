@@ -109,8 +109,9 @@ def approve(ack, body, action, respond):
 
 
 @app.action("delete")
-def delete(ack, action, say):
+def delete(ack, action, say, respond):
     ack()
+    respond("It is gone.", replace_original=False)
     say(f"deleted {action['value']}")
 
 

@@ -54,6 +54,8 @@ async function use_blocks() {
   const note = ann.role("textbox", "Note");
   await note.fill("first");
   for (const key of ["ArrowUp", "End", "!"]) await ann.page.keyboard.press(key);
+  await ann.role("combobox", "Choose a version").press("ArrowDown");
+  await ann.page.keyboard.press("Escape");
   await ann.role("combobox", "Choose a version").selectOption({ label: "New" });
   await ann.read("chose new");
   await ann.lose(".app-blocks", "Environments");
@@ -65,6 +67,7 @@ async function use_blocks() {
   assert.equal(await note.inputValue(), "first!");
   await (await ann.find(".log button", "1 reply")).click();
   await (await ann.find(".thread .app-section", "in a thread")).getByRole("button").click();
+  await ann.find(ann.is_phone ? ".thread .message" : ".log .message", "It is gone.");
   await ann.page.locator(".panel-header > :last-child").click();
   await ann.read("deleted a reply");
 }

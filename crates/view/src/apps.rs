@@ -316,6 +316,21 @@ impl Apps {
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
+        // An open thread may hide the conversation, so it shows the app's answer too.
+        if matches!(
+            action,
+            AppAction::Click(_)
+                | AppAction::ClickConfirmed(_)
+                | AppAction::Use(..)
+                | AppAction::Shortcut(..)
+        ) {
+            let next = conversations.next_entry_id();
+            if let Some(thread) =
+                conversations.active_mut().and_then(|active| active.thread.as_mut())
+            {
+                thread.notes_after.get_or_insert(next);
+            }
+        }
         match (action, conversations.active_id()) {
             (
                 ref action @ (AppAction::Click(click) | AppAction::ClickConfirmed(click)),

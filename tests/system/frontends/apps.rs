@@ -239,6 +239,33 @@ mod long {
 
     #[test]
     #[ignore = "long"]
+    fn preloads_override_a_programs_own_address() {
+        let team = Team::new();
+        let python = "import os, slack_sdk; print(slack_sdk.WebClient(os.environ['SLACK_BOT_TOKEN'], base_url='http://127.0.0.1:9/').auth_test()['user'])";
+        let node = "new (require('@slack/web-api').WebClient)(process.env.SLACK_BOT_TOKEN, { slackApiUrl: 'http://127.0.0.1:9/', \
+                    retryConfig: { retries: 0 } }).auth.test().then(({ user }) => console.log(user))";
+        let folder = team.cluster.folder();
+        for (program, language, file, arguments) in [
+            ("python3", "python", "sitecustomize.py", ["-c", python]),
+            ("node", "node", "preload.cjs", ["-e", node]),
+        ] {
+            std::fs::write(folder.join(file), text(&team.ann.ok(&["app", "preload", language])[0]))
+                .unwrap();
+            let output = Command::new(program)
+                .args(arguments)
+                .current_dir(repository().join("tests/apps"))
+                .env("PYTHONPATH", format!("{}:../../target/tools/bolt", folder.display()))
+                .env("NODE_OPTIONS", format!("--require {:?}", folder.join("preload.cjs")))
+                .env("SLACK_API_URL", &team.api_url)
+                .env("SLACK_BOT_TOKEN", team.app["bot_token"].as_str().unwrap())
+                .output()
+                .unwrap();
+            assert_eq!(output.stdout, b"deploy\n", "{output:?}");
+        }
+    }
+
+    #[test]
+    #[ignore = "long"]
     fn request_url_gets_signed_commands_and_clicks() {
         let team = Team::new();
         let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();

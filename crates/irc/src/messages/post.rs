@@ -166,7 +166,13 @@ impl Post {
         let mut tags = Vec::from(reply_tags(message));
         let content = match cause.action {
             MessageAction::Edited => {
-                let text = formatting::from_stored(&update.annotations.edit?.text);
+                let edit = update.annotations.edit?;
+                // Each piece of a streamed answer would repeat all before it.
+                let is_complete = edit.extensions.layout().is_some() || !edit.buttons.is_empty();
+                if edit.extensions.is_streamed() && !is_complete {
+                    return None;
+                }
+                let text = formatting::from_stored(&edit.text);
                 Content::Text(Manner::Notice, format!("edited {which}: {text}"), None)
             }
             MessageAction::Deleted => {

@@ -39,7 +39,7 @@ fn use_forms(width: &str, timings: &str) {
     }
     assert!(browser.0.wait().unwrap().success());
     team.echo("last");
-    assert_eq!(team.count("declared"), 1);
+    assert_eq!([team.count("declared"), team.count("chose")], [1, 1]);
 }
 
 #[test]

@@ -91,6 +91,10 @@ fn stream_is_one_message_that_is_not_edited(team: &Team, ops: &Value) {
         "msg_too_long"
     );
     team.json("chat.stopStream", piece("three"));
+    assert_eq!(
+        team.try_json("chat.appendStream", piece("four"))["error"],
+        "message_not_in_streaming_state"
+    );
     team.cluster.wait_converged();
     let last = team.history().pop().unwrap();
     assert_eq!((text(&last), &last["edited"]), ("one **two** three", &Value::Null));

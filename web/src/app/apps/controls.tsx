@@ -1,7 +1,7 @@
 // An app's buttons, menus and fields. Its texts only ever become text nodes and attribute values.
 
 import { type ComponentChildren, createPortal } from "preact";
-import { useId, useState } from "preact/hooks";
+import { useId, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { APP_INPUT_CHARS_MAX } from "../../limits";
 import type { AppControl, Author, Profile } from "../../types";
@@ -197,6 +197,17 @@ function Select({ control, values: [chosen], change, attributes }: Props): Compo
     <select
       {...attributes}
       required={control.is_required}
+      // Keys would choose each option that they pass, and the app would act on each.
+      onKeyDown={(event) => {
+        const wouldChoose =
+          /^(Arrow.*|Page.*|Home|End|\S)$/.test(event.key) &&
+          !event.ctrlKey &&
+          !event.metaKey &&
+          !event.altKey;
+        if (!control.is_reported || !wouldChoose || !("showPicker" in HTMLSelectElement.prototype)) return;
+        event.preventDefault();
+        event.currentTarget.showPicker();
+      }}
       // An option's value can be empty, so they are told apart by position.
       value={options.findIndex(({ value }) => value === chosen)}
       onChange={(event) => {
@@ -316,10 +327,12 @@ function localTime(seconds: string): string {
 
 function Moment({ control, values: [value = ""], change, attributes }: Props): ComponentChildren {
   const hasBoth = control.kind === "date_time";
-  const onChange = ({ value: typed }: HTMLInputElement): void => {
-    // A year that is being typed passes through 0002, 0020 and 0202.
-    if (control.kind !== "time" && typed.startsWith("0")) return;
-    change(typed ? [hasBoth ? String(new Date(typed).getTime() / 1000) : typed] : []);
+  /** A date that is being typed passes through others, so the app is told of it on Enter or when the focus leaves. */
+  const isTyping = useRef(false);
+  const finish = ({ value: typed }: HTMLInputElement): void => {
+    const next = hasBoth && typed ? String(new Date(typed).getTime() / 1000) : typed;
+    isTyping.current = false;
+    if (next !== value) change(next ? [next] : []);
   };
   return (
     <input
@@ -329,7 +342,14 @@ function Moment({ control, values: [value = ""], change, attributes }: Props): C
       max={hasBoth ? "9999-12-31T23:59" : control.kind === "date" ? "9999-12-31" : undefined}
       key={control.initial.join()}
       defaultValue={hasBoth && value ? localTime(value) : value}
-      onChange={(event) => onChange(event.currentTarget)}
+      onKeyDown={(event) => {
+        if (!control.is_reported || event.key === " " || event.altKey) return;
+        if (event.key === "Enter") finish(event.currentTarget);
+        else isTyping.current = true;
+      }}
+      onPointerDown={() => (isTyping.current = false)}
+      onBlur={(event) => finish(event.currentTarget)}
+      onChange={(event) => isTyping.current || finish(event.currentTarget)}
     />
   );
 }

@@ -76,6 +76,9 @@ fn has_person() -> bool {
 
 async fn run(mut args: Args) -> Result<(), Trouble> {
     args.outbox()?;
+    if let Some(Command::App(commands::apps::AppCommand::Preload { language })) = args.command {
+        return commands::apps::print_preload(output::printer::Printer::new(args.json), language);
+    }
     // A server that waits for its peers has no cluster yet.
     if let (Some(Command::Health), Err(_)) = (&args.command, args.cluster())
         && let Some(problem) = commands::health::local_problem(&args)

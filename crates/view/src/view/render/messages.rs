@@ -136,7 +136,9 @@ impl View {
         if self.composer.awaits().is_some() {
             self.composer.draft(&self.conversations).clone_into(&mut draft.text);
         }
-        let is_note = |entry: &RawEntry| matches!(entry.kind, EntryKind::Info | EntryKind::Error);
+        let is_note = |entry: &RawEntry| {
+            matches!(entry.kind, EntryKind::Info | EntryKind::Error) || entry.private.is_some()
+        };
         let notes = thread.notes_after.into_iter().flat_map(|after| {
             let notes = timeline.newest_first().filter(|entry| entry.id > after && is_note(entry));
             Vec::from_iter(notes).into_iter().rev()

@@ -63,7 +63,7 @@ pub enum AppCommand {
         /// The app's language.
         language: Language,
     },
-    /// End an app's tokens, and print new ones.
+    /// End an app's tokens, and print new ones. Its scheduled messages are dropped.
     ReplaceTokens {
         /// The app.
         name: String,
@@ -95,16 +95,16 @@ fn setup(commands: &[String], url: &str, manifest: Option<&PathBuf>) -> Result<A
     Ok(setup)
 }
 
+/// It needs no cluster, because an app's machine may have none.
+pub fn print_preload(out: printer::Printer, language: Language) -> Result<(), Trouble> {
+    let text = match language {
+        Language::Python => include_str!("apps/sitecustomize.py"),
+        Language::Node => include_str!("apps/preload.cjs"),
+    };
+    out.print(&json!({ "type": "preload", "text": text }), |_| text.trim_end().to_owned())
+}
+
 pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), Trouble> {
-    if let AppCommand::Preload { language } = command {
-        let text = match language {
-            Language::Python => include_str!("apps/sitecustomize.py"),
-            Language::Node => include_str!("apps/preload.cjs"),
-        };
-        return context
-            .out
-            .print(&json!({ "type": "preload", "text": text }), |_| text.trim_end().to_owned());
-    }
     let chat = context.connect(Answers::Anywhere).await?;
     let find = async |name: &str| {
         let found = chat
@@ -130,7 +130,7 @@ pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), T
             );
             Ok(())
         }
-        AppCommand::Preload { .. } => Ok(()),
+        AppCommand::Preload { language } => print_preload(context.out, *language),
         AppCommand::ReplaceTokens { name } => {
             print_credentials(context, &chat.replace_app_tokens(find(name).await?.app).await?)
         }

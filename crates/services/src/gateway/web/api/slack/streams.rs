@@ -40,15 +40,12 @@ pub(super) async fn start(call: &mut Call, arguments: &Arguments) -> Outcome {
     chat::post(call, conversation, &content, arguments).await
 }
 
-/// Also ends a stream, which only differs in that it can add blocks.
-pub(super) async fn append(call: &mut Call, arguments: &Arguments) -> Outcome {
+/// The last piece can have blocks. Without any, it gets an empty layout, because a message with a layout is complete.
+pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool) -> Outcome {
     let subject = Subject::own(call, arguments, "message_not_owned_by_app").await?;
     let details = subject.entry.event.details();
     if details.extensions.layout().is_some() || !details.buttons.is_empty() {
-        return Err(SlackError::new(
-            "message_not_in_streaming_state",
-            "a piece would replace that message's blocks",
-        ));
+        return Err(SlackError::new("message_not_in_streaming_state", "that message is complete"));
     }
     let before = subject.entry.event.text().filter(|text| *text != WAITING).unwrap_or_default();
     let text = extended(before.to_owned(), arguments);
@@ -62,6 +59,9 @@ pub(super) async fn append(call: &mut Call, arguments: &Arguments) -> Outcome {
     let content = Content::of(call, &payload).await?;
     let mut edit = content.edit_of(subject.message);
     edit.extensions.set_streamed();
+    if is_last && content.layout.is_none() && content.buttons.is_empty() {
+        edit.extensions.set_layout(&Default::default());
+    }
     subject.edit(call, edit).await?;
     let mut response = subject.response();
     response["message"] = objects::written(call, subject.message.mid, &content, arguments);
