@@ -278,7 +278,17 @@ impl Apps {
         session: &mut Session,
     ) -> bool {
         let outcome = match self.parse(draft) {
-            None => return false,
+            None => {
+                // It may be the command of an app that is new, which the next attempt then knows.
+                let is_unknown = draft
+                    .trim()
+                    .strip_prefix('/')
+                    .is_some_and(|rest| !is_built_in(first_word(rest).0));
+                if is_unknown && session.client().server().is_some() {
+                    self.load(session);
+                }
+                return false;
+            }
             Some(AppInput::Click(label)) => {
                 let conversation = conversations.get(&conv);
                 let in_thread =

@@ -188,3 +188,32 @@ fn message_to_another_room_is_refused_and_creates_none() {
     assert!(ann.history("tea").is_empty());
     assert!(ann.ok(&["rooms"]).iter().all(|room| !room.to_string().contains("typo")));
 }
+
+#[test]
+fn apps_private_reply_is_a_notice_and_its_stream_has_a_start_and_an_end() {
+    let cluster = TestCluster::up_with_irc(1);
+    let ann = cluster.owner("ann");
+    ann.ok(&["join", "tea"]);
+    let app = ann.ok(&["app", "create", "deploy"]).remove(0);
+    ann.ok(&["app", "add", "deploy", "tea"]);
+    let mut bob = in_tea(&cluster, "s1", "bob", "");
+    bob.command("PRIVMSG #tea :hello");
+    chatty_tests::eventually("his message", chatty_tests::LONG, || {
+        let history = ann.history("tea");
+        (!history.is_empty()).then_some(()).ok_or_else(String::new)
+    });
+    let call = |method: &str, form: &str| {
+        let url = format!("{}/api/{method}", cluster.web_address("s1"));
+        let body = format!("token={}&channel=tea&{form}", app["bot_token"].as_str().unwrap());
+        chatty_tests::http_request("POST", &url, &[], body.as_bytes()).json()
+    };
+    let user = call("conversations.history", "")["messages"][0]["user"].clone();
+    call("chat.postEphemeral", &format!("user={}&text=psst", user.as_str().unwrap()));
+    let ts = call("chat.startStream", "markdown_text=a")["ts"].clone();
+    for method in ["chat.appendStream", "chat.stopStream"] {
+        call(method, &format!("ts={}&markdown_text=b", ts.as_str().unwrap()));
+    }
+    let lines = bob.read_until("the end", |line| line.text().ends_with("abb"));
+    let texts = Vec::from_iter(lines.iter().map(IrcLine::text));
+    assert_eq!(texts, ["(only you can see this) psst", "a", "edited their message: abb"]);
+}

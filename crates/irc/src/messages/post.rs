@@ -2,6 +2,7 @@
 
 use chatty_protocol::event::{Body, Identity};
 use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::apps::PrivateReply;
 use chatty_protocol::features::members::lookup::User;
 use chatty_protocol::features::timeline::signals::{Signal, SignalReceived};
 use chatty_protocol::features::timeline::typing::Typing;
@@ -133,6 +134,16 @@ impl Post {
                 tags,
                 ..Self::new(typing.room, author, None, Content::Tags(None))
             });
+        }
+        if let Some(reply) = PrivateReply::read(update).filter(|reply| !reply.text.is_empty()) {
+            let text = format!("(only you can see this) {}", formatting::from_stored(&reply.text));
+            let author = Author::new(user(reply.app), &reply.nick);
+            return Some(Self::new(
+                reply.room,
+                author,
+                None,
+                Content::Text(Manner::Notice, text, None),
+            ));
         }
         match SignalReceived::read(update) {
             Some(received) => Some(Self::of_signal(received, user)),

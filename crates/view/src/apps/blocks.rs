@@ -12,7 +12,12 @@ use crate::tr;
 const LISTED_MAX: usize = 10;
 
 fn formatted(text: &str, names: &MentionMatcher) -> Vec<TextSpan> {
-    match Markup::parse(text, Tables::Flattened) {
+    parsed(text, names, Tables::Flattened)
+}
+
+fn parsed(text: &str, names: &MentionMatcher, tables: Tables) -> Vec<TextSpan> {
+    match Markup::parse(text, tables) {
+        Some(markup) if matches!(tables, Tables::None) => markup.spans(names),
         Some(markup) => markup.rich_spans(names).unwrap_or_else(|| markup.spans(names)),
         None => spans(text, names).into_iter().map(Into::into).collect(),
     }
@@ -197,9 +202,9 @@ pub(super) fn text(layout: &Layout, targets: &[Target], names: &MentionMatcher) 
                 let texts = Vec::from_iter(
                     [text].into_iter().chain(fields).filter(|text| !text.is_empty()).cloned(),
                 );
-                formatted(&texts.join("\n"), names)
+                parsed(&texts.join("\n"), names, Tables::None)
             }
-            Block::Context(text) => formatted(text, names),
+            Block::Context(text) => parsed(text, names, Tables::None),
             Block::Input { label, .. } => vec![TextSpan::Text(plain(label))],
             Block::Actions(_) | Block::Divider | Block::Unsupported(_) => Vec::new(),
         };

@@ -66,6 +66,16 @@ export class MessageRow extends Component<Props, State> {
     );
   }
 
+  override getSnapshotBeforeUpdate(): boolean {
+    return this.#row.current?.contains(document.activeElement) ?? false;
+  }
+
+  /** An app may replace the button that has the focus. */
+  override componentDidUpdate(_props: Props, _state: State, hadFocus: boolean): void {
+    if (hadFocus && document.activeElement === document.body)
+      this.#row.current?.focus({ preventScroll: true });
+  }
+
   #open = (kind: MessageDialog["kind"], beside: Element) => {
     const dialog = { kind, entry: this.props.entry.id, beside: beside.getBoundingClientRect() };
     // The action bar is gone when the dialog closes, so the focus must return to the row.

@@ -132,7 +132,11 @@ pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), T
         }
         AppCommand::Preload { language } => print_preload(context.out, *language),
         AppCommand::ReplaceTokens { name } => {
-            print_credentials(context, &chat.replace_app_tokens(find(name).await?.app).await?)
+            print_credentials(context, &chat.replace_app_tokens(find(name).await?.app).await?)?;
+            printer::note(
+                "Any messages that the app had scheduled with the old tokens will not be sent.",
+            );
+            Ok(())
         }
         AppCommand::List => {
             let apps = chat.apps().await?;

@@ -126,7 +126,7 @@ impl Channel {
 }
 
 /// A page of a list. Its cursor is the ID of its last entry.
-fn page(name: &str, mut all: Vec<Value>, arguments: &Arguments) -> Value {
+pub(super) fn page(name: &str, mut all: Vec<Value>, arguments: &Arguments) -> Value {
     let id = |entry: &Value| {
         entry.as_str().or_else(|| entry["id"].as_str()).unwrap_or_default().to_owned()
     };

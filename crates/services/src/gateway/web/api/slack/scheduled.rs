@@ -7,10 +7,11 @@ use chatty_core::chat::features::timeline::plans::{
     ScheduleMessage, Scheduled,
 };
 use chatty_core::id::Mid;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::super::call::{Call, updates};
 use super::content::Content;
+use super::conversations::page;
 use super::ids::{self, encode, find_channel};
 use super::{ApiError, Arguments, Outcome, SlackError, chat, objects};
 
@@ -64,16 +65,18 @@ pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
         let channel = content
             .to
             .map_or_else(|| encode('C', message.room.bits()), |user| encode('D', user.bits()));
-        json!({ "id": id_of(message.mid), "channel_id": channel, "post_at": message.mid.unix_ms() / 1000, "text": content.text })
+        json!({ "id": id_of(message.mid), "channel_id": channel, "post_at": message.mid.unix_ms() / 1000, "text": objects::mrkdwn(&content.text, &Default::default()) })
     };
-    Ok(
-        json!({ "scheduled_messages": Value::from_iter(all.into_iter().map(describe)), "response_metadata": { "next_cursor": "" } }),
-    )
+    Ok(page("scheduled_messages", all.into_iter().map(describe).collect(), arguments))
 }
 
 pub(super) async fn cancel(call: &mut Call, arguments: &Arguments) -> Outcome {
     let id = arguments.required("scheduled_message_id")?;
-    let plan = waiting(call).await?.into_iter().find(|plan| id_of(plan.message.mid) == id);
+    let room = find_channel(call, &arguments.required("channel")?).await?.id;
+    let plan = waiting(call)
+        .await?
+        .into_iter()
+        .find(|plan| id_of(plan.message.mid) == id && plan.message.room == room);
     let plan = plan.ok_or_else(|| {
         SlackError::new(
             "invalid_scheduled_message_id",
