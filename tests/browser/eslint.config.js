@@ -12,6 +12,7 @@ export default [
     "AnalyserNode AudioContext GainNode HTMLAudioElement HTMLMediaElement RTCPeerConnection",
   ),
   globals("apps.js", "document MutationObserver performance"),
+  globals("forms.js", "document KeyboardEvent MutationObserver performance requestAnimationFrame"),
   globals("external.js", "indexedDB TextDecoder"),
   globals("snapshot.js", "indexedDB TextDecoder WebAssembly window"),
   globals("bench-page.js", "MutationObserver document navigator performance requestAnimationFrame window"),

@@ -177,7 +177,8 @@ impl Apps {
                 };
                 sent.can_open_modal = false;
                 if self.has_forms {
-                    self.views.open(view, modal);
+                    let here = conversations.active_id().map(|conv| room_of(conv, session.me()));
+                    self.views.open(view, modal, here);
                 } else {
                     let text = tr!(
                         "view-form-needs-web",

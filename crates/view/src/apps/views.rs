@@ -1,7 +1,7 @@
 //! The open modals and App Home. They live only here, and a front end holds what the user has entered.
 
 use chatty_protocol::features::app_views::{AppView, FormOutcome, MODALS_MAX, Modal, ViewPlace};
-use chatty_protocol::id::{AccountId, Mid};
+use chatty_protocol::id::{AccountId, Mid, RoomId};
 use chatty_protocol::types::text::MentionMatcher;
 
 use super::blocks;
@@ -19,6 +19,8 @@ pub(super) struct Views {
 pub(super) struct Form {
     pub(super) view: AppView,
     pub(super) modal: Modal,
+    /// The room that was open when it appeared.
+    here: Option<RoomId>,
     /// The trigger of its last submission, until that is answered.
     pub(super) submission: Option<u64>,
     pub(super) is_submitting: bool,
@@ -47,12 +49,13 @@ impl Views {
     }
 
     /// Opens a modal for which the user has asked.
-    pub(super) fn open(&mut self, view: AppView, modal: Modal) {
+    pub(super) fn open(&mut self, view: AppView, modal: Modal, here: Option<RoomId>) {
         let is_of_same_app = self.forms.last().is_some_and(|top| top.view.app == view.app);
         self.forms.truncate(if modal.is_pushed && is_of_same_app { MODALS_MAX - 1 } else { 0 });
         self.forms.push(Form {
             view,
             modal,
+            here,
             submission: None,
             is_submitting: false,
             errors: Vec::new(),
@@ -114,8 +117,8 @@ impl Views {
     }
 
     pub(super) fn render_forms(&self) -> Vec<AppForm> {
-        let form = |Form { view, modal, is_submitting, errors, error, .. }: &Form| {
-            let here = view.content.room.to_string();
+        let form = |Form { view, modal, here, is_submitting, errors, error, .. }: &Form| {
+            let here = here.map(|room| room.to_string());
             AppForm {
                 id: modal.id.to_string(),
                 surface: AppSurface::Form(view.content.version),
@@ -127,7 +130,7 @@ impl Views {
                     &view.content.layout,
                     &MentionMatcher::default(),
                     errors,
-                    Some(&here),
+                    here.as_deref(),
                 ),
                 is_submitting: *is_submitting,
                 error: error.clone(),
@@ -152,7 +155,6 @@ impl Views {
 #[cfg(test)]
 mod tests {
     use chatty_protocol::features::app_views::ViewContent;
-    use chatty_protocol::id::RoomId;
 
     use super::*;
 
@@ -179,7 +181,7 @@ mod tests {
     fn update_is_dropped_if_it_is_stale_foreign_or_for_a_closed_modal() {
         let mut views = Views::default();
         let (view, first) = modal(1, 10, None);
-        views.open(view, first);
+        views.open(view, first, None);
         let mut foreign = modal(1, 20, None).0;
         foreign.app = AccountId::new(2);
         for dropped in [modal(1, 9, None).0, modal(1, 20, Some(9)).0, modal(2, 20, None).0, foreign]
@@ -196,7 +198,7 @@ mod tests {
         let mut views = Views::default();
         for id in [1, 2] {
             let (view, modal) = modal(id, id as u64, None);
-            views.open(view, modal);
+            views.open(view, modal, None);
         }
         views.forms[0].submission = Some(7);
         views.on_answer(AccountId::new(2), 7, FormOutcome::Close);

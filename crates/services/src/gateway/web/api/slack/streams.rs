@@ -63,6 +63,10 @@ pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool
         edit.extensions.set_layout(&Default::default());
     }
     subject.edit(call, edit).await?;
+    if is_last {
+        // Only a new message ends a status by itself.
+        _ = call.feature(SetAppStatus::new(subject.message.room, String::new())).await;
+    }
     let mut response = subject.response();
     response["message"] = objects::written(call, subject.message.mid, &content, arguments);
     Ok(content.warn(response))
