@@ -45,7 +45,7 @@ import { ActiveDialog } from "./dialogs/active-dialog";
 import { localSettings } from "./local-settings";
 import { MessageWindow } from "./timeline/message-window";
 import { ExternalMembersNote, TypingIndicator } from "./composer/composer-bars";
-import { editedEntry, isInThread } from "./messages/message-actions";
+import { editedEntry, isInThread, isMessage } from "./messages/message-actions";
 import { focusLastVisible } from "./messages/message-focus";
 import { useMessageActions } from "./messages/use-message-actions";
 
@@ -299,8 +299,18 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     </>
   );
 
+  const hasChecklist = isOwner && localSettings.checklist[0] === key && conversation?.history === "complete";
+  // These are classes, because a `:has()` this high up would make every change restyle the whole page.
+  const classes = [
+    "app",
+    hasCallScreen && screens && "has-call",
+    isPage(panel) && "has-page",
+    hasChecklist && "has-checklist",
+    hasChecklist && !conversation.entries.some(isMessage) && "is-checklist-alone",
+  ];
+
   const app = (
-    <div class="app" onClick={followLink}>
+    <div class={classes.filter(Boolean).join(" ")} onClick={followLink}>
       {hasSidebar && (
         <Sidebar snapshot={snapshot}>
           <Places snapshot={snapshot} shown={panel?.kind} />
@@ -333,7 +343,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
           <Timeline
             handle={timeline}
             intro={
-              isOwner && localSettings.checklist[0] === key ? (
+              hasChecklist ? (
                 <Checklist
                   {...{ session, snapshot }}
                   onClosed={() => {

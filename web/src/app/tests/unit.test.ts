@@ -1,5 +1,6 @@
 // Unit tests that need no browser.
 
+import { readFileSync, readdirSync } from "node:fs";
 import { expect, test, vi } from "vitest";
 import { sampleSession } from "../../dev/scenes";
 import type { ConversationSummary } from "../../types";
@@ -20,6 +21,18 @@ test("before any server has answered, the dots are hollow, unlike those of the l
   expect(rendered(ClusterLogo({ servers: [] }))).toContain('"down"');
   expect(rendered(ClusterLogo({ servers: [] }))).not.toContain('"up"');
   expect(rendered(ClusterLogo({}))).toContain('"up"');
+});
+
+test("no style asks what the page's outer elements contain, which would restyle it all on every change", () => {
+  const folder = new URL("..", import.meta.url);
+  const sheets = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((name) =>
+    name.endsWith(".css"),
+  );
+  expect(sheets.length).toBeGreaterThan(10);
+  for (const name of sheets)
+    expect(readFileSync(new URL(name, folder), "utf8"), name).not.toMatch(
+      /(\bbody|\bmain|\.app|\.log):has\(/,
+    );
 });
 
 test("the message window holds its anchor through a flood, and scrolling down skips nothing", () => {
