@@ -27,6 +27,7 @@ def field(name, label, optional=False, **element):
 
 HOSTILE = "<img src=x onerror=alert(1)> <javascript:alert(1)|run> [run](javascript:alert(1))"
 DELETE = {"type": "button", "text": plain("Delete"), "action_id": "delete", "style": "danger"}
+CONFIRM = {"title": plain("Sure?"), "text": plain("It is final."), "confirm": plain("Remove it"), "deny": plain("Keep it")}
 ROWS = [
     {"type": "header", "text": plain("Environments")},
     section("alpha", accessory={**DELETE, "value": "alpha"}),
@@ -120,7 +121,7 @@ def choose(ack, action, body, client, say):
     ack()
     message = body["message"]
     client.chat_update(channel=body["channel"]["id"], ts=message["ts"], text="Rows", blocks=message["blocks"][1:])
-    say(text="Undo?", thread_ts=message["ts"], blocks=[section("in a thread", accessory={**DELETE, "value": "a reply"})])
+    say(text="Undo?", thread_ts=message["ts"], blocks=[section("in a thread", accessory={**DELETE, "value": "a reply", "confirm": CONFIRM})])
     say(f"chose {action['selected_option']['value']}")
 
 

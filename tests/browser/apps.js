@@ -60,7 +60,7 @@ async function ask(what) {
 /** Runs in the page, and returns the milliseconds from a click to the bot's answer. */
 function time_click(answer) {
   const started = performance.now();
-  document.querySelector(".app-buttons > button").click();
+  document.querySelector(".app-blocks button").click();
   return new Promise((resolve) => {
     const log = document.querySelector(".log");
     new MutationObserver((_, observer) => {

@@ -67,6 +67,8 @@ async function use_blocks() {
   assert.equal(await note.inputValue(), "first!");
   await (await ann.find(".log button", "1 reply")).click();
   await (await ann.find(".thread .app-section", "in a thread")).getByRole("button").click();
+  await ann.find("[role=alertdialog] .secondary", "Keep it");
+  await ann.click("Remove it");
   await ann.find(ann.is_phone ? ".thread .message" : ".log .message", "It is gone.");
   await ann.page.locator(".panel-header > :last-child").click();
   await ann.read("deleted a reply");

@@ -56,7 +56,7 @@ use crate::types::vector::Vector;
 use crate::wire::frame::{EPHEMERAL_BATCH_MAX, EphemeralBatch, Frame};
 use crate::wire::session::ServerState;
 
-pub use apps::RoomHistory;
+pub use apps::RoomMilestones;
 pub use import_log::ImportBlocked;
 pub use import_registers::{ImportedState, StateOutcome};
 

@@ -74,7 +74,8 @@ fn items<'a>(object: &'a mut Value, key: &str) -> impl Iterator<Item = &'a mut V
 
 /// Gives each block and each control an ID if it has none, as Slack does. Apps find values by these.
 pub fn assign_ids(payload: &mut Value) {
-    let (mut blocks, mut attachments) = (Vec::new(), Vec::new());
+    let mut blocks = Vec::new();
+    let mut attachments = Vec::new();
     for (key, value) in payload.as_object_mut().into_iter().flatten() {
         match (key.as_str(), value) {
             ("blocks", Value::Array(all)) => blocks.extend(all),
@@ -247,7 +248,8 @@ impl Drawing<'_> {
             &format!("no more than {FIELDS_MAX} fields allowed"),
             path,
         )?;
-        let (mut body, element) = (self.converter.field(block, "text"), &block["accessory"]);
+        let mut body = self.converter.field(block, "text");
+        let element = &block["accessory"];
         let mut accessory = None;
         if element["type"] == "image" {
             body = join([body, self.converter.element(element)], "\n");
@@ -371,6 +373,25 @@ mod tests {
             parts[2].blocks,
             [paragraph("**Down**".into()).unwrap(), Block::Context("now".into())]
         );
+    }
+
+    #[test]
+    fn backticks_in_code_stay_inside_its_block() {
+        let code = json!({ "type": "rich_text_preformatted", "elements": [{ "type": "text", "text": "a\n````` @channel" }] });
+        let payload = json!({ "blocks": [{ "type": "rich_text", "elements": [code] }] });
+        let parts = drawn(payload, Surface::Message).unwrap();
+        let Block::Section { text, .. } = &parts[0].blocks[0] else { panic!("{parts:?}") };
+        assert_eq!(chatty_protocol::types::markup::parse(text).len(), 1, "{text}");
+    }
+
+    #[test]
+    fn confirmation_keeps_its_labels_and_a_report_can_list_them() {
+        let confirm = json!({ "title": { "text": "Sure?" }, "confirm": { "text": "Do it" }, "deny": { "text": "Keep" } });
+        let button = json!({ "type": "button", "text": { "text": "Delete" }, "confirm": confirm });
+        let payload = json!({ "blocks": [{ "type": "actions", "elements": [button] }] });
+        let layout =
+            Layout { parts: drawn(payload, Surface::Message).unwrap(), ..Layout::default() };
+        assert_eq!(layout.control_labels(), ["Delete", "Sure?", "Do it", "Keep"]);
     }
 
     #[test]

@@ -106,6 +106,11 @@ fn choices(element: &Value) -> Vec<Choice> {
     .collect()
 }
 
+/// Blocks and the older attachments have different names for some fields.
+fn first_present<'a>(object: &'a Value, [key, older_key]: [&str; 2]) -> &'a Value {
+    object.get(key).unwrap_or(&object[older_key])
+}
+
 fn question(element: &Value) -> String {
     let confirm = &element["confirm"];
     let question =
@@ -193,6 +198,11 @@ impl Drawing<'_> {
             is_primary: element["style"] == "primary",
             is_dangerous: element["style"] == "danger",
             question: question(element),
+            accept_label: plain_label(first_present(&element["confirm"], ["confirm", "ok_text"])),
+            decline_label: plain_label(first_present(
+                &element["confirm"],
+                ["deny", "dismiss_text"],
+            )),
             url: safe_url(element),
             is_required: false,
             is_reported: true,

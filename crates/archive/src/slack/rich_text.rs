@@ -97,7 +97,12 @@ impl Converter<'_> {
             "" => self.span(span),
             typed => typed.to_owned(),
         });
-        format!("```{}\n{}\n```", text(element, "language"), String::from_iter(code))
+        // Markdown has no escapes here, and three backticks would end the block.
+        let mut code = String::from_iter(code);
+        while code.contains("```") {
+            code = code.replace("```", &format!("`{WORD_JOINER}`{WORD_JOINER}`"));
+        }
+        format!("```{}\n{code}\n```", text(element, "language"))
     }
 
     /// The elements of a paragraph.

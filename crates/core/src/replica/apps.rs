@@ -15,7 +15,7 @@ const VIEW_PURPOSE: &str = "chatty 1 sources of views";
 /// What Slack's API says about a room, besides its name and its topic.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
-pub struct RoomHistory {
+pub struct RoomMilestones {
     /// When it was created, in Unix milliseconds.
     pub created_ms: u64,
     /// Its founder.
@@ -73,9 +73,9 @@ impl Replica {
     }
 
     /// When a room was created and changed.
-    pub fn room_history(&self, room: RoomId) -> RoomHistory {
+    pub fn room_milestones(&self, room: RoomId) -> RoomMilestones {
         let rooms = &self.chat.rooms;
-        RoomHistory {
+        RoomMilestones {
             created_ms: modes::created_ms(rooms, room),
             founder: rooms.founder(room),
             topic_ms: modes::topic_details(rooms, room).map_or(0, |topic| topic.at_ms),

@@ -308,4 +308,6 @@ pub enum AppRoomChange {
     Pin(MessageRef),
     /// Unpins a message.
     Unpin(MessageRef),
+    /// Changes nothing, and is refused if adding this user would be.
+    CheckUser(AccountId),
 }

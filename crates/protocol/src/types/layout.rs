@@ -70,11 +70,14 @@ pub struct Control {
     pub is_dangerous: bool,
     /// What the user must confirm first, unless it is empty.
     pub question: String,
-    /// The web or mail address that a button opens instead of telling the app.
+    /// The labels of the question's two buttons. They may be empty.
+    pub accept_label: String,
+    pub decline_label: String,
+    /// The web or mail address that a button opens instead of notifying the app.
     pub url: String,
     /// Whether a form can only be submitted with a value in it.
     pub is_required: bool,
-    /// Whether the app is told of each use.
+    /// Whether the app is notified of each use.
     pub is_reported: bool,
     /// Whether a control for rooms starts with the current one.
     pub starts_here: bool,
@@ -143,6 +146,19 @@ impl Layout {
     /// Requests name a control by its position among these.
     pub fn controls(&self) -> impl Iterator<Item = &Control> {
         self.blocks().flat_map(Block::controls)
+    }
+
+    /// The words of its controls, which a message's text lacks.
+    pub fn control_labels(&self) -> Vec<&str> {
+        let mut labels = Vec::new();
+        for control in self.controls() {
+            labels.extend([&control.label, &control.question]);
+            labels.extend([&control.accept_label, &control.decline_label, &control.url]);
+            for choice in &control.choices {
+                labels.extend([&choice.label, &choice.description, &choice.url]);
+            }
+        }
+        labels.into_iter().map(String::as_str).filter(|label| !label.is_empty()).collect()
     }
 
     /// Whether there is a list of values for each control, which that control could have.

@@ -46,6 +46,8 @@ pub(super) fn parts(
             is_primary: control.is_primary,
             is_dangerous: control.is_dangerous,
             question: control.question.clone(),
+            accept_label: control.accept_label.clone(),
+            decline_label: control.decline_label.clone(),
             url: control.url.clone(),
             is_required: control.is_required,
             is_reported: control.is_reported,

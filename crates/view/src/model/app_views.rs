@@ -81,6 +81,10 @@ pub struct AppControl {
     pub is_dangerous: bool,
     /// What the user must confirm first, or empty.
     pub question: String,
+    /// The label of the button that confirms it, or empty.
+    pub accept_label: String,
+    /// The label of the other button, or empty.
+    pub decline_label: String,
     /// The address that it opens, or empty.
     pub url: String,
     /// Whether its form needs a value in it.

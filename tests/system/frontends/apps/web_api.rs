@@ -194,6 +194,11 @@ fn app_manages_only_the_rooms_that_it_has_created(team: &Team, ops: &Value) {
     let invite = |channel: &Value| {
         team.try_json("conversations.invite", json!({ "channel": channel, "users": id("bob") }))
     };
+    let with_unknown =
+        json!({ "channel": room["id"], "users": [id("bob"), json!(unknown_user(&id("bob")))] });
+    assert_eq!(team.try_json("conversations.invite", with_unknown)["ok"], false);
+    let members = team.json("conversations.members", json!({ "channel": room["id"] }));
+    assert_eq!(members["members"].as_array().unwrap().len(), 2, "nobody was added");
     assert_eq!(
         [&invite(ops)["error"], &invite(&room["id"])["channel"]["num_members"]],
         [&json!("restricted_action"), &json!(3)]
@@ -217,6 +222,14 @@ fn app_manages_only_the_rooms_that_it_has_created(team: &Team, ops: &Value) {
     assert_eq!(team.try_json("chat.postEphemeral", private)["error"], "user_not_in_channel");
     team.json("conversations.leave", json!({ "channel": room["id"] }));
     assert_eq!(invite(&room["id"])["error"], "channel_not_found");
+}
+
+/// A valid ID that differs from this one in a digit.
+fn unknown_user(id: &Value) -> String {
+    let mut id = id.as_str().unwrap().to_owned();
+    let other = if id.as_bytes()[9] == b'2' { "3" } else { "2" };
+    id.replace_range(9..10, other);
+    id
 }
 
 fn bad_views_get_slacks_errors(team: &Team) {

@@ -108,7 +108,8 @@ export function Control({
       {asking && (
         <Confirm
           title={question.length > 0 ? title : action}
-          action={action}
+          action={control.accept_label || action}
+          cancel={control.decline_label || undefined}
           onConfirm={asking}
           onClose={() => setAsking(null)}
         >

@@ -16,7 +16,14 @@ interface Question {
 }
 
 /** The confirmation dialog. `onClose` is called whatever the answer is. Cancel has the focus, so a stray Enter is safe. */
-export function Confirm({ title, action, children, onConfirm, onClose }: Question & { onClose: () => void }) {
+export function Confirm({
+  title,
+  action,
+  cancel = t("app-cancel"),
+  children,
+  onConfirm,
+  onClose,
+}: Question & { cancel?: string; onClose: () => void }) {
   // Outside the parent dialog, so that its styles and forms don't apply.
   return createPortal(
     <Dialog name={title} variant="centered confirm" role="alertdialog" onClose={onClose}>
@@ -24,7 +31,7 @@ export function Confirm({ title, action, children, onConfirm, onClose }: Questio
       <p>{children}</p>
       <div class="dialog-buttons">
         <button type="button" class="secondary" autofocus onClick={onClose}>
-          {t("app-cancel")}
+          {cancel}
         </button>
         <button
           type="button"

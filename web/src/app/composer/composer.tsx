@@ -260,10 +260,12 @@ export class Composer extends Component<Props, State> {
   }
 
   /** What can be added to a new message. */
-  #menu(): MenuItem[] {
+  #menu(canPost: boolean): MenuItem[] {
     const { conversation, isInThread, canBeUrgent, hasPlans, hasFiles, onAttach, onPoll, onApps } =
       this.props;
     const record = () => this.setState({ recordings: [...this.state.recordings, this.#destination()] });
+    const apps: MenuItem[] = onApps === null ? [] : [{ icon: "app", label: t("apps-menu"), run: onApps }];
+    if (!canPost) return apps;
     const items: (MenuItem | false)[] = [
       hasFiles && { icon: "file", label: t("composer-attach"), run: () => onAttach("files") },
       hasFiles &&
@@ -274,7 +276,7 @@ export class Composer extends Component<Props, State> {
         },
       hasFiles && { icon: "microphone", label: t("voice-record"), run: record },
       hasPlans && !isInThread && { icon: "poll", label: t("poll-title"), run: onPoll },
-      onApps !== null && { icon: "app", label: t("apps-menu"), run: onApps },
+      ...apps,
       canBeUrgent &&
         !conversation.is_draft_urgent && {
           icon: "urgent",
@@ -320,7 +322,7 @@ export class Composer extends Component<Props, State> {
         onEditLast={this.#editLast}
         onRecall={this.#recall}
         onBlur={this.flush}
-        menu={isNewMessage ? this.#menu() : []}
+        menu={isEditing ? [] : this.#menu(readOnlyReason === null)}
       >
         {isUrgent && <UrgentBar isRoom={"room" in conversation.id} onCancel={() => this.#setUrgent(false)} />}
         {"person" in conversation.id && isNewMessage && !isUrgent && (

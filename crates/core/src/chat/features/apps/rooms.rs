@@ -57,7 +57,8 @@ fn require_creator(
     request: &ChangeAppRoom,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
-    let (room, app) = (request.room, context.account());
+    let room = request.room;
+    let app = context.account();
     context.authorize(room, Permission::Say)?;
     let rooms = context.rooms();
     let (person, _) = require(rooms, app)?;
@@ -72,10 +73,15 @@ fn require_creator(
     Err((Why::Forbidden, reason.into()))
 }
 
-fn add(context: &mut RequestContext<'_>, room: RoomId, user: AccountId) -> Result<(), Refusal> {
+fn check_user(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    user: AccountId,
+) -> Result<AccountId, Refusal> {
     let user = context.resolve_user(&crate::chat::features::user_ref::UserRef::Account(user))?;
     check_admissible(context, room, user)?;
-    let (rooms, now_ms) = (context.rooms(), context.clock_ms());
+    let rooms = context.rooms();
+    let now_ms = context.clock_ms();
     // Unlike a moderator, an app can't undo a kick or let an outsider in.
     let is_kept_out = removal_of(rooms, now_ms, user, room).is_some()
         || context.chat.access().is_address_banned(now_ms, room, user)
@@ -84,7 +90,12 @@ fn add(context: &mut RequestContext<'_>, room: RoomId, user: AccountId) -> Resul
     if is_kept_out || !context.can_add(user) {
         return Err(not_addable(context, user));
     }
-    if !rooms.is_member(room, user) {
+    Ok(user)
+}
+
+fn add(context: &mut RequestContext<'_>, room: RoomId, user: AccountId) -> Result<(), Refusal> {
+    let user = check_user(context, room, user)?;
+    if !context.rooms().is_member(room, user) {
         context.change(registers::added(room, user), &())?;
         context.write_join(room, user)?;
     }
@@ -113,6 +124,9 @@ impl FeatureHandler for ChangeAppRoom {
         };
         match self.change {
             AppRoomChange::Add(user) => add(context, room, user),
+            AppRoomChange::CheckUser(user) => {
+                check_user(context, room, user).map(|_| context.done())
+            }
             AppRoomChange::Pin(message) => pin(message, Place::Up).execute(context),
             AppRoomChange::Unpin(message) => pin(message, Place::Down).execute(context),
             _ => Err((Why::Invalid, "this server can't do that".into())),

@@ -121,13 +121,28 @@ impl FeatureHandler for ReportMessage {
         let mut evidence = Evidence { reason, text: "", access: event.access_dependencies() };
         // Only the very longest texts lose their end.
         let space = (BODY_BYTES_MAX - HEADER_BYTES_MAX).saturating_sub(to_bytes(&evidence).len());
-        let text = event.readable_text().unwrap_or_default();
+        let text = reported_text(&event);
         evidence.text = &text[..text.floor_char_boundary(space)];
         let route = Route { room, author, recipients: self.recipients };
         context.change(register, &(route, Some((mid, evidence))))?;
         context.done();
         Ok(())
     }
+}
+
+/// All that the reporter could read in a message, including what an app wrote on its controls.
+fn reported_text(event: &crate::types::event::Event) -> String {
+    let mut text = event.readable_text().unwrap_or_default();
+    let details = event.details();
+    let layout = details.extensions.layout();
+    let labels = match &layout {
+        Some(layout) => layout.control_labels(),
+        None => details.buttons.iter().map(|button| button.label.as_str()).collect(),
+    };
+    for label in labels {
+        text.extend(["\n[", label, "]"]);
+    }
+    text
 }
 
 const fn message_of(report: &OpenReport) -> Identity {

@@ -62,7 +62,8 @@ fn parse(text: &str) -> Result<Manifest, String> {
     let manifest = documents.first().filter(|manifest| manifest["display_information"].is_hash());
     let manifest =
         manifest.ok_or("this is not a Slack app's manifest, which has `display_information`")?;
-    let (features, settings) = (&manifest["features"], &manifest["settings"]);
+    let features = &manifest["features"];
+    let settings = &manifest["settings"];
     let mut unsupported = Vec::new();
 
     let mut commands = Vec::new();

@@ -82,7 +82,7 @@ impl Channel {
         inspect(&call.gateway, move |replica| {
             let joined = BTreeSet::from_iter(replica.memberships(app));
             let object = |info: RoomInfo| {
-                let history = replica.room_history(info.id);
+                let history = replica.room_milestones(info.id);
                 let room = Room {
                     name_normalized: info.name.clone(),
                     name: info.name,
@@ -130,8 +130,8 @@ pub(super) fn page(name: &str, mut all: Vec<Value>, arguments: &Arguments) -> Va
     let id = |entry: &Value| {
         entry.as_str().or_else(|| entry["id"].as_str()).unwrap_or_default().to_owned()
     };
-    let (after, limit) =
-        (arguments.text("cursor").unwrap_or_default(), arguments.limit(PAGE_MAX) as usize);
+    let after = arguments.text("cursor").unwrap_or_default();
+    let limit = arguments.limit(PAGE_MAX) as usize;
     all.retain(|entry| id(entry) > after);
     all.sort_by_cached_key(id);
     let next = if all.len() > limit { id(&all[limit - 1]) } else { String::new() };
@@ -265,22 +265,22 @@ pub(super) async fn invite(call: &mut Call, arguments: &Arguments) -> Outcome {
         let code = if users.is_empty() { "no_user" } else { "too_many_users" };
         return Err(SlackError::new(code, format!("name 1 to {INVITED_MAX} users")));
     }
-    // The responsible user is always in the room already, which must not keep the others out.
-    let mut error = None;
-    let mut added = 0;
+    // As in Slack, nobody is added unless everyone can be. Those who are in the room already don't keep the others out.
+    let mut newcomers = Vec::new();
+    let mut already_in = None;
     for user in users {
-        match call
-            .change(ChangeAppRoom::new(room, AppRoomChange::Add(user)))
-            .await
-            .map_err(SlackError::from)
-        {
-            Ok(_) => added += 1,
-            Err(member) if member.0.code == "already_in_channel" => error = Some(member),
-            Err(other) => return Err(other),
+        let check = ChangeAppRoom::new(room, AppRoomChange::CheckUser(user));
+        match call.change(check).await.map_err(SlackError::from) {
+            Ok(_) => newcomers.push(user),
+            Err(error) if error.0.code == "already_in_channel" => already_in = Some(error),
+            Err(error) => return Err(error),
         }
     }
-    match error.filter(|_| added == 0) {
-        Some(error) => Err(error),
-        None => info(call, &channel).await,
+    if let Some(error) = already_in.filter(|_| newcomers.is_empty()) {
+        return Err(error);
     }
+    for user in newcomers {
+        call.change(ChangeAppRoom::new(room, AppRoomChange::Add(user))).await?;
+    }
+    info(call, &channel).await
 }
