@@ -111,6 +111,15 @@ need_prometheus() { need_unpacked 'tests of monitoring' prometheus promtool; }
 
 need_alertmanager() { need_unpacked 'tests of webhooks' prometheus-alertmanager; }
 
+# Debian 12 has no ntfy. Without micromamba, the tests that need it are skipped.
+need_ntfy() {
+  local tools=$PWD/target/tools/ntfy
+  PATH=$PATH:$tools/bin
+  command -v ntfy >/dev/null && return
+  command -v micromamba >/dev/null && micromamba create -q -y -p "$tools" -c conda-forge ntfy </dev/null >/dev/null && return
+  say 'not tried here: pages to a real ntfy, which conda-forge has'
+}
+
 need_python_packages() { # FOLDER REQUIREMENT…
   local tools=$PWD/target/tools/$1
   [[ -d $tools ]] && return

@@ -15,7 +15,12 @@ fn run_scripts(is_chosen: impl Fn(&str) -> bool) {
 
 #[test]
 fn every_push_script_gets_exactly_its_pushes() {
-    run_scripts(|name| !SLOW.contains(&name));
+    run_scripts(|name| !SLOW.contains(&name) && !name.starts_with("paging"));
+}
+
+#[test]
+fn every_open_alert_pages_someone_or_health_fails() {
+    run_scripts(|name| name.starts_with("paging"));
 }
 
 mod long {

@@ -34,6 +34,7 @@ account: string, } } | "load_directory" | "load_account" | "load_users" | "load_
   | { "restrict": [string, string] }
   | { "load_credentials": string | null }
   | { "create_credential": [string | null, string] }
+  | { "create_paging_webhook": [string, string, string] }
   | { "revoke_credential": [string | null, string] } | "claim_identity" | "dismiss_identity_offer" | "load_identities"
   | { "assign_identity": [string, string | null] }
   | { "set_restriction": {
@@ -175,6 +176,7 @@ export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "reports": ReportAction }
   | { "link": LinkAction }
   | { "user_groups": UserGroupAction }
+  | { "paging": PagingAction }
   | { "call": CallAction }
   | { "rooms": RoomAction }
   | { "prompt": PromptAction };
@@ -311,6 +313,41 @@ panel: ActivityPanel | null,
 notifications: NotificationSettings,
 };
 
+export type AlertCard = {
+/** Its state. */
+state: AlertState,
+/** What is wrong. */
+title: string,
+/** More about that, in plain text. It may be empty. */
+description: string,
+/** Each is `name=value`. */
+labels: Array<string>,
+/** The web address of where it comes from, or empty. */
+source: string,
+/** The web address of what to do about it, or empty. */
+runbook: string,
+/** When it began, in Unix milliseconds. */
+started_ms: number,
+/** How long it lasted, if it is resolved and that is known. */
+lasted_ms: number | null,
+/** The group that it pages. */
+group: string,
+/** Whom it paged first. */
+paged: Array<Author>,
+/** The fallback group when it fired, and from which Unix millisecond that is paged. */
+escalation: [string, number] | null,
+/** Whether the fallback group was paged at once, because nobody else could be reached. */
+skipped_group: boolean,
+/** Whether nobody could be paged when it fired. */
+is_unpaged: boolean,
+/** When its pages stop, in Unix milliseconds. */
+pages_until_ms: number,
+/** Whether it is the newest of several open alerts. Offer [`PagingAction::AcknowledgeAll`] then. */
+is_last_of_several: boolean,
+};
+
+export type AlertState = "firing" | "acknowledged" | "resolved";
+
 export type Alignment = "start" | "center" | "end";
 
 export type AppAction = { "click": Click }
@@ -380,6 +417,10 @@ is_primary: boolean,
 is_dangerous: boolean,
 /** What the user must confirm first, or empty. */
 question: string,
+/** The label of the button that confirms it, or empty. */
+accept_label: string,
+/** The label of the other button, or empty. */
+decline_label: string,
 /** The address that it opens, or empty. */
 url: string,
 /** Whether its form needs a value in it. */
@@ -875,6 +916,13 @@ can_retry: boolean,
 conversation: ConversationId | null,
 };
 
+export type Fallback = {
+/** Its name. */
+group: string,
+/** After how many minutes: one of [`FALLBACK_MINUTES`]. */
+after_minutes: number,
+};
+
 export type FileMessage = {
 /** Where to send it. The user may have switched conversations while the file was being hashed. */
 conversation: ConversationId,
@@ -1090,6 +1138,15 @@ requires_at: boolean,
 silences_urgent: boolean,
 };
 
+export type NtfyStatus = {
+/** Its server, or `None` if there is no subscription. */
+host: string | null,
+/** Whether the user lets it get the text. */
+shows_text: boolean,
+/** Whether it gets nothing, because its login has ended or the operator no longer allows it. */
+has_ended: boolean,
+};
+
 export type OfferedIdentity = {
 /** Their nickname in the other chat. */
 nick: string,
@@ -1099,6 +1156,13 @@ full_name: string,
 public_rooms: number,
 /** The number of private rooms and direct conversations they were in. */
 private_rooms: number,
+};
+
+export type OnCall = {
+/** Their nickname. */
+nick: string,
+/** How a page would reach them. */
+reach: Reach,
 };
 
 export type PagePreviewCard = {
@@ -1112,6 +1176,55 @@ title: string,
 description: string,
 /** Whether to offer removing the preview. */
 can_remove: boolean,
+};
+
+export type PagingAction = "load"
+  | { "set_fallback": [string, Fallback | null] }
+  | { "revoke": string }
+  | { "set_ntfy": {
+/** The topic's address. */
+url: string,
+/** The access token, or empty. */
+token: string,
+/** Whether ntfy may get the text. */
+shows_text: boolean,
+/** The user's language. */
+language: string, } } | "remove_ntfy" | "test" | "acknowledge_all";
+
+export type PagingProblem = "nobody_reachable" | "paused" | "room_gone" | "group_gone" | "old_keys";
+
+export type PagingState = {
+/** The paging webhooks that concern the user, once they are [loaded](PagingAction::Load). */
+webhooks: Array<PagingWebhook>,
+/** The groups that have a fallback, each with it. They are loaded too. */
+fallbacks: Array<[string, Fallback]>,
+/** The user's ntfy subscription. */
+ntfy: NtfyStatus,
+/** The status of the latest change or test. */
+status: RequestStatus,
+};
+
+export type PagingWebhook = {
+/** What to revoke it by. */
+id: string,
+/** Its name. */
+name: string,
+/** Its creator's nickname. */
+creator: string,
+/** Its room's name, if the user can read that. */
+room: string | null,
+/** The group that it pages. */
+group: string,
+/** That group's fallback. */
+fallback: Fallback | null,
+/** The members of the group. Empty unless the user can read the room. */
+members: Array<OnCall>,
+/** The same for the fallback group. */
+fallback_members: Array<OnCall>,
+/** How many of its alerts are open. */
+open_alerts: number,
+/** Why it pages nobody. */
+problem: PagingProblem | null,
 };
 
 export type PanelTab = "pins" | "files";
@@ -1349,6 +1462,8 @@ text: string,
 /** Its link, for [`Action::OpenMessage`](super::Action::OpenMessage). */
 link: string,
 };
+
+export type Reach = "ntfy" | "push" | "session" | "nothing" | "failing" | "silenced" | "not_in_room";
 
 export type ReactionSummary = {
 /** The emoji. */
@@ -1719,6 +1834,8 @@ reports: ReportsState | null,
 email: EmailState | null,
 /** The user groups. */
 user_groups: UserGroupsState,
+/** The setup of paging. */
+paging: PagingState,
 /** Failed actions, and the open question. */
 prompts: PromptsState,
 /** The latest unread messages of each [previewed](super::AttentionAction::PreviewUnread) conversation that is loaded. */
@@ -1871,6 +1988,8 @@ poll?: PollSummary,
 is_call?: boolean,
 /** How that call has ended, if a server has recorded it. */
 call_ending?: CallEnding,
+/** Its alert. Its text says the same. */
+alert?: AlertCard,
 /** The preview of its first link. */
 preview?: PagePreviewCard,
 /** The message that it forwards or links to, if the view has [quotations](crate::Capability::Quotations). */

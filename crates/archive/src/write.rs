@@ -33,6 +33,7 @@ const ALWAYS_LEFT_OUT: [&str; 4] = [
     "scheduled messages, reminders, saved messages and read positions",
 ];
 
+const ALERTS: &str = "alerts' cards, which become text";
 const SUSPENSIONS: &str = "who is suspended, so check the list before you send invitations";
 
 /// The error for a page of history that is empty although more follows.
@@ -118,6 +119,7 @@ pub struct Writer {
     pins: Vec<MessageRef>,
     external: BTreeSet<AccountId>,
     has_left_out_buttons: bool,
+    has_left_out_alerts: bool,
     /// Whether the exporting user can't see who is suspended or deactivated.
     lacks_suspensions: bool,
     summary: ExportSummary,
@@ -142,6 +144,7 @@ impl Writer {
             pins: Vec::new(),
             external: BTreeSet::new(),
             has_left_out_buttons: false,
+            has_left_out_alerts: false,
             lacks_suspensions: false,
             summary: ExportSummary::default(),
         };
@@ -167,9 +170,10 @@ impl Writer {
     /// Tells the user what the export lacks, besides the restrictions of rooms.
     pub fn left_out(&self) -> String {
         let buttons = if self.has_left_out_buttons { "; apps' buttons" } else { "" };
+        let alerts = if self.has_left_out_alerts { format!("; {ALERTS}") } else { String::new() };
         let suspensions =
             if self.lacks_suspensions { format!("; {SUSPENSIONS}") } else { String::new() };
-        format!("not in the export: {}{buttons}{suspensions}", ALWAYS_LEFT_OUT.join("; "))
+        format!("not in the export: {}{buttons}{alerts}{suspensions}", ALWAYS_LEFT_OUT.join("; "))
     }
 
     /// Writes a conversation, which must precede its messages.
@@ -256,6 +260,8 @@ impl Writer {
                 message: message_id(original.into()),
             }),
             Content::Call => Some(ExportedContent::Call),
+            // Its text has its content and its state, and it must not page again.
+            Content::Alert { .. } => None,
         };
         reactions.retain(|vote| !vote.users.is_empty());
         reactions.extend(
@@ -269,6 +275,10 @@ impl Writer {
         if !details.buttons.is_empty() {
             self.has_left_out_buttons = true;
             additions.left_out.push("apps' buttons".into());
+        }
+        if event.is_alert() {
+            self.has_left_out_alerts = true;
+            additions.left_out.push(ALERTS.into());
         }
         let reference = MessageRef::new(event.actor, event.mid);
         let message = record::Message {
@@ -285,7 +295,11 @@ impl Writer {
             reactions,
             pinned: self.pins.contains(&reference),
             thread_only: details.attention.is_thread_only,
-            urgent_for: self.user_ids(&details.attention.urgent_for),
+            urgent_for: self.user_ids(if event.is_alert() {
+                &[]
+            } else {
+                &details.attention.urgent_for
+            }),
             file: details.file.map(|file| self.file(&file)),
             ..Default::default()
         };

@@ -10,6 +10,7 @@ use chatty_protocol::features::timeline::annotations::MessagesStale;
 use chatty_protocol::features::timeline::typing::Typing;
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::{Line, Target, by_id};
+use chatty_protocol::types::alert::{AlertContent, State};
 use chatty_protocol::types::attention::{ACKNOWLEDGEMENT, Attention};
 use chatty_protocol::types::button::Button;
 use chatty_protocol::types::content::{Content, Kind};
@@ -74,6 +75,9 @@ pub struct DetailedMessage {
     pub notes: Notes,
     /// Its buttons, if an app sent it.
     pub buttons: Vec<Button>,
+    /// Its alert, if a paging webhook sent it.
+    #[doc(hidden)]
+    pub alert: Option<Box<AlertContent>>,
     kind: Kind,
 }
 
@@ -101,6 +105,7 @@ impl DetailedMessage {
             attention: details.attention,
             notes: annotations.notes,
             buttons: details.buttons,
+            alert: details.extensions.alert().map(Box::new),
             kind: entry.event.message_kind(),
         })
     }
@@ -124,6 +129,17 @@ impl DetailedMessage {
     /// Whether this user has acknowledged it, which they do by reacting with ✅.
     pub fn is_acknowledged_by(&self, account: AccountId) -> bool {
         self.reactions.iter().any(|it| it.emoji == ACKNOWLEDGEMENT && it.includes(account))
+    }
+
+    /// Whether it still waits for this user's acknowledgement.
+    pub fn awaits(&self, account: AccountId) -> bool {
+        match &self.alert {
+            Some(alert) => {
+                self.attention.is_urgent_for(account)
+                    && alert.state(&self.reactions) == State::Firing
+            }
+            None => self.attention.awaits(account, |user| self.is_acknowledged_by(user)),
+        }
     }
 
     /// What a reply to this message refers to.

@@ -16,6 +16,7 @@ mod pins;
 mod profiles;
 mod plans;
 mod push;
+mod paging;
 mod user_groups;
 mod api_tokens;
 mod apps;

@@ -433,6 +433,16 @@ mod chosen {
         ReminderAfterAck = "reminder-after-ack",
         /// One push of an urgent message stands for all its rounds.
         ReminderRoundUnnamed = "reminder-round-unnamed",
+        /// A server that restarts forgets the open alerts that it has stored.
+        AlertForgotten = "alert-forgotten",
+        /// An alert's ID depends on when it was received.
+        AlertIdIsFresh = "alert-id-is-fresh",
+        /// A server that is cut off doesn't record a state that it already has.
+        AlertStateAssumed = "alert-state-assumed",
+        /// A page stands for all alerts that fired before it, even those that its server lacked.
+        PageCoversUnseen = "page-covers-unseen",
+        /// The fallback group waits for its delay although nobody else can be reached.
+        FallbackAlwaysWaits = "fallback-always-waits",
         /// A user's flags stay on disk after their message is gone.
         FlagsOutliveMessage = "flags-outlive-message",
         /// An archived room accepts messages.

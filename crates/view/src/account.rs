@@ -409,6 +409,9 @@ impl Account {
             AccountAction::CreateCredential(room, name) => {
                 self.create_credential(room, name, session)
             }
+            AccountAction::CreatePagingWebhook(room, name, group) => {
+                self.create_paging_webhook(room, name, group, session);
+            }
             AccountAction::RevokeCredential(room, id) => self.revoke_credential(room, id, session),
             AccountAction::LoadRestrictions(room) => {
                 self.state.restrictions = None;

@@ -32,6 +32,7 @@ mod files;
 mod attention;
 mod rooms;
 mod imported;
+mod paging;
 mod people;
 mod search;
 mod typing;

@@ -30,6 +30,7 @@ mod plans;
 mod poll;
 mod prompts;
 mod quotation;
+mod paging;
 mod user_groups;
 mod push;
 mod request;
@@ -77,6 +78,10 @@ pub use file::{
 pub use identity::{IdentitySummary, OfferedIdentity};
 pub use invitation::{ChatSummary, InvitationSummary};
 pub use message::{ComposerMode, Focus, MessageStatus, Quote, ReactionSummary, Thread};
+pub use paging::{
+    AlertCard, AlertState, Fallback, NtfyStatus, OnCall, PagingAction, PagingProblem, PagingState,
+    PagingWebhook, Reach,
+};
 pub use people::{
     CustomEmoji, PeopleAction, PeopleChange, PeopleSearch, PeopleState, Profile, ProfileStatus,
 };

@@ -158,7 +158,7 @@ impl Quotations {
 fn fill(quotation: &mut Quotation, message: Identity, quoted: &RawEntry, sources: &Sources<'_>) {
     quotation.text = match quoted.content() {
         Content::Text(text) => markup::parse(text),
-        Content::Poll(_) | Content::Forward { .. } | Content::Call => {
+        Content::Poll(_) | Content::Forward { .. } | Content::Call | Content::Alert { .. } => {
             vec![TextSpan::Text(quoted.summary())]
         }
     };

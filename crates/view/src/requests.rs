@@ -119,6 +119,8 @@ pub(crate) enum RequestPurpose {
     Quotation(Identity),
     /// A change to a user group.
     ChangeUserGroup,
+    /// A change to the setup of paging, or a test page.
+    Paging,
     /// Its effect arrives as an update, so only a failure is shown.
     Quiet,
     /// A change to an app.

@@ -54,6 +54,7 @@ use crate::model::{
 };
 use crate::navigation::Navigation;
 use crate::offline::cache::Cache;
+use crate::paging::Paging;
 use crate::people::{People, PeopleRequest};
 use crate::plans::Plans;
 use crate::polls::Polls;
@@ -148,6 +149,7 @@ pub struct View {
     reports: Reports,
     quotations: Quotations,
     user_groups: UserGroupsState,
+    paging: Paging,
     outputs: VecDeque<Output>,
     /// `None` unless the front end works offline.
     cache: Option<Cache>,
@@ -191,6 +193,7 @@ impl View {
             reports: Reports::default(),
             quotations: Quotations::default(),
             user_groups: UserGroupsState::default(),
+            paging: Paging::default(),
             outputs: VecDeque::new(),
             cache: None,
             converts_shortcodes: false,

@@ -3,8 +3,9 @@
 
 use chatty_core::chat::features::account::{
     api_tokens::*, app_passwords::*, approval::*, certificate::*, check_name::*, delete::*,
-    devices::*, email::*, favourites::*, gateway::*, login::*, notifications::*, password::*,
-    positions::*, provider::*, push::*, register::*, reset::*, second_factor::*, settings::*,
+    devices::*, email::*, favourites::*, gateway::*, login::*, notifications::*, ntfy::*,
+    password::*, positions::*, provider::*, push::*, register::*, reset::*, second_factor::*,
+    settings::*,
 };
 use chatty_core::chat::features::admin::{
     account_list::*, administrators::*, appoint::*, audit::*, census::*, chat_name::*,
@@ -22,7 +23,8 @@ use chatty_core::chat::features::moderation::{
 use chatty_core::chat::features::room::section::SetSection;
 use chatty_core::chat::features::room::{
     add::*, conversation::*, defaults::*, directory::*, entry::*, export::*, export_details::*,
-    flags::*, group::*, imported_direct::*, leave::*, modes::*, naming::*, policy::*, webhooks::*,
+    flags::*, group::*, imported_direct::*, leave::*, modes::*, naming::*, paging::*, policy::*,
+    webhooks::*,
 };
 use chatty_core::chat::features::timeline::{
     activity::*,
@@ -52,6 +54,7 @@ use chatty_core::event::{Rank, Retention};
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::{CloseMode, Level, Mode, Send, Target, by_id};
 use chatty_core::time::Key;
+use chatty_core::types::alert::Report;
 use chatty_core::types::button::Button;
 use chatty_core::types::call::{Sending, Viewing};
 use chatty_core::types::file::{Attachment, PieceHashes};
@@ -396,6 +399,38 @@ generators! { d;
         Self::new(webhook.secret, d.text(), None)
     };
     Anonymous Nothing PostUrgentWebhook => Self::new(PostWebhook::generate(d)?);
+
+    // Paging.
+    Stored Moderator CreatePagingWebhook => {
+        let group = d.knowledge().rooms().user_group(USER_GROUP);
+        if group.is_none_or(|(_, editors)| !editors.contains(&d.me)) {
+            d.need = Need::Administrator;
+        }
+        Self::new(CreateWebhook::new(d.room, "pager".into()), USER_GROUP.into())
+    };
+    Full Administrator RevokePagingWebhook => {
+        let (id, webhook) = d.webhook()?;
+        d.sets(Subject::WebhookRevoked(id), true);
+        Self::new(webhook.id)
+    };
+    Anonymous Nothing PostAlerts => {
+        let (id, webhook) = d.webhook()?;
+        (d.room, d.intent.webhook) = (webhook.room, Some(id));
+        let report = Report { fingerprint: d.number(), title: d.text(), ..Report::default() };
+        Self::new(webhook.secret, vec![report])
+    };
+    Api Nothing AcknowledgeAlerts => Self::new(d.room, Key::MAX);
+    Full Administrator SetFallback => {
+        d.is_audited();
+        Self::new(USER_GROUP.into(), None)
+    };
+    Api Nothing GetPaging => Self::default();
+    Stored Nothing SetNtfy => {
+        let url = format!("https://{PUSH_SERVICE}/{}", d.number());
+        d.intent.endpoint = Some(url.clone());
+        Self::new(Some(Ntfy::new(Secret::new(url), Secret::default(), true, "en".into())))
+    };
+    Chat Nothing TestPage => Self::default();
 
     // Sending messages.
     Api Nothing Send => Self { request: d.request, to: d.target(), mid: d.mid, text: d.text(), level: Level::Stored };

@@ -137,7 +137,8 @@ impl Delivery<'_> {
         if self.is_deleted(message) {
             return Err(format!("a message after applying its deletion: {}", message.mid));
         }
-        if let Some(edit) = &annotations.edit {
+        // A server writes the edits of a webhook's alerts.
+        if let Some(edit) = annotations.edit.as_ref().filter(|_| !message.account.is_webhook()) {
             let is_it = |action: &&Action| match &action.intent {
                 Intent::Edit(it) => it.message == *message && it.text == edit.text,
                 _ => false,

@@ -1,9 +1,10 @@
-//! Scripts on push notifications, emails, scheduled messages, reminders and polls. Each has a world of its own, in which Ann writes and Bob has
+//! Scripts on push notifications, paging, emails, scheduled messages, reminders and polls. Each has a world of its own, in which Ann writes and Bob has
 //! subscribed, and asserts exactly which pushes a simulated push service accepts.
 
 mod attention;
 mod delivery;
 mod email;
+mod paging;
 mod plans;
 mod recipients;
 mod steps;
@@ -51,4 +52,9 @@ pub const SCRIPTS: &[Script] = &[
     script("poll-closed", plans::a_poll_is_closed_on_one_side),
     script("poll-reactions", plans::reactions_leave_a_poll_closed),
     script("poll-edits", plans::edits_on_both_sides_make_no_poll),
+    script("paging-escalation", paging::an_alert_escalates_while_servers_are_killed),
+    script("paging-restart", paging::all_servers_restart_before_the_page),
+    script("paging-rota", paging::the_rota_changes),
+    script("paging-partition", paging::the_network_is_partitioned),
+    script("paging-with-faults", paging::faults_happen_at_random),
 ];

@@ -30,7 +30,8 @@ fn kinds(original: Identity) -> impl Iterator<Item = Kind> {
         Kind::Text => Some(Kind::Poll),
         Kind::Poll => Some(Kind::Forward(original)),
         Kind::Forward(_) => Some(Kind::Call),
-        Kind::Call => None,
+        // Only a webhook posts an alert: see `post_alerts`.
+        Kind::Call | Kind::Alert => None,
     })
 }
 
@@ -48,6 +49,7 @@ impl Team {
     pub async fn post(&self) -> Outcome {
         let original = self.post_as_every_account().await?;
         self.post_every_kind_in_every_state(original).await?;
+        self.post_alerts().await?;
         self.post_in_every_conversation(original).await?;
         self.user("ann").suspend("sue", Term::ForGood, "on leave").await?;
         self.user("ann").delete_account(Some("del"), false).await?;
@@ -87,6 +89,7 @@ impl Team {
             Kind::Poll => format!("📊 A poll {words}?\n○ Tea\n○ Coffee"),
             Kind::Forward(original) => forward_text(words, &message_link::url(web, original)),
             Kind::Call => call::announcement(web, self.user(nick).room_id(room).await?),
+            Kind::Alert => return Err("a user can't send an alert".into()),
         };
         self.send_with(nick, room, &text, Extras::new(reply, None).of_kind(kind)).await
     }
@@ -204,7 +207,7 @@ impl Team {
                     }
                     ann.request_feature(ClosePoll::new(message)).await?;
                 }
-                Kind::Call => {}
+                Kind::Call | Kind::Alert => {}
             }
             ann.delete_message(self.send_kind("ann", room, kind, "that was erased", None).await?)
                 .await?;
@@ -220,6 +223,29 @@ impl Team {
             .await?;
         }
         Ok(ann.delete_message(root).await?)
+    }
+
+    /// Leaves none open and revokes the webhook, because nobody in the team has a phone and `health` would fail.
+    async fn post_alerts(&self) -> Outcome {
+        let room = "kinds";
+        let ann = self.user("ann");
+        let webhook = ann.create_paging_webhook(room, "pager", "on-call").await?;
+        for (title, status) in [
+            ("Search is slow", "firing"),
+            ("Disk is 92% full", "firing"),
+            ("Search is slow", "resolved"),
+        ] {
+            let alert = json!({
+                "status": status,
+                "labels": { "alertname": title, "severity": "warning", "team": "@bob" },
+                "startsAt": "2026-01-01T10:00:00Z",
+                "endsAt": "2026-01-01T10:18:00Z",
+                "generatorURL": "https://prometheus.example.org/graph",
+            });
+            post_json(webhook.urls[0].reveal(), "", &json!({ "alerts": [alert] }))?;
+        }
+        ann.acknowledge_alerts(room).await?;
+        Ok(ann.revoke_paging_webhook(&webhook.info.id).await?)
     }
 
     async fn post_in_every_conversation(&self, original: Identity) -> Outcome {

@@ -13,6 +13,7 @@ mod identities;
 mod invitations;
 mod messages;
 mod ownership;
+mod paging;
 mod password_reset;
 mod pins;
 mod private_rooms;

@@ -78,7 +78,9 @@ pub fn check_export(findings: &Findings, old: &TestCluster) {
         folder.to_str().unwrap(),
     ]))
     .unwrap();
-    for loss in ["buttons", "who can post", "user groups", "scheduled messages", "administrators"] {
+    for loss in
+        ["buttons", "alerts", "who can post", "user groups", "scheduled messages", "administrators"]
+    {
         findings.require(
             warnings.contains(loss) && report.contains(loss),
             format!("the loss of {loss} is not named"),

@@ -32,3 +32,5 @@ reset-needs-code = Dein Passwort wurde geändert. Melde dich damit und mit einem
 audit-email-changed = { $actor } hat die eigene E-Mail-Adresse geändert
 health-email-failing = { $server } kann keine E-Mails senden.
 health-email-rejected = Der Mailserver hat eine E-Mail von { $server } abgelehnt.
+ntfy-test-page = Dies ist ein Testalarm.
+ntfy-hidden-page = Etwas Dringendes braucht dich. Öffne es in chatty.

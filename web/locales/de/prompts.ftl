@@ -22,3 +22,4 @@ failed-message = Die Nachricht an { $name } wurde nicht gesendet.
 failed-while-typing = Der Link wurde nicht geöffnet, weil inzwischen Text eingegeben wurde.
 failed-show = Anzeigen
 failed-message-unsure = Die Nachricht an { $name } wurde möglicherweise nicht gesendet.
+failed-acknowledge = Die Alarme konnten nicht bestätigt werden.

@@ -8,3 +8,7 @@ push-poll = Umfrage: { $poll }
 push-forward = Hat eine Nachricht weitergeleitet
 push-forward-comment = Hat eine Nachricht weitergeleitet: { $comment }
 push-group = Gruppenunterhaltung
+push-alert-firing = Ausgelöst: { $title }
+push-alert-resolved = Behoben: { $title }
+push-alerts = { $count } Alarme sind ausgelöst. Der neueste: { $title }
+push-alerts-hidden = Offene Alarme: { $count }

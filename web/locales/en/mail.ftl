@@ -32,3 +32,5 @@ reset-needs-code = Your password was changed. Log in with it and a code from you
 audit-email-changed = { $actor } changed their email address
 health-email-failing = { $server } can’t send email.
 health-email-rejected = The mail server refused an email from { $server }.
+ntfy-test-page = This is a test page.
+ntfy-hidden-page = Something urgent needs you. Open it in chatty.

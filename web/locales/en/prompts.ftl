@@ -22,3 +22,4 @@ failed-message = Your message to { $name } was not sent.
 failed-while-typing = The link was not opened, because you started typing.
 failed-show = Show
 failed-message-unsure = Your message to { $name } may not have been sent.
+failed-acknowledge = Couldn't acknowledge the alerts.

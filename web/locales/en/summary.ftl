@@ -10,3 +10,7 @@ push-poll = Poll: { $poll }
 push-forward = Forwarded a message
 push-forward-comment = Forwarded a message: { $comment }
 push-group = a group conversation
+push-alert-firing = Firing: { $title }
+push-alert-resolved = Resolved: { $title }
+push-alerts = { $count } alerts are firing. The newest: { $title }
+push-alerts-hidden = Open alerts: { $count }

@@ -32,3 +32,5 @@ reset-needs-code = Tu contraseña se cambió. Inicia sesión con ella y con un c
 audit-email-changed = { $actor } cambió su dirección de correo
 health-email-failing = { $server } no puede enviar correos.
 health-email-rejected = El servidor de correo rechazó un correo de { $server }.
+ntfy-test-page = Este es un aviso de prueba.
+ntfy-hidden-page = Algo urgente te necesita. Ábrelo en chatty.

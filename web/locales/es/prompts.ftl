@@ -22,3 +22,4 @@ failed-message = Tu mensaje a { $name } no se envió.
 failed-while-typing = El enlace no se abrió porque empezaste a escribir.
 failed-show = Mostrar
 failed-message-unsure = Puede que tu mensaje a { $name } no se haya enviado.
+failed-acknowledge = No se pudieron confirmar las alertas.

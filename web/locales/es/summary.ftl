@@ -8,3 +8,7 @@ push-poll = Encuesta: { $poll }
 push-forward = Reenvió un mensaje
 push-forward-comment = Reenvió un mensaje: { $comment }
 push-group = una conversación de grupo
+push-alert-firing = Activa: { $title }
+push-alert-resolved = Resuelta: { $title }
+push-alerts = Hay { $count } alertas activas. La última: { $title }
+push-alerts-hidden = Alertas abiertas: { $count }

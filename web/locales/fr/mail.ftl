@@ -32,3 +32,5 @@ reset-needs-code = Votre mot de passe a été changé. Connectez-vous avec celui
 audit-email-changed = { $actor } a changé son adresse e-mail
 health-email-failing = { $server } ne peut pas envoyer d’e-mails.
 health-email-rejected = Le serveur de messagerie a refusé un e-mail de { $server }.
+ntfy-test-page = Ceci est une alerte de test.
+ntfy-hidden-page = Une urgence vous attend. Ouvrez-la dans chatty.

@@ -22,3 +22,4 @@ failed-message = Votre message à { $name } n’a pas été envoyé.
 failed-while-typing = Le lien n’a pas été ouvert, car vous avez commencé à écrire.
 failed-show = Afficher
 failed-message-unsure = Votre message à { $name } n’a peut-être pas été envoyé.
+failed-acknowledge = Impossible de prendre en compte les alertes.

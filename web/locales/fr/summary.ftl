@@ -8,3 +8,7 @@ push-poll = Sondage : { $poll }
 push-forward = A transféré un message
 push-forward-comment = A transféré un message : { $comment }
 push-group = une conversation de groupe
+push-alert-firing = En cours : { $title }
+push-alert-resolved = Résolue : { $title }
+push-alerts = { $count } alertes sont en cours. La dernière : { $title }
+push-alerts-hidden = Alertes ouvertes : { $count }

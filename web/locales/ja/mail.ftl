@@ -32,3 +32,5 @@ reset-needs-code = パスワードを変更しました。新しいパスワー�
 audit-email-changed = { $actor }がメールアドレスを変更しました
 health-email-failing = { $server } がメールを送信できません。
 health-email-rejected = メールサーバーが { $server } からのメールを拒否しました。
+ntfy-test-page = これはテスト呼び出しです。
+ntfy-hidden-page = 緊急の対応が必要です。chatty で開いてください。

@@ -22,3 +22,4 @@ failed-message = { $name } へのメッセージは送信されませんでし�
 failed-while-typing = 入力が始まったため、リンクは開きませんでした。
 failed-show = 表示
 failed-message-unsure = { $name } へのメッセージは送信されていない可能性があります。
+failed-acknowledge = アラートを確認できませんでした。

@@ -8,3 +8,7 @@ push-poll = 投票: { $poll }
 push-forward = メッセージを転送しました
 push-forward-comment = メッセージを転送しました: { $comment }
 push-group = グループの会話
+push-alert-firing = 発生中: { $title }
+push-alert-resolved = 解決済み: { $title }
+push-alerts = { $count } 件のアラートが発生中です。最新: { $title }
+push-alerts-hidden = 未対応のアラート: { $count }

@@ -261,6 +261,8 @@ impl Chat {
             for effect in pushes.on_read(&context, node, now, rows) {
                 effect.apply(self, node, now);
             }
+        } else if self.pushes.open_alerts.expects(token) {
+            self.pushes.on_alerts_read(now.time, rows);
         } else if self.emails.expects(token) {
             let Notifiers { emails, pushes, mut context } = Notifiers::of(self);
             emails.on_read(&mut context, &pushes.interests, node, now, rows);

@@ -1,6 +1,7 @@
 //! Connects the driver's Web Push client to [`crate::chat::notifications::push`].
 
 use super::Replica;
+use crate::chat::features::room::paging::{PagingHealth, status};
 use crate::types::push::{Push, PushId, PushOutcome, PushSettings};
 use crate::types::time::Now;
 
@@ -19,6 +20,11 @@ impl Replica {
     /// bounds how many are sent at once.
     pub fn poll_push(&mut self) -> Option<Push> {
         self.chat.pushes.poll()
+    }
+
+    /// What is wrong with paging.
+    pub fn paging_health(&self, now: Now) -> PagingHealth {
+        status::health(&self.chat, self.node.clock.client_time_ms(now))
     }
 
     /// Handles the result of sending a push.

@@ -63,6 +63,9 @@ impl Attention {
 impl MessageDetails {
     /// Whether the message is urgent for this user, and neither they nor their group has acknowledged it.
     pub fn awaits_acknowledgement(&self, account: AccountId) -> bool {
+        if self.extensions.alert().is_some() {
+            return self.attention.is_urgent_for(account) && self.open_alert().is_some();
+        }
         self.attention.awaits(account, |user| self.is_acknowledged_by(user))
     }
 

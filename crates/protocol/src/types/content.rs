@@ -8,7 +8,7 @@
 
 use super::event::{Event, Identity};
 use super::poll::Poll;
-use super::{call, message_link};
+use super::{alert, call, message_link};
 
 /// The kind of a message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -20,6 +20,8 @@ pub enum Kind {
     Forward(Identity),
     /// It says that a call has started.
     Call,
+    /// A paging webhook's [alert](super::alert). No text has this kind without its mark.
+    Alert,
 }
 
 impl Kind {
@@ -57,6 +59,10 @@ pub enum Content<'a> {
         comment: &'a str,
     },
     Call,
+    Alert {
+        title: &'a str,
+        is_resolved: bool,
+    },
 }
 
 impl<'a> Content<'a> {
@@ -70,6 +76,9 @@ impl<'a> Content<'a> {
                 Self::Forward { original, comment: link.map_or(text, |(comment, _)| comment) }
             }
             Kind::Call => Self::Call,
+            Kind::Alert => alert::heading(text).map_or(Self::Text(text), |(title, is_resolved)| {
+                Self::Alert { title, is_resolved }
+            }),
         }
     }
 }
@@ -104,6 +113,12 @@ impl Event {
         kind_of(details.extensions.mark(), self.text().unwrap_or_default(), details.file.is_some())
     }
 
+    /// Whether it is a paging webhook's alert.
+    #[doc(hidden)]
+    pub fn is_alert(&self) -> bool {
+        self.actor.is_webhook() && self.details().extensions.mark() == Some(Kind::Alert)
+    }
+
     /// What a message says. `None` for other events.
     #[doc(hidden)]
     pub fn content(&self) -> Option<Content<'_>> {
@@ -114,7 +129,7 @@ impl Event {
     #[doc(hidden)]
     pub fn searchable_text(&self) -> Option<&str> {
         match self.content()? {
-            Content::Text(_) | Content::Poll(_) => self.text(),
+            Content::Text(_) | Content::Poll(_) | Content::Alert { .. } => self.text(),
             Content::Forward { comment, .. } => Some(comment),
             Content::Call => Some(call::ANNOUNCEMENT),
         }

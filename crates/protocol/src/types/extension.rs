@@ -6,6 +6,7 @@
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
+use super::alert::AlertContent;
 use super::content::Kind;
 use super::layout::Layout;
 use super::to_bytes;
@@ -19,6 +20,7 @@ const LAYOUT: u16 = 3;
 const FORWARD: u16 = 4;
 const STREAMED: u16 = 5;
 const CALL: u16 = 6;
+const ALERT: u16 = 7;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Extension {
@@ -67,7 +69,8 @@ impl Extensions {
     /// The list that has only this mark.
     pub fn marking(mark: Option<Kind>) -> Self {
         let (tag, value) = match mark {
-            None => return Self::NONE,
+            // An alert is marked by its content, which only its webhook can set.
+            None | Some(Kind::Alert) => return Self::NONE,
             Some(Kind::Text) => (TEXT, Vec::new()),
             Some(Kind::Poll) => (POLL, Vec::new()),
             Some(Kind::Forward(original)) => (FORWARD, to_bytes(&original)),
@@ -83,6 +86,7 @@ impl Extensions {
             POLL => Some(Kind::Poll),
             FORWARD => postcard::from_bytes(&extension.value).ok().map(Kind::Forward),
             CALL => Some(Kind::Call),
+            ALERT => Some(Kind::Alert),
             _ => None,
         })
     }
@@ -106,7 +110,15 @@ impl Extensions {
         postcard::from_bytes(&self.0.iter().find(|extension| extension.tag == LAYOUT)?.value).ok()
     }
 
-    /// Says that an edit only continues a streamed answer, and so doesn't mark it as edited.
+    pub fn set_alert(&mut self, alert: &AlertContent) {
+        self.insert(ALERT, to_bytes(alert));
+    }
+
+    pub fn alert(&self) -> Option<AlertContent> {
+        postcard::from_bytes(&self.0.iter().find(|extension| extension.tag == ALERT)?.value).ok()
+    }
+
+    /// Says that an edit only continues a streamed answer or repeats an alert, and so doesn't mark it as edited.
     pub fn set_streamed(&mut self) {
         self.insert(STREAMED, Vec::new());
     }

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use chatty_derive::{Fields, update};
 use serde::{Deserialize, Serialize};
 
+use crate::types::alert::AlertContent;
 use crate::types::attention::Attention;
 use crate::types::button::Button;
 use crate::types::content::Kind;
@@ -125,6 +126,18 @@ pub struct Extras {
     #[serde(skip)]
     #[doc(hidden)]
     pub kind: Option<Kind>,
+    /// Its alert, if a paging webhook sends it.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub alert: Option<Box<PagedAlert>>,
+}
+
+/// A new alert, and whom it pages first.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct PagedAlert {
+    pub content: AlertContent,
+    pub recipients: Vec<AccountId>,
 }
 
 impl Extras {
@@ -180,8 +193,8 @@ pub struct Edit {
 }
 
 impl Edit {
-    /// When the author edited the message. `None` if only the repair of an import or the next part of a streamed answer
-    /// has changed the text, in which case `time_ms` is 0.
+    /// When the author edited the message. `None` if only the repair of an import, the next part of a streamed answer
+    /// or an alert's new state has changed the text, in which case `time_ms` is 0.
     pub const fn edited_ms(&self) -> Option<u64> {
         if self.time_ms == 0 { None } else { Some(self.time_ms) }
     }

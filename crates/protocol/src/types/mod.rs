@@ -1,6 +1,8 @@
 //! The plain data that everything else uses: ids, keys, times, events.
 
 pub mod activity;
+#[doc(hidden)]
+pub mod alert;
 pub mod annotation;
 pub mod attention;
 pub mod audit;

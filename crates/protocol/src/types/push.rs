@@ -8,8 +8,10 @@ use std::time::Duration;
 use chatty_derive::Fields;
 use serde::{Deserialize, Serialize};
 
+use crate::features::account::ntfy::Ntfy;
 use crate::types::event::{Identity, first_eight};
 use crate::types::file::Attachment;
+use crate::types::secret::Secret;
 use crate::types::translatable::Text;
 
 /// The maximum length of an endpoint in bytes.
@@ -49,6 +51,27 @@ impl Subscription {
     /// Creates it.
     pub const fn new(endpoint: String, p256dh: Vec<u8>, auth: Vec<u8>) -> Self {
         Self { endpoint, p256dh, auth }
+    }
+
+    /// An ntfy subscription has no keys. It has this in place of the public one, and its options in place of the secret.
+    const NTFY: &[u8] = b"ntfy";
+
+    #[doc(hidden)]
+    pub fn of_ntfy(ntfy: &Ntfy) -> Self {
+        let options = super::to_bytes(&(&ntfy.token, ntfy.shows_text, &ntfy.language));
+        Self::new(ntfy.url.reveal().to_owned(), Self::NTFY.to_vec(), options)
+    }
+
+    /// Whether it is an ntfy topic instead of a browser.
+    pub fn is_ntfy(&self) -> bool {
+        self.p256dh == Self::NTFY
+    }
+
+    /// Its topic and options, if it is an ntfy subscription.
+    pub fn ntfy(&self) -> Option<Ntfy> {
+        let (token, shows_text, language) =
+            postcard::from_bytes(&self.auth).ok().filter(|_| self.is_ntfy())?;
+        Some(Ntfy::new(Secret::new(&self.endpoint), token, shows_text, language))
     }
 
     #[doc(hidden)]
@@ -121,6 +144,8 @@ pub struct Push {
     pub summary: Text,
     /// Whether the message says that a call has started.
     pub is_call: bool,
+    /// The web app's address for a link to the message. Empty if no server has one.
+    pub web_address: String,
 }
 
 /// A reason for a push that follows from the user's own plans.

@@ -110,7 +110,9 @@ settings! {
     PUSH_CONTACT = "push.contact" since 5, Contact, "", None,
         "Where push services can reach you. Without it, they get the web app's address.";
     PUSH_EXTRA_HOSTS = "push.extra_hosts" since 5, Hosts, "", None,
-        "Further push services that users can subscribe with, even on a private network.";
+        "Further push services and ntfy servers that users can subscribe with, even on a private network.";
+    PUSH_CA = "push.ca" since 7, Kind::Certificates, "", None,
+        "The private certificate authority of those. Set it with `chatty-server config set push.ca FILE`.";
     APPS_PRIVATE_HOSTS = "apps.private_hosts" since 6, Hosts, "", None,
         "The hosts on a private network that the request URLs of apps can name, also without HTTPS.";
     SITE_AWAY_HOURS = "sites.away_hours" since 5, Number(0, 87_600), "168", None,

@@ -30,6 +30,9 @@ pub fn summarize(content: &Content<'_>, file: Option<&Attachment>, chars_max: us
         }
         Content::Forward { comment, .. } => forward_summary(&short(comment)),
         Content::Call => call_summary(),
+        Content::Alert { title, is_resolved } => {
+            alert_summary(&shorten((*title).to_owned(), chars_max), *is_resolved)
+        }
     }
 }
 
@@ -58,6 +61,14 @@ fn forward_summary(comment: &str) -> Text {
 
 fn call_summary() -> Text {
     text!("push-call", "Started a call")
+}
+
+fn alert_summary(title: &str, is_resolved: bool) -> Text {
+    if is_resolved {
+        text!("push-alert-resolved", "Resolved: {title}", title)
+    } else {
+        text!("push-alert-firing", "Firing: {title}", title)
+    }
 }
 
 /// Makes a summary translatable again, after it has passed through a released field that holds only English.
@@ -146,6 +157,7 @@ impl Event {
     pub fn readable_text(&self) -> Option<String> {
         Some(match self.content()? {
             Content::Text(text) => text.to_owned(),
+            Content::Alert { .. } => self.text()?.to_owned(),
             content @ (Content::Poll(_) | Content::Forward { .. } | Content::Call) => {
                 summarize(&content, None, usize::MAX).into()
             }

@@ -18,8 +18,10 @@ use crate::store::scrub;
 
 /// How many bytes of a log are read at once when scanning for a client's missed entries.
 const SCAN_BYTES: usize = 256 * 1024;
-/// The most urgent messages that are read. They are rare, and limited for each sender.
+/// The most urgent messages that are read, and the most open alerts.
 const URGENT_MAX: usize = 4096;
+/// The most of both that are looked at, in steps of that many.
+const URGENT_STEPS_MAX: usize = 64;
 
 /// Answers a query.
 ///
@@ -55,16 +57,7 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
             Rows::Page(entries.collect::<Result<_, _>>()?, false)
         }
         Query::Audit(query) => Rows::Audit(query.answer(view)?),
-        Query::Urgent { since_ms, within } => {
-            let keys = view.keys_before(timeline::urgent(), Key::MAX, URGENT_MAX)?.into_iter();
-            let mut messages = Vec::new();
-            for key in keys.filter(|key| key.hlc.ms() >= *since_ms && within.covers(key.event())) {
-                messages.extend(entry_at(view, key)?.and_then(|entry| entry.identity()));
-            }
-            let mut entries = entries_of(view, messages)?;
-            entries.retain(|entry| !entry.event.is_update());
-            Rows::Page(entries, false)
-        }
+        Query::Urgent { since_ms, within } => urgent(view, *since_ms, within)?,
         Query::Search(query) => Rows::Searched(search::scan(view, query)?),
         Query::Since { cursor, within, rooms, scan_max, bytes_max } => {
             let news = if bug!(ImportReplayed) { &**within } else { &within.without_imports() };
@@ -102,6 +95,36 @@ pub(super) fn cutoff_ms<V: View>(view: &V, room: RoomId) -> Result<u64, V::Error
 pub(super) fn entry_at<V: View>(view: &V, key: Key) -> Result<Option<Line>, V::Error> {
     let entries = view.events(key.event().log, key.seq, key.seq, 1)?;
     Ok(entries.into_iter().next().map(|e| Line { origin: key.origin, event: e.event }))
+}
+
+/// The newest urgent messages and open alerts, and whether open alerts were left out.
+fn urgent<V: View>(view: &V, since_ms: u64, within: &Vector) -> Result<Rows, V::Error> {
+    let mut messages = Vec::new();
+    let mut alerts = Vec::new();
+    let mut below = Key::MAX;
+    for _ in 0..URGENT_STEPS_MAX {
+        let mut keys = view.keys_before(timeline::urgent(), below, URGENT_MAX)?;
+        keys.retain(|key| key.hlc.ms() >= since_ms);
+        let Some(oldest) = keys.last() else { break };
+        below = *oldest;
+        for key in keys.into_iter().filter(|key| within.covers(key.event())) {
+            let message = entry_at(view, key)?.and_then(|entry| entry.identity());
+            for entry in
+                entries_of(view, message)?.into_iter().filter(|entry| !entry.event.is_update())
+            {
+                if !entry.event.is_alert() {
+                    messages.extend(Some(entry).filter(|_| messages.len() < URGENT_MAX));
+                } else if alerts.len() <= URGENT_MAX && entry.event.details().open_alert().is_some()
+                {
+                    alerts.push(entry);
+                }
+            }
+        }
+    }
+    let has_more = alerts.len() > URGENT_MAX;
+    messages.extend(alerts.into_iter().take(URGENT_MAX));
+    messages.sort_by_key(Line::key);
+    Ok(Rows::Page(messages, has_more))
 }
 
 /// Returns up to `limit` entries before `before` that `fits` accepts, oldest first, and whether

@@ -93,7 +93,7 @@ pub enum Query {
     Voters(Identity),
     /// A page of the audit log.
     Audit(Box<AuditQuery>),
-    /// The newest urgent messages of all conversations, in their current state. The result is a page.
+    /// The newest urgent messages and open alerts of all conversations, in their current state. The result is a page.
     Urgent {
         /// Only those from this Unix millisecond on.
         since_ms: u64,

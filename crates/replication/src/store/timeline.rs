@@ -35,7 +35,7 @@ pub(super) fn first_replies(room: RoomId) -> RoomId {
     pseudo_room("chatty first replies", &room)
 }
 
-/// Where the urgent messages of all rooms are listed.
+/// Where the urgent messages and alerts of all rooms are listed.
 pub(super) fn urgent() -> RoomId {
     pseudo_room("chatty urgent messages", &())
 }

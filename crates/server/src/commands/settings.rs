@@ -4,11 +4,13 @@ use std::io::{self, IsTerminal as _};
 
 use chatty_core::node::setting_table::Setting;
 use chatty_core::types::setting_kind::{Kind, size_warning};
+use chatty_core::types::setting_table::PUSH_CA;
 use chatty_services::control::{self, SettingChange, SettingRow, SettingsCommand};
 use chatty_services::system::console::{print_err, print_out};
 use clap::{Args, Subcommand};
 
 use super::locate::AnyServer;
+use super::sso_setup::read_certificates;
 use crate::cluster::{Outcome, confirm};
 
 #[derive(Debug, Subcommand)]
@@ -77,9 +79,12 @@ fn rows(server: &AnyServer) -> Outcome<Vec<SettingRow>> {
     Ok(serde_json::from_str(&control::settings(&server.first()?, SettingsCommand::List)?)?)
 }
 
-fn change(target: Target, value: Option<String>) -> Outcome {
+fn change(target: Target, mut value: Option<String>) -> Outcome {
     let setting = Setting::named(&target.key)?;
-    if value.is_some() && matches!(setting.kind, Kind::Secret | Kind::Certificates) {
+    if let Some(file) = value.as_ref().filter(|_| setting.key == PUSH_CA.key) {
+        let roots = read_certificates(file.as_ref()).map_err(|error| format!("{file}: {error}"))?;
+        value = Some(roots);
+    } else if value.is_some() && matches!(setting.kind, Kind::Secret | Kind::Certificates) {
         let is_email = setting.key.starts_with("email.");
         let command =
             if is_email { "`chatty-server email setup`".into() } else { setting.kind.expected() };

@@ -9,7 +9,7 @@ mod compose;
 mod encrypted;
 mod page;
 pub(crate) mod smtp;
-mod texts;
+pub(crate) mod texts;
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! The texts of emails, from the web app's translations. They can use only arguments, and no other syntax of Fluent.
+//! The texts of emails and of ntfy's notifications, from the web app's translations. They can use only arguments, and no other syntax of Fluent.
 
 use chatty_core::types::translatable::Text;
 
@@ -13,21 +13,21 @@ macro_rules! catalogs {
 const CATALOGS: [(&str, &str); 5] = catalogs!("en", "de", "es", "fr", "ja");
 
 #[derive(Clone, Copy)]
-pub(super) struct Texts {
-    pub(super) language: &'static str,
+pub(crate) struct Texts {
+    pub(crate) language: &'static str,
     catalog: &'static str,
 }
 
 impl Texts {
     /// The texts for a tag such as `de-CH`, or else the English ones.
-    pub(super) fn of(tag: &str) -> Self {
+    pub(crate) fn of(tag: &str) -> Self {
         let found =
             CATALOGS.into_iter().find(|(language, _)| tag.split('-').next() == Some(language));
         let (language, catalog) = found.unwrap_or(CATALOGS[0]);
         Self { language, catalog }
     }
 
-    pub(super) fn translate(self, text: &Text) -> String {
+    pub(crate) fn translate(self, text: &Text) -> String {
         let Some(code) = text.code() else { return text.to_string() };
         let values =
             Vec::from_iter(text.args().iter().map(|(name, value)| (name, value.to_string())));
@@ -36,7 +36,7 @@ impl Texts {
         self.get(code, &args).trim_end().to_owned()
     }
 
-    pub(super) fn get(self, id: &str, args: &[(&str, &str)]) -> String {
+    pub(crate) fn get(self, id: &str, args: &[(&str, &str)]) -> String {
         let mut lines = self.catalog.lines();
         let pattern =
             lines.find_map(|line| line.strip_prefix(id)?.strip_prefix(" = ")).unwrap_or(id);

@@ -116,6 +116,16 @@ codes! {
     /// - Reported after: 30 min; at once without a certificate
     /// - What to do: Check the DNS name and TCP port 443. The log has the reason.
     AcmeFailing = "acme_failing",
+    /// Nobody in a [paged](../operate/paging.md) group or in its fallback can be reached.
+    /// - Reported after: 10 s
+    /// - What to do: Run `chatty paging status`, which says why.
+    NobodyOnCall = "nobody_on_call",
+    /// A paging webhook is paused, has lost its room or its group, or is from before the keys were replaced.
+    /// - What to do: Create a new one, and run `chatty paging revoke ID`.
+    PagingBroken = "paging_broken",
+    /// An alert has been firing for 30 minutes, and nobody has acknowledged it.
+    /// - What to do: Run `chatty paging status` to find its room.
+    AlertUnacknowledged = "alert_unacknowledged",
     /// A push service has rejected five notifications in a row.
     /// - What to do: Read the log, check the clock, and set `push.contact`.
     PushRejected = "push_rejected",

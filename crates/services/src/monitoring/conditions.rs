@@ -4,6 +4,7 @@
 //! also avoid figures that keep changing, since every change is sent to all servers and the owner.
 
 mod backups;
+mod paging;
 
 use std::time::Duration;
 
@@ -68,6 +69,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.site_clocks(host);
     search.proxy(host);
     search.certificates(host);
+    search.paging(host);
     search.pushes(host);
     search.emails(host);
     search.calls(host);

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use chatty_core::chat::email::EmailOutcome;
+use chatty_core::chat::features::room::paging::PagingHealth;
 use chatty_core::id::Slot;
 use chatty_core::node::membership::Rival;
 use chatty_core::node::settings::Settings;
@@ -28,6 +29,7 @@ pub(super) struct Host {
     pub(super) files_limit: usize,
     /// The number of events that the search index lacks, unless it is turned off.
     pub(super) search_index_lag: Option<u64>,
+    pub(super) paging: PagingHealth,
     pub(super) are_pushes_rejected: bool,
     pub(super) email_failure: Option<EmailOutcome>,
     /// How many connections for calls have failed since one worked.

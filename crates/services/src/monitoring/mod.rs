@@ -162,6 +162,7 @@ impl Monitor {
                     .filter(|(_, used, limit)| host::is_near(*used as u64, *limit as u64))
                     .map(|(key, ..)| key),
             );
+            let paging = self.inbox.request(|replica, now| replica.paging_health(now)).await;
             let backups = self.backups.borrow().clone();
             let mut findings = Findings::default();
             findings.version = env!("CARGO_PKG_VERSION").into();
@@ -190,6 +191,7 @@ impl Monitor {
                 settings: self.settings.overridden_by(&stored),
                 files_limit: stored.number(FILES).unwrap_or(FILES_MAX),
                 search_index_lag: self.search.lag(),
+                paging: paging.unwrap_or_default(),
                 are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
                 email_failure: self.email_failure.get(),
                 failed_calls: self.measurements.calls.failures_in_a_row.get(),

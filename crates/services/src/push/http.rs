@@ -4,6 +4,8 @@
 use std::fmt::Display;
 use std::time::{Duration, SystemTime};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use chatty_core::types::push::{Endpoint, PushOutcome};
 use http_body_util::{BodyExt as _, Full, Limited};
@@ -21,14 +23,24 @@ const EXPLANATION_BYTES_MAX: usize = 1024;
 pub(super) type PushRequest = Request<Full<Bytes>>;
 
 /// An HTTPS client that trusts the system's root certificates.
-#[derive(Default)]
-pub(super) struct Client(Tls);
+pub(super) struct Client {
+    public: Tls,
+    /// For the hosts that the operator has listed, which can also use the operator's authority.
+    listed: Tls,
+}
 
 fn failed(error: impl Display) -> Failure {
     (PushOutcome::Failed, error.to_string())
 }
 
 impl Client {
+    /// `roots` is the value of the setting `push.ca`.
+    pub(super) fn trusting(roots: &str) -> Self {
+        let roots = roots.split(',').filter(|root| !root.is_empty());
+        let roots = roots.filter_map(|root| STANDARD.decode(root).ok()).map(Into::into);
+        Self { public: Tls::default(), listed: Tls::with_extra_roots(roots.collect()) }
+    }
+
     pub(super) async fn send(&self, to: &Endpoint, request: PushRequest) -> Result<(), Failure> {
         let host = to.authority.host.as_str();
         let resolved = lookup_host((host, to.authority.port)).await.map_err(failed)?;
@@ -39,7 +51,8 @@ impl Client {
             ));
         }
         let stream = connect(allowed).await.map_err(failed)?;
-        let stream = self.0.handshake(host, stream).await.map_err(failed)?;
+        let tls = if to.is_listed { &self.listed } else { &self.public };
+        let stream = tls.handshake(host, stream).await.map_err(failed)?;
         exchange(stream, request, read).await.map_err(failed)?
     }
 }

@@ -4,12 +4,14 @@
 //! - `payload`: what the service worker receives
 //! - `encrypt`: encrypting it for the browser
 //! - `vapid`: identifying the cluster to the push service
+//! - `ntfy`: the request for an ntfy subscription, which has none of those
 //! - `http`: the request and the meaning of its response
 //! - `addresses`: which IP addresses may be contacted
 
 pub(crate) mod addresses;
 mod encrypt;
 mod http;
+mod ntfy;
 mod payload;
 mod rejections;
 mod vapid;
@@ -19,7 +21,7 @@ use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
-use chatty_core::node::setting_table::SettingValues;
+use chatty_core::node::setting_table::{PUSH_CA, SettingValues};
 use chatty_core::replica::Replica;
 use chatty_core::token::TokenKey;
 use chatty_core::types::push::{Authority, Endpoint, Push, PushOutcome, PushSettings, Urgency};
@@ -90,7 +92,7 @@ impl PushSender {
         for result in ["accepted", "gone", "failed"] {
             counts.get_or_create(&[("result", result)]).inc_by(0);
         }
-        let (client, last_warning) = (Client::default(), Mutex::default());
+        let client = Client::trusting(stored.get(PUSH_CA).unwrap_or_default());
         Ok(Self(Arc::new(Inner {
             config: config.clone(),
             token_key: token_key.clone(),
@@ -101,7 +103,7 @@ impl PushSender {
             inbox,
             counts,
             rejections,
-            last_warning,
+            last_warning: Mutex::default(),
         })))
     }
 
@@ -158,13 +160,28 @@ impl Inner {
         // The server that accepted the subscription may have allowed other hosts.
         let endpoint = Endpoint::parse(&push.subscription.endpoint, &self.settings.extra_hosts)
             .map_err(|reason| (PushOutcome::Rejected, reason))?;
-        let request = self.request(push, &endpoint)?;
+        let request = match push.subscription.ntfy() {
+            Some(ntfy) => ntfy::request(push, &ntfy, &endpoint, self.settings.includes_text)
+                .map_err(|error| (PushOutcome::Rejected, error.to_string()))?,
+            None => self.request(push, &endpoint)?,
+        };
         let response = tokio::time::timeout(ATTEMPT_LIMIT, self.client.send(&endpoint, request));
-        let response =
+        let mut response =
             response.await.unwrap_or_else(|_| Err((PushOutcome::Failed, "timed out".into())));
-        let outcome =
-            response.as_ref().map_or_else(|(outcome, _)| *outcome, |()| PushOutcome::Accepted);
-        self.rejections.record(&endpoint.authority, outcome, Instant::now());
+        match &mut response {
+            // A topic can't expire, so this is a wrong address. Someone on call must not lose their subscription to that.
+            Err((outcome @ PushOutcome::Gone, _)) if push.subscription.is_ntfy() => {
+                *outcome = PushOutcome::Rejected;
+            }
+            // One user's wrong token says nothing about the service.
+            _ if push.subscription.is_ntfy() => {}
+            Err((outcome, _)) => {
+                self.rejections.record(&endpoint.authority, *outcome, Instant::now())
+            }
+            Ok(()) => {
+                self.rejections.record(&endpoint.authority, PushOutcome::Accepted, Instant::now())
+            }
+        }
         // The rest of the URL is a secret.
         response.map_err(|(outcome, reason)| (outcome, format!("{}: {reason}", endpoint.authority)))
     }

@@ -5,6 +5,7 @@ use chatty_protocol::features::Tell as _;
 use chatty_protocol::features::account::api_tokens::{
     ApiToken, ApiTokenList, CreateApiToken, CreatedApiToken, ListApiTokens, RevokeApiToken,
 };
+use chatty_protocol::features::room::paging::CreatePagingWebhook;
 use chatty_protocol::features::room::webhooks::{
     CreateWebhook, CreatedWebhook, ListWebhooks, RevokeWebhook, WebhookInfo, WebhookList,
 };
@@ -30,6 +31,17 @@ impl Account {
             Some(room) => self.send_request(&CreateWebhook::new(room, name), then, session),
             None => self.send_request(&CreateApiToken::new(name), then, session),
         }
+    }
+
+    pub(super) fn create_paging_webhook(
+        &mut self,
+        room: RoomId,
+        name: String,
+        group: String,
+        session: &mut Session,
+    ) {
+        let request = CreatePagingWebhook::new(CreateWebhook::new(room, name), group);
+        self.send_request(&request, Refresh::Credentials(Some(room)), session);
     }
 
     pub(super) fn revoke_credential(

@@ -13,10 +13,10 @@ use crate::session::Session;
 /// How many notifications are remembered.
 const RECENT_MAX: usize = 256;
 
-/// The latest notifications, each as its message and round.
+/// The latest notifications, each as its message, its round, and for an alert when it last fired.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Alerts {
-    recent: Vec<(Identity, u8)>,
+    recent: Vec<(Identity, u8, u64)>,
 }
 
 impl Alerts {
@@ -30,13 +30,14 @@ impl Alerts {
     ) -> Option<Notification> {
         let Alert { line, room_name, round, .. } = alert;
         let (message, conv) = (line.identity()?, session.conversation_of(&line)?);
-        if self.recent.contains(&(message, round)) {
+        let entry = entry_text::entry(EntryId::default(), &line, None)?;
+        let occasion = (message, round, entry.alert.as_ref().map_or(0, |alert| alert.fired_ms));
+        if self.recent.contains(&occasion) {
             return None;
         }
-        self.recent.push((message, round));
+        self.recent.push(occasion);
         self.recent.drain(..self.recent.len().saturating_sub(RECENT_MAX));
 
-        let entry = entry_text::entry(EntryId::default(), &line, None)?;
         let is_urgent = entry.awaits_acknowledgement_by(session.me());
         let mut is_known = reading.is_seen(conv, conversations);
         if let Some(conversation) = conversations.get_mut(&conv) {

@@ -109,6 +109,10 @@ impl RawEntry {
     }
 
     pub(crate) fn awaits_acknowledgement_by(&self, account: AccountId) -> bool {
+        // Whoever is on call now can acknowledge an alert, and only the servers know who that is.
+        if self.alert.is_some() {
+            return self.is_open_alert();
+        }
         self.attention.awaits(account, |user| self.is_acknowledged_by(user))
     }
 }

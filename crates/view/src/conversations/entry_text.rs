@@ -80,6 +80,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         mentioned: details.mentioned,
         buttons: details.buttons,
         layout: details.extensions.layout().map(Arc::new),
+        alert: details.extensions.alert().map(Arc::new),
         notes,
         private: None,
         private_view: None,
@@ -118,7 +119,7 @@ impl RawEntry {
                 Some(as_typed(self.kind, comment))
             }
             Content::Text(_) | Content::Forward { .. } => Some(as_typed(self.kind, &self.text)),
-            Content::Poll(_) | Content::Call => None,
+            Content::Poll(_) | Content::Call | Content::Alert { .. } => None,
         }
     }
 
@@ -148,6 +149,7 @@ impl RawEntry {
             self.mentioned.clone_from(&edit.mentioned);
             self.buttons.clone_from(&edit.buttons);
             self.layout = edit.extensions.layout().map(Arc::new);
+            self.alert = edit.extensions.alert().map(Arc::new);
             (self.edit, self.is_edited) = (Some(edit.mid), edit.edited_ms().is_some());
         }
         let is_same = self.reactions == annotations.reactions
@@ -169,6 +171,7 @@ impl RawEntry {
             self.mentioned.clone_from(&other.mentioned);
             self.buttons.clone_from(&other.buttons);
             self.layout.clone_from(&other.layout);
+            self.alert.clone_from(&other.alert);
         }
     }
 

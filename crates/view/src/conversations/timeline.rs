@@ -15,6 +15,7 @@ use chatty_protocol::features::app_views::AppView;
 use chatty_protocol::features::apps::PrivateReply;
 use chatty_protocol::id::{AccountId, Mid};
 use chatty_protocol::time::Key;
+use chatty_protocol::types::alert::AlertContent;
 use chatty_protocol::types::attention::Attention;
 use chatty_protocol::types::button::Button;
 use chatty_protocol::types::content::Kind;
@@ -85,6 +86,7 @@ pub(crate) struct RawEntry {
     pub(crate) mentioned: MentionedUsers,
     pub(crate) buttons: Vec<Button>,
     pub(crate) layout: Option<Arc<Layout>>,
+    pub(crate) alert: Option<Arc<AlertContent>>,
     pub(crate) notes: Notes,
     /// The private reply that it shows.
     pub(crate) private: Option<Box<PrivateReply>>,

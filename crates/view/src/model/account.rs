@@ -108,6 +108,8 @@ pub enum AccountAction {
         #[cfg_attr(feature = "ts", ts(type = "string | null"))] Option<RoomId>,
         String,
     ),
+    /// The same for a webhook with this name that pages this user group.
+    CreatePagingWebhook(#[cfg_attr(feature = "ts", ts(type = "string"))] RoomId, String, String),
     /// Revokes this room's webhook, or without a room the API token, with this ID.
     RevokeCredential(
         #[cfg_attr(feature = "ts", ts(type = "string | null"))] Option<RoomId>,

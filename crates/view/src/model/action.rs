@@ -152,6 +152,8 @@ pub enum Action {
     Link(super::LinkAction),
     /// Concerns user groups.
     UserGroups(super::UserGroupAction),
+    /// Concerns alerts, or the setup of paging.
+    Paging(super::PagingAction),
     /// Does something about a call.
     Call(super::CallAction),
     /// Organises rooms, or uses the panel of pins and files.

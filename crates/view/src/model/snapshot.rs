@@ -63,6 +63,8 @@ pub struct Snapshot {
     pub email: Option<super::EmailState>,
     /// The user groups.
     pub user_groups: super::UserGroupsState,
+    /// The setup of paging.
+    pub paging: super::PagingState,
     /// Failed actions, and the open question.
     pub prompts: super::PromptsState,
     /// The latest unread messages of each [previewed](super::AttentionAction::PreviewUnread) conversation that is loaded.

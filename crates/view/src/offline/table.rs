@@ -47,7 +47,7 @@ macro_rules! table {
 
 table! {
     Action contains [Account, Request, InThread, Attention, People, Apps, Plans, Poll, Reports,
-        Link, UserGroups, Call, Rooms, Prompt] {
+        Link, UserGroups, Paging, Call, Rooms, Prompt] {
         Local => SetDraft, Open, NextUnread, SetCovered, Dismiss, StartEdit, StartEditLast,
             StartReply, CancelComposerMode, OpenThread, CloseThread, Typing, ShowLink, CloseSearch,
             SetUtcOffset, ReportUpload, CancelUpload, Quit;
@@ -126,6 +126,11 @@ table! {
         Waits => Load;
         DisabledInForm => Set, Remove;
     }
+    PagingAction {
+        Waits => Load;
+        Disabled(Subject::Acknowledge) => AcknowledgeAll;
+        DisabledInForm => SetFallback, Revoke, SetNtfy, RemoveNtfy, Test;
+    }
     CallAction {
         // Starting a call posts a message.
         Queued => Join;
@@ -142,6 +147,7 @@ table! {
         DisabledInForm => Register, ChangePassword, CreateResetLink, RevokeDevice, Invite,
             RevokeInvitation, RevokeAllInvitations, SetChatName, Suspend, Unsuspend, ReleaseName,
             DeleteAccount, SetClusterRole, AppointModerator, CreateRoom, Restrict, CreateCredential,
+            CreatePagingWebhook,
             RevokeCredential, ClaimIdentity, AssignIdentity, SetRestriction, ChangeSetting,
             SetAdministrator, UnlinkProvider, DeleteRoom, InviteExternal, SetExternal;
     }
@@ -174,6 +180,7 @@ pub(crate) enum Subject {
     Poll,
     Preview,
     Favourite,
+    Acknowledge,
 }
 
 impl Subject {
@@ -196,6 +203,7 @@ impl Subject {
             Self::Cancel => tr!("failed-cancel", "Couldn't cancel the scheduled message."),
             Self::Poll => tr!("failed-poll", "Couldn't close the poll."),
             Self::Preview => tr!("failed-preview", "Couldn't remove the preview."),
+            Self::Acknowledge => tr!("failed-acknowledge", "Couldn't acknowledge the alerts."),
             Self::Favourite => tr!("failed-favourite", "Couldn't change your favourites."),
         }
     }

@@ -115,7 +115,7 @@ impl View {
         self.shared_drafts.iter_mut().for_each(|drafts| *drafts = Default::default());
         self.reports.reset();
         self.quotations.reset();
-        (self.polls, self.user_groups) = Default::default();
+        (self.polls, self.user_groups, self.paging) = Default::default();
         self.navigation.reset();
         self.search.close();
         self.preferences.reset();
@@ -188,6 +188,7 @@ impl View {
             && !self.on_plans_update(update)
             && !self.reports.on_update(update, &mut self.session)
             && !self.on_user_group_update(update)
+            && !self.paging.on_update(update)
             && !self.polls.on_update(update)
             && !self.route_message_update(update)
         {

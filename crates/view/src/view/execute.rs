@@ -123,6 +123,9 @@ impl View {
             Action::Link(LinkAction::RemovePreview(id)) => {
                 quotations::remove_preview(id, &self.conversations, &mut self.session)
             }
+            Action::Paging(action) => {
+                self.paging.act(action, &self.conversations, &mut self.session)
+            }
             Action::UserGroups(action) => self.act_on_user_groups(action),
             Action::Call(action) => {
                 if let Some((conv, text)) =

@@ -60,6 +60,7 @@ impl View {
             reports: self.reports.render(&self.messages, &self.session),
             email: self.account.state().email.clone(),
             user_groups: self.user_groups.clone(),
+            paging: self.paging.state.clone(),
             uploads: self.files.render_uploads(),
             upload_checks: self.files.uploads.checks().to_vec(),
             activity: self.render_activity(),
@@ -340,6 +341,9 @@ impl View {
         }
         self.add_message_details(conv, entry, &mut shown);
         self.add_attention(conv, entry, &mut shown);
+        let loaded =
+            self.conversations.get(&conv).into_iter().flat_map(|room| room.timeline.newest_first());
+        crate::paging::render(entry, loaded, self.session.me(), &mut shown);
         self.add_mentioned(entry, &mut shown);
         self.polls.render(conv, entry, matcher, &mut shown, &self.session);
         self.quotations.render(

@@ -258,6 +258,7 @@ impl View {
                 self.quotations.on_read(message, Some(&answer), &self.session);
                 self.files.tickets.check();
             }
+            (RequestPurpose::Paging, _) => self.paging.on_response(None, &mut self.session),
             (RequestPurpose::ChangeUserGroup, _) => self.on_user_group_changed(None),
             (RequestPurpose::Quiet, _) => {}
             (RequestPurpose::Organise(purpose), answer) => {
@@ -557,6 +558,9 @@ impl View {
             RequestPurpose::Quotation(_) if is_temporary(failure) => return,
             RequestPurpose::Quotation(message) => {
                 return self.quotations.on_read(message, None, &self.session);
+            }
+            RequestPurpose::Paging => {
+                return self.paging.on_response(Some(failure), &mut self.session);
             }
             RequestPurpose::ChangeUserGroup => return self.on_user_group_changed(Some(failure)),
             RequestPurpose::Quiet => {

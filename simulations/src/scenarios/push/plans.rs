@@ -71,7 +71,7 @@ impl PushScenario<'_> {
     }
 
     /// Ends all faults, and waits until the servers have the same events.
-    fn recover(&mut self) -> ScenarioResult {
+    pub(super) fn recover(&mut self) -> ScenarioResult {
         while !self.stage.world.blocked.is_empty() {
             self.stage.heal();
         }
@@ -93,7 +93,7 @@ impl PushScenario<'_> {
     }
 
     /// The room's messages on a server's disk.
-    fn timeline(&self, n: usize) -> Vec<Line> {
+    pub(super) fn timeline(&self, n: usize) -> Vec<Line> {
         let disk = &self.stage.world.servers[n].disk;
         match disk.read(&Query::Page {
             room: self.room,
@@ -132,7 +132,7 @@ impl PushScenario<'_> {
         self.stage.require(&format!("the message fails as {reason:?}, not {listed:?}"), holds)
     }
 
-    fn inject_fault(&mut self) -> ScenarioResult {
+    pub(super) fn inject_fault(&mut self) -> ScenarioResult {
         let n = self.stage.rng.below(3) as usize;
         match self.stage.rng.below(7) {
             0 => self.stage.kill(n),

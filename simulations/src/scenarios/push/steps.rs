@@ -28,7 +28,7 @@ const ALL_TURNS: u64 = 40;
 pub(super) struct Attempt {
     pub(super) server: usize,
     pub(super) push: Push,
-    outcome: PushOutcome,
+    pub(super) outcome: PushOutcome,
 }
 
 /// A world in which Ann and Bob are members of a private room, and Bob has subscribed.
@@ -40,6 +40,8 @@ pub(in crate::scenarios) struct PushScenario<'a> {
     pub(super) ann: Guest,
     /// The subscriber, who is connected to the second server.
     pub(super) bob: Guest,
+    /// A third member.
+    pub(super) cid: Guest,
     pub(super) room: RoomId,
     pub(super) room_name: String,
     /// What the push service answers to each server.
@@ -50,13 +52,13 @@ pub(in crate::scenarios) struct PushScenario<'a> {
 impl<'a> PushScenario<'a> {
     pub(in crate::scenarios) fn new(mut context: ScenarioContext<'a>) -> ScenarioResult<Self> {
         let mut ranked = [0, 1, 2];
-        let (room, room_name, [mut ann, mut bob, _]) = context.private_room(ranked)?;
+        let (room, room_name, [mut ann, mut bob, cid]) = context.private_room(ranked)?;
         ranked.sort_by_key(|n| std::cmp::Reverse(rank_score(bob.account, context.server_name(*n))));
         ann.id = attach(&mut context, ranked[2], &ann.token)?;
         bob.id = attach(&mut context, ranked[1], &bob.token)?;
         let (responses, attempts) = ([PushOutcome::Accepted; 3], Vec::new());
         let mut scenario =
-            Self { stage: context, ranked, ann, bob, room, room_name, responses, attempts };
+            Self { stage: context, ranked, ann, bob, cid, room, room_name, responses, attempts };
         ranked.into_iter().for_each(|n| scenario.enable_push(n));
         scenario.subscribe(scenario.bob.id, "phone")?;
         Ok(scenario)

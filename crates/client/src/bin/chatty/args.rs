@@ -379,6 +379,9 @@ pub enum Command {
     /// A webhook is a URL that lets another program post in the room. It accepts the same requests as Slack's.
     #[command(subcommand)]
     Webhook(crate::commands::webhooks::Action),
+    /// See who is on call, acknowledge alerts, or get your pages on your phone.
+    #[command(subcommand)]
+    Paging(crate::commands::paging::PagingCommand),
     /// List or revoke invitations.
     ///
     /// You see your own invitations and those to rooms that you moderate. The owner sees all.

@@ -238,6 +238,7 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
             commands::invitations::invite(context, room.as_deref(), *days, *people, *external).await
         }
         Some(Command::Webhook(action)) => commands::webhooks::run(context, action).await,
+        Some(Command::Paging(command)) => commands::paging::run(context, command).await,
         Some(Command::Invitations(options)) => commands::invitations::run(context, options).await,
         Some(Command::ChatName { name }) => {
             commands::invitations::chat_name(context, name.as_deref()).await

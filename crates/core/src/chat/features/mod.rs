@@ -212,6 +212,7 @@ pub(crate) fn conversation_updates(chat: &Chat, room: RoomId, account: AccountId
 pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> Vec<Fact> {
     let mut updates = vec![account::settings::settings_of(&chat.rooms, account).to_fact()];
     updates.extend(account::push::notify_all_rooms(&chat.rooms, account).map(|it| it.to_fact()));
+    updates.extend(account::ntfy::status(chat, account).map(|status| status.to_fact()));
     updates.extend(admin::identities::own_identities(&chat.rooms, account).map(|it| it.to_fact()));
     let preferences = account::notifications::stored_preferences(&chat.rooms, account);
     updates.extend(preferences.map(|it| it.to_fact()));

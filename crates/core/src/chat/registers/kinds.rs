@@ -10,6 +10,7 @@ use chatty_protocol::features::admin::identities::{IdentityContact, IdentityProf
 use chatty_protocol::features::admin::suspend::Term;
 use chatty_protocol::features::apps::{AppSetup, AppSocket};
 use chatty_protocol::features::profiles::UserStatus;
+use chatty_protocol::features::room::paging::Fallback;
 use chatty_protocol::features::room::policy::{Door, Listing, Writers};
 use chatty_protocol::features::timeline::pins::Place;
 
@@ -179,7 +180,7 @@ registers! {
     DELETED_ACCOUNT = 26 since 4, revokes RoomAccess, notifies [] {
         account_deletion(user: AccountId) at (cluster(), user.bits()) => (), First;
     }
-    PUSH_SUBSCRIPTION = 27 since 4, revokes Nothing, notifies [] {
+    PUSH_SUBSCRIPTION = 27 since 4, revokes Nothing, notifies [Author] {
         push_subscription(user: AccountId, subkey: u128) at (own(user), subkey) => Option<StoredSubscription>, Last;
     }
     NOTIFY_ALL = 28 since 4, revokes Nothing, notifies [Author] {
@@ -384,6 +385,13 @@ registers! {
     }
     SECTION = 93 since 7, revokes Nothing, notifies [Members, Subscribers] {
         section(room: RoomId) at (room, 0) => &'a str, Last;
+    }
+    PAGED_GROUP = 94 since 7, revokes Nothing, notifies [] {
+        /// The name of the user group that a webhook pages. It precedes the webhook's own register.
+        paged_group(webhook: AccountId) at (cluster(), webhook.bits()) => &'a str, First;
+    }
+    USER_GROUP_FALLBACK = 95 since 7, revokes Nothing, notifies [] {
+        user_group_fallback(name: &str) at (cluster(), hash(&fold(name))) => Option<Fallback>, Last;
     }
 }
 

@@ -1,5 +1,7 @@
 //! The stored user groups.
 
+use chatty_protocol::features::room::paging::Fallback;
+
 use super::Rooms;
 use crate::chat::registers::{self, USER_GROUP};
 use crate::types::id::{AccountId, RoomId};
@@ -15,10 +17,17 @@ impl Rooms {
         self.user_group(name).map(|(name, _)| name)
     }
 
-    pub(crate) fn user_group_members(&self, name: &str) -> Vec<AccountId> {
+    /// A group's members, without deleted accounts.
+    pub fn user_group_members(&self, name: &str) -> Vec<AccountId> {
         let mut members = self.get(registers::user_group_members(name)).unwrap_or_default();
         members.retain(|member| !self.is_account_deleted(*member));
         members
+    }
+
+    /// A group's fallback, unless that group was removed.
+    pub(crate) fn fallback(&self, name: &str) -> Option<Fallback> {
+        let fallback = self.get(registers::user_group_fallback(name)).flatten();
+        fallback.filter(|fallback| self.user_group(&fallback.group).is_some())
     }
 
     /// The names of all groups, sorted. `None` if there has never been one.

@@ -67,7 +67,7 @@ impl Chat {
             problems::FINDINGS_EVENT => self.problems.receive_findings(server_name, &event),
             NOTICE_EVENT => GatewayContext::new(self, node, now).on_notice(server_name, &event),
             PROFILE_EVENT => GatewayContext::new(self, node, now).on_profile(&event),
-            PUSH_EVENT => self.pushes.notices.receive(node.clock.client_time_ms(now), &event),
+            PUSH_EVENT => self.pushes.on_notice(node.clock.client_time_ms(now), &event),
             _ => {
                 // A kind from a newer server.
             }

@@ -75,6 +75,13 @@ impl Listeners {
         (origins, self.web.len() == 1)
     }
 
+    /// The origin for a link that this server sends: the cluster's public name, or else its own address, since it is up.
+    pub(crate) fn link_origin(&self, me: &Slot) -> &str {
+        let (origins, _) = self.webhook_origins();
+        let own = self.web_address(me).filter(|own| origins.contains(own));
+        own.or(origins.first().copied()).unwrap_or_default()
+    }
+
     /// The event that describes this server to a new link, if there is anything to send.
     pub(crate) fn event_for_new_link(&self, me: &Slot) -> Option<RawEphemeral> {
         if self.web.is_empty() && !self.tcp.contains_key(me) {

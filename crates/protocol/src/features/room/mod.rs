@@ -14,6 +14,7 @@ pub mod leave;
 pub mod modes;
 pub mod naming;
 pub mod open;
+pub mod paging;
 pub mod policy;
 pub mod set_retention;
 pub mod topic;

@@ -10,6 +10,7 @@ use super::{Annotations, Edit, MessageDetails, MessageUpdate, UpdateCause};
 use crate::types::annotation::{Annotation, AnnotationKind};
 use crate::types::attention::{Attention, GroupMention};
 use crate::types::button::Button;
+use crate::types::content::Kind;
 use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg};
 use crate::types::extension::Extensions;
 use crate::types::id::{AccountId, EventId};
@@ -211,7 +212,8 @@ impl Event {
         let AnnotationKind::Edit { text, .. } = annotation.kind else { return None };
         let EditTrailer { mentioned, buttons, extensions } =
             postcard::from_bytes(rest).unwrap_or_default();
-        let time_ms = if extensions.is_streamed() { 0 } else { self.wall_ms };
+        let is_automatic = extensions.is_streamed() || extensions.mark() == Some(Kind::Alert);
+        let time_ms = if is_automatic { 0 } else { self.wall_ms };
         Some(Edit { mid: self.mid, time_ms, text, mentioned, buttons, extensions })
     }
 }

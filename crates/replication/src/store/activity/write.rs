@@ -102,7 +102,7 @@ impl<V: View> Plan<'_, V> {
             self.activity_mut(EVERYONE, message)?.mention =
                 is_added.then_some((key, ActivityKind::RoomMention));
         }
-        if attention.is_urgent() {
+        if attention.is_urgent() || details.extensions.alert().is_some() {
             let row = if is_added { Row::AddToTimeline } else { Row::RemoveFromTimeline };
             self.rows.push(row(timeline::urgent(), key));
         }

@@ -4,11 +4,15 @@
 //! which therefore never appears in a log, a redirect or a response.
 //!
 //! - `payload`: turning a request's body into a message
+//! - `alerts`: the same for a paging webhook
 
+mod alerts;
 mod payload;
 
 use std::time::Duration;
 
+use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::room::paging::{PostAlerts, WebhookPages};
 use chatty_core::chat::features::room::webhooks::{
     PATH_PREFIX, PostUrgentWebhook, PostWebhook, RetryIds,
 };
@@ -17,6 +21,7 @@ use chatty_core::session::{self, Item, Plain, Why};
 use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::SECRET_BYTES_MAX;
 use chatty_runtime::gateway::local::{LocalSession, Rejection};
+use chatty_runtime::system::random;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use hyper::body::{Body as _, Bytes, Incoming};
 use hyper::header::{ALLOW, CONNECTION, RETRY_AFTER};
@@ -33,6 +38,8 @@ use payload::Message;
 pub(super) const PREFIX: &str = PATH_PREFIX;
 /// The largest body, in bytes.
 const BODY_BYTES_MAX: usize = 256 << 10;
+/// The same for a paging webhook.
+const ALERTS_BYTES_MAX: usize = 4 << 20;
 /// The time for receiving a body. The core ends an unattached session after 10 idle seconds.
 const BODY_LIMIT: Duration = Duration::from_secs(8);
 /// The time for a whole request.
@@ -153,8 +160,16 @@ impl WebGateway {
         let mut session = LocalSession::open(&self.0.sessions, from).await?;
         // Check the secret first, so that strangers can't make the server hold and parse bodies.
         let check = PostWebhook::new(secret.clone(), String::new(), None);
-        session.call_feature(Mid::default(), &check).await?;
-        let Message { text, layout, is_urgent } = payload::message(&read_body(body).await?)?;
+        let checked = session.call_feature(Mid::default(), &check).await?;
+        if checked
+            .iter()
+            .any(|item| matches!(item, Item::Fact(update) if update.number == WebhookPages::NUMBER))
+        {
+            let body = read_body(body, ALERTS_BYTES_MAX, "send fewer alerts at once").await?;
+            return post_alerts(&mut session, secret, body, &request.headers).await;
+        }
+        let body = read_body(body, BODY_BYTES_MAX, "send a shorter message").await?;
+        let Message { text, layout, is_urgent } = payload::message(&body)?;
         let retry = retry_ids(&mut session, &request.headers).await?;
         let mut post = PostWebhook::new(secret, text, retry);
         post.layout = layout;
@@ -167,15 +182,45 @@ impl WebGateway {
     }
 }
 
+async fn post_alerts(
+    session: &mut LocalSession,
+    secret: Secret,
+    body: Bytes,
+    headers: &HeaderMap,
+) -> Result<(), HookError> {
+    let key = match delivery_key(headers) {
+        Some(given) => given.to_vec(),
+        None => random::bytes::<16>().map_err(|_| not_responding())?.to_vec(),
+    };
+    let reports = tokio::task::spawn_blocking(move || alerts::reports(&body, &key)).await;
+    let posted = async {
+        for batch in alerts::batches(reports.map_err(|_| not_responding())??) {
+            session.call_feature(Mid::default(), &PostAlerts::new(secret.clone(), batch)).await?;
+        }
+        // It is answered once the linked servers have the alerts.
+        session.call(|request| session::Request::Ping(Plain { request })).await?;
+        Ok(())
+    };
+    posted.await.map_err(|error: HookError| match error.status {
+        // Alertmanager would give up.
+        StatusCode::TOO_MANY_REQUESTS => Rejection::unavailable(&error.reason).into(),
+        _ => error,
+    })
+}
+
+fn delivery_key(headers: &HeaderMap) -> Option<&[u8]> {
+    let mut keys = DELIVERY_HEADERS.iter().filter_map(|name| headers.get(*name));
+    keys.find(|key| !key.is_empty()).map(|key| key.as_bytes())
+}
+
 /// The message IDs for a request that has one of the [`DELIVERY_HEADERS`].
 async fn retry_ids(
     session: &mut LocalSession,
     headers: &HeaderMap,
 ) -> Result<Option<RetryIds>, Rejection> {
-    let mut keys = DELIVERY_HEADERS.iter().filter_map(|name| headers.get(*name));
-    let Some(key) = keys.find(|key| !key.is_empty()) else { return Ok(None) };
+    let Some(key) = delivery_key(headers) else { return Ok(None) };
     // IDs need only be unique within a webhook, so its account does not matter here.
-    let key = IdempotencyKey::new(AccountId::default(), key.as_bytes());
+    let key = IdempotencyKey::new(AccountId::default(), key);
     let mut items = session.call(|request| session::Request::Ping(Plain { request })).await?;
     let Some(Item::Pong(pong)) = items.pop() else { return Err(not_responding()) };
     Ok(Some(RetryIds::new(key.candidates(pong.clock_ms))))
@@ -192,16 +237,19 @@ fn secret_in(path: &str) -> Secret {
     Secret::new(if secret.len() <= SECRET_BYTES_MAX { secret } else { "" })
 }
 
-async fn read_body(body: &mut Incoming) -> Result<Bytes, HookError> {
+async fn read_body(
+    body: &mut Incoming,
+    bytes_max: usize,
+    advice: &str,
+) -> Result<Bytes, HookError> {
     let too_large = || {
-        let reason =
-            format!("the body is larger than {BODY_BYTES_MAX} bytes; send a shorter message");
+        let reason = format!("the body is larger than {bytes_max} bytes; {advice}");
         HookError::new(StatusCode::PAYLOAD_TOO_LARGE, "payload_too_large", reason)
     };
-    if body.size_hint().lower() > BODY_BYTES_MAX as u64 {
+    if body.size_hint().lower() > bytes_max as u64 {
         return Err(too_large());
     }
-    match timeout(BODY_LIMIT, Limited::new(body, BODY_BYTES_MAX).collect()).await {
+    match timeout(BODY_LIMIT, Limited::new(body, bytes_max).collect()).await {
         Ok(Ok(body)) => Ok(body.to_bytes()),
         Ok(Err(error)) if error.is::<LengthLimitError>() => Err(too_large()),
         Ok(Err(_)) => Err(payload::invalid("the body is incomplete")),

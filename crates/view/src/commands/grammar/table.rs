@@ -120,7 +120,7 @@ commands! {
     row(MESSAGES, "/follow, /unfollow, /broadcast", "in a thread: follow; send to room", "/follow", &[]),
     /// An urgent message keeps notifying the people whom it mentions with `@`, or the other person in a direct
     /// conversation, until they acknowledge it. `/ack` acknowledges the last one that waits for you, or the last
-    /// one that contains the text.
+    /// one that contains the text. `/ack all` acknowledges every open alert of the room.
     row(MESSAGES, "/urgent TEXT, /ack [TEXT]", "send as urgent; acknowledge", "/urgent @bob the pump has stopped", &[]),
     /// Turns do not disturb on for a time such as `30m`, `2h` or `7d`, or until you turn it off. Without an
     /// argument, toggles it.

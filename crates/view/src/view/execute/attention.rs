@@ -21,7 +21,8 @@ use crate::conversations::timeline::RawEntry;
 use crate::messages::actions::react;
 use crate::messages::thread::jump_to_latest_reply;
 use crate::model::{
-    ActivityFilter, ActivityKind, AttentionAction, ConversationId, DoNotDisturb, EntryId, EntryKind,
+    ActivityFilter, ActivityKind, AttentionAction, ConversationId, DoNotDisturb, EntryId,
+    EntryKind, PagingAction,
 };
 use crate::prompts::offline_text;
 use crate::requests::RequestPurpose;
@@ -324,6 +325,16 @@ impl View {
         let (action, answer) = match command {
             AttentionCommand::Activity(arguments) => {
                 (self.activity_action(&arguments)?, String::new())
+            }
+            AttentionCommand::Acknowledge { words }
+                if words == "all" && chosen("", &|_, entry| entry.is_open_alert()).is_ok() =>
+            {
+                self.paging.act(
+                    PagingAction::AcknowledgeAll,
+                    &self.conversations,
+                    &mut self.session,
+                );
+                return Ok(String::new());
             }
             AttentionCommand::Acknowledge { words } => {
                 let id = chosen(&words, &|_, entry| entry.awaits_acknowledgement_by(me));

@@ -40,6 +40,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "delete-account",
         ],
     ),
+    ("Being on call", &["paging"]),
     ("Invitations", &["invite", "invitations", "accept"]),
     (
         "Managing members (for moderators)",

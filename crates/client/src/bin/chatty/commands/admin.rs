@@ -130,6 +130,7 @@ pub async fn suspend(
         Some(days) => Term::Until(in_days(chat, days).await?),
         None => Term::ForGood,
     };
+    super::paging::warn_before_removing(chat, nick, None).await;
     chat.suspend(nick, term, reason.unwrap_or_default()).await?;
     confirm(context.out, "suspended", nick, reason)
 }

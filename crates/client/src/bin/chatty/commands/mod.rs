@@ -18,6 +18,7 @@ pub(crate) mod login;
 pub(crate) mod login_prompt;
 pub(crate) mod messages;
 pub(crate) mod moderation;
+pub(crate) mod paging;
 pub(crate) mod password_input;
 pub(crate) mod password_reset;
 pub mod personal_invitations;

@@ -65,6 +65,7 @@ pub async fn run(context: &CommandContext, command: &ModerationCommand) -> Resul
     match command {
         ModerationCommand::Ban { room, whom: nick, reason, time } => {
             let (room, reason) = (&require_room(chat, room).await?, reason.as_deref());
+            super::paging::warn_before_removing(chat, nick, Some(room)).await;
             chat.ban(room, nick, *time, reason.unwrap_or_default()).await?;
             let seconds = Some(time.map_or(0, |time| time.as_secs()));
             let object = DoneObject { reason, seconds, ..done("banned", room, nick) };

@@ -312,6 +312,7 @@ pub async fn kick(
 ) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
+    super::paging::warn_before_removing(chat, nick, Some(room)).await;
     chat.kick(room, nick, reason.unwrap_or_default()).await?;
     let object = DoneObject {
         kind: "kicked",

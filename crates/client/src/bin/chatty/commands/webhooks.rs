@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use crate::Trouble;
 use crate::args::Answers;
+use crate::commands::paging;
 use crate::commands::run::{CommandContext, require_room};
 use crate::output::clock::format_time;
 use crate::output::printer;
@@ -23,6 +24,9 @@ pub enum Action {
         /// The name on its messages.
         #[arg(long, default_value = DEFAULT_NAME)]
         name: String,
+        /// Make it accept Alertmanager's alerts, and page this user group until someone acknowledges them.
+        #[arg(long, value_name = "GROUP")]
+        page: Option<String>,
     },
     /// List a room's webhooks.
     List {
@@ -48,6 +52,8 @@ struct WebhookObject<'a> {
     creator: &'a str,
     created: String,
     paused: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pages: Option<&'a str>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     urls: Vec<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -63,6 +69,7 @@ impl<'a> WebhookObject<'a> {
             creator: &info.creator,
             created: rfc3339(info.created_ms),
             paused: info.is_paused,
+            pages: None,
             urls: Vec::new(),
             warning: None,
         }
@@ -79,17 +86,29 @@ struct RevokedObject<'a> {
 
 pub async fn run(context: &CommandContext, action: &Action) -> Result<(), Trouble> {
     match action {
-        Action::Create { room, name } => create(context, room, name).await,
+        Action::Create { room, name, page } => {
+            create(context, room, name, page.as_deref().map(|group| group.trim_start_matches('@')))
+                .await
+        }
         Action::List { room } => list(context, room).await,
         Action::Revoke { room, id } => revoke(context, room, id).await,
     }
 }
 
-async fn create(context: &CommandContext, room: &str, name: &str) -> Result<(), Trouble> {
+async fn create(
+    context: &CommandContext,
+    room: &str,
+    name: &str,
+    pages: Option<&str>,
+) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let room = require_room(chat, room).await?;
-    let created = chat.create_webhook(&room, name).await?;
+    let created = match pages {
+        Some(group) => chat.create_paging_webhook(&room, name, group).await?,
+        None => chat.create_webhook(&room, name).await?,
+    };
     let object = WebhookObject {
+        pages,
         urls: created.urls.iter().map(Secret::reveal).collect(),
         warning: created.warning.as_deref(),
         ..WebhookObject::new(&room, &created.info)
@@ -103,6 +122,9 @@ async fn create(context: &CommandContext, room: &str, name: &str) -> Result<(), 
     let (room, id) = (sanitize::one_line(&room), sanitize::one_line(object.id));
     printer::note(&format!("Anyone who has the URL can post in {room}. It can't be shown again."));
     printer::note(&format!("To revoke it: chatty webhook revoke {room} {id}"));
+    if let Some(group) = pages {
+        paging::warn_about_group(chat, group).await;
+    }
     Ok(())
 }
 
@@ -113,13 +135,17 @@ async fn list(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     if webhooks.is_empty() {
         printer::note(&format!("{} has no webhooks.", sanitize::one_line(&room)));
     }
+    let paging = paging::webhooks(chat).await;
     for info in &webhooks {
-        context.out.print(&WebhookObject::new(&room, info), |_| line(info))?;
+        let pages =
+            paging.iter().find(|other| other.id == info.id).map(|found| found.group.as_str());
+        let object = WebhookObject { pages, ..WebhookObject::new(&room, info) };
+        context.out.print(&object, |_| line(info, pages))?;
     }
     Ok(())
 }
 
-fn line(info: &WebhookInfo) -> String {
+fn line(info: &WebhookInfo, pages: Option<&str>) -> String {
     let WebhookInfo { id, name, creator, .. } = info;
     let created = format_time(info.created_ms);
     let paused = if info.is_paused {
@@ -127,7 +153,8 @@ fn line(info: &WebhookInfo) -> String {
     } else {
         ""
     };
-    sanitize::one_line(&format!("{id}  {name}, by {creator}, created {created}{paused}"))
+    let pages = pages.map(|group| format!(", pages @{group}")).unwrap_or_default();
+    sanitize::one_line(&format!("{id}  {name}, by {creator}, created {created}{pages}{paused}"))
 }
 
 async fn revoke(context: &CommandContext, room: &str, id: &str) -> Result<(), Trouble> {

@@ -2,6 +2,7 @@
 
 use chatty_client::sanitize::{one_line, rfc3339};
 use chatty_client::{DetailedMessage, MessageAction, MessageUpdate, MessagesStale, Reaction};
+use chatty_protocol::types::alert::State;
 use chatty_protocol::types::content::Content;
 use serde::Serialize;
 
@@ -113,7 +114,13 @@ impl<'a> StaleObject<'a> {
 /// nothing. The parent's author is named if they wrote one of the `listed` messages.
 pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<String> {
     let mut marks = Vec::new();
-    if message.attention.is_urgent() {
+    if let Some(alert) = &message.alert {
+        marks.extend(match alert.state(&message.reactions) {
+            State::Firing => Some(format!("pages @{}", alert.group)),
+            State::Acknowledged => Some("acknowledged".to_owned()),
+            State::Resolved => None,
+        });
+    } else if message.attention.is_urgent() {
         marks.push("urgent".to_owned());
     }
     if let Some(reply) = message.reply {

@@ -1,7 +1,10 @@
 //! The JSON keys that only some kinds of message have. They are those of the HTTP API.
 
 use chatty_client::DetailedMessage;
+use chatty_client::sanitize::rfc3339;
+use chatty_protocol::types::alert::{AlertContent, acknowledgers};
 use chatty_protocol::types::content::Content;
+use chatty_protocol::types::message::Reaction;
 use chatty_protocol::types::message_link;
 use chatty_protocol::types::note::Notes;
 use chatty_protocol::types::poll::Poll;
@@ -21,6 +24,9 @@ pub(super) fn keys(message: &DetailedMessage) -> Map<String, Value> {
             Some(("forward", object))
         }
         Content::Call => Some(("call", true.into())),
+        Content::Alert { .. } => {
+            message.alert.as_ref().map(|alert| ("alert", alert_object(alert, &message.reactions)))
+        }
     };
     let preview = message.notes.preview.as_ref().map(|page| ("preview", json!(page)));
     let groups =
@@ -30,6 +36,24 @@ pub(super) fn keys(message: &DetailedMessage) -> Map<String, Value> {
     let all =
         [content, preview, list("groups", groups.collect()), list("buttons", buttons.collect())];
     all.into_iter().flatten().map(|(key, value)| (key.to_owned(), value)).collect()
+}
+
+fn alert_object(alert: &AlertContent, reactions: &[Reaction]) -> Value {
+    let report = &alert.report;
+    let labels = report.labels.iter().map(|label| (label.name.clone(), label.value.clone()));
+    json!({
+        "state": alert.state(reactions).as_str(),
+        "title": report.title,
+        "description": report.description,
+        "labels": Value::from_iter(labels),
+        "source": report.source,
+        "runbook": report.runbook,
+        "started": report.started_ms.map(rfc3339),
+        "resolved": report.resolved_ms.map(rfc3339),
+        "group": alert.group,
+        "unpaged": alert.is_unpaged,
+        "acknowledged_by": Vec::from_iter(acknowledgers(reactions).map(|(_, nick)| nick)),
+    })
 }
 
 fn poll_object(poll: &Poll<'_>, notes: &Notes) -> Value {

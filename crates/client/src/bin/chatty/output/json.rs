@@ -102,7 +102,7 @@ impl<'a> MessageObject<'a> {
             nick,
             account: account.to_string(),
             acknowledged: message.is_acknowledged_by(*account),
-            waiting: attention.awaits(*account, |user| message.is_acknowledged_by(user)),
+            waiting: message.awaits(*account),
         });
         Self {
             kind: None,

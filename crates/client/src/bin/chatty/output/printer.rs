@@ -12,7 +12,7 @@ use chatty_protocol::id::{AccountId, Slot};
 use chatty_protocol::session::{ClosedWhy, RoomClosed};
 use chatty_protocol::types::call::Ending;
 use chatty_protocol::types::content::Content;
-use chatty_protocol::types::summary::{labelled_name, summarize};
+use chatty_protocol::types::summary::{labelled_name, plain, summarize};
 use chatty_view::author_label;
 
 use crate::Trouble;
@@ -176,6 +176,7 @@ pub fn summary_line(paint: Paint, message: &DetailedMessage, external: &[Account
     let text = match message.content() {
         Content::Text(text) => text.to_owned(),
         Content::Poll(_) => summary.into(),
+        Content::Alert { .. } => plain(&message.text),
         // Here the link at its end is the only way to the original or the call.
         Content::Forward { .. } | Content::Call => {
             // A call that has ended needs no link.

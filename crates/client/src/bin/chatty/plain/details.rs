@@ -49,6 +49,13 @@ pub fn buttons(entry: &TimelineEntry) -> Option<String> {
 /// The notes that follow its text.
 pub fn notes(entry: &TimelineEntry) -> impl Iterator<Item = String> {
     let urgency = entry.urgency.as_ref().map(|urgency| match urgency.waiting.as_slice() {
+        _ if entry.alert.is_some() => match urgency.acknowledged.as_slice() {
+            _ if urgency.needs_my_acknowledgement => {
+                "alert; type /react white_check_mark to acknowledge it".to_owned()
+            }
+            [] => "alert".to_owned(),
+            users => format!("alert, acknowledged by {}", names(users)),
+        },
         _ if urgency.needs_my_acknowledgement => {
             "urgent; type /react white_check_mark to acknowledge it".to_owned()
         }

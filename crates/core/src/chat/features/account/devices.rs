@@ -128,6 +128,7 @@ impl FeatureHandler for RevokeDevice {
 /// Ends the sessions of a revoked device, and lets an approved one collect its token.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.review_sessions(context.event.actor);
+    super::ntfy::on_login_changed(context);
     let (account, device) = (context.event.actor, DeviceId::new(context.change.about));
     if !context.rooms().device_origin(account, device).approvers.is_empty() {
         let at_ms = context.event.hlc.ms();

@@ -13,6 +13,7 @@ pub mod gateway;
 pub mod login;
 pub(crate) mod nick;
 pub mod notifications;
+pub mod ntfy;
 pub mod password;
 pub mod positions;
 pub mod provider;

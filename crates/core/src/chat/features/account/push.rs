@@ -11,6 +11,7 @@ use crate::bugs::bug;
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::notifications::push::Test;
 use crate::chat::registers::values::StoredSubscription;
 use crate::chat::registers::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::rooms::Rooms;
@@ -90,14 +91,20 @@ fn free_subkey(rooms: &Rooms, account: AccountId, endpoint: &str) -> u128 {
     if stored_subscriptions(rooms, account).count() < SUBSCRIPTIONS_MAX {
         return fresh;
     }
-    let reused = stored_subscriptions(rooms, account).min_by_key(|(subkey, stored)| {
-        let register = registers::push_subscription(account, *subkey).raw();
-        (stored.as_ref().is_some_and(|it| it.is_active(rooms, account)), rooms.winner(&register))
-    });
+    let browsers = stored_subscriptions(rooms, account);
+    let reused = browsers.filter(|(subkey, _)| *subkey != super::ntfy::SUBKEY).min_by_key(
+        |(subkey, stored)| {
+            let register = registers::push_subscription(account, *subkey).raw();
+            (
+                stored.as_ref().is_some_and(|it| it.is_active(rooms, account)),
+                rooms.winner(&register),
+            )
+        },
+    );
     reused.map_or(fresh, |(subkey, _)| subkey)
 }
 
-fn turned_off() -> Refusal {
+pub(super) fn turned_off() -> Refusal {
     (
         Why::Forbidden,
         text!("push-turned-off", "the server operator has turned off push notifications"),
@@ -211,15 +218,28 @@ impl FeatureHandler for TestPush {
             "push-not-subscribed",
             "this browser is not subscribed; turn notifications off and on"
         );
-        let ((_, subscription), now_ms) =
-            (found.ok_or((Why::Unknown, reason))?, context.clock_ms());
-        let is_sent =
-            context.chat.pushes.send_test(context.id, context.request, subscription, now_ms);
-        is_sent.then_some(()).ok_or((
-            Why::Full,
-            text!("push-test-running", "another test is in progress; try again"),
-        ))
+        let (_, subscription) = found.ok_or((Why::Unknown, reason))?;
+        send_test(context, subscription)
     }
+}
+
+/// Sends a test notification, whose outcome answers the request.
+pub(super) fn send_test(
+    context: &mut RequestContext<'_>,
+    subscription: Subscription,
+) -> Result<(), Refusal> {
+    let test = Test {
+        session: context.id,
+        request: context.request,
+        account: context.account(),
+        subscription,
+    };
+    let now_ms = context.clock_ms();
+    let web_address = context.chat.listeners.link_origin(&context.node.config.me.slot).to_owned();
+    if context.chat.pushes.send_test(test, now_ms, web_address) {
+        return Ok(());
+    }
+    Err((Why::Full, text!("push-test-running", "another test is in progress; try again")))
 }
 
 fn authorize_notify_all(

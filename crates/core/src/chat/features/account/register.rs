@@ -88,6 +88,7 @@ pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.changed_everywhere(context.event.actor);
     context.review_sessions(context.event.actor);
+    super::ntfy::on_login_changed(context);
     if login_status_if_in_use(context.rooms(), context.event.actor).is_some() {
         context.changed_for_own_devices();
     }

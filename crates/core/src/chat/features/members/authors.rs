@@ -52,7 +52,7 @@ pub(crate) fn find(
         Err(refusal) => refusal,
     };
     match &context.lookup {
-        MessageLookup::Unknown | MessageLookup::Plans(_) => {}
+        MessageLookup::Unknown | MessageLookup::Plans(_) | MessageLookup::Several(_) => {}
         MessageLookup::Found(message)
             if context.rooms().hides_user(context.account(), message.actor) =>
         {

@@ -3,6 +3,7 @@
 pub use chatty_protocol::features::members::user_groups::*;
 
 use crate::chat::features::admin::audit::{AuditAction, Draft};
+use crate::chat::features::room::paging;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, TextField, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
@@ -146,7 +147,9 @@ impl FeatureHandler for RemoveUserGroup {
                 text!("no-such-user-group", "no group is named {name:?}", name),
             ));
         }
+        paging::check_group_unused(context.rooms(), name)?;
         context.audit(Draft::new(AuditAction::UserGroupRemoved, account).detail(name));
+        paging::forget_fallback(context, name)?;
         context.change_as(
             Author::without_session(account),
             registers::user_group_members(name),

@@ -28,6 +28,9 @@ impl FeatureHandler for SetArchived {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if self.is_archived {
+            super::paging::check_room_unused(context.rooms(), self.room)?;
+        }
         set(context, registers::archived(self.room), self.is_archived)
     }
 }

@@ -15,6 +15,7 @@ pub mod leave;
 pub mod modes;
 pub mod naming;
 pub(crate) mod open;
+pub mod paging;
 pub mod policy;
 pub(crate) mod set_retention;
 pub(crate) mod topic;

@@ -120,6 +120,7 @@ impl FeatureHandler for DeleteRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_all_linked(context)?;
+        super::paging::check_room_unused(context.rooms(), self.room)?;
         // Message IDs use the clock of any server, which may be this far ahead of ours.
         let ahead_ms = context.max_skew_ms().saturating_mul(2);
         let ms = context.clock_ms().saturating_add(ahead_ms);

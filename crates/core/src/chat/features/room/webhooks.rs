@@ -32,6 +32,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::WEBHOOK;
 use crate::chat::rooms::Rooms;
+use crate::chat::sessions::request::write::Author;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
@@ -46,6 +47,47 @@ pub(crate) use stored::StoredWebhook;
 const STORED_PER_ACCOUNT_MAX: usize = 1000;
 /// Once this many are stored, only the cluster's owner can create more.
 const STORED_MAX: usize = 100_000;
+
+pub(super) fn create(
+    request: &CreateWebhook,
+    context: &mut RequestContext<'_>,
+    paged_group: Option<&str>,
+) -> Result<(), Refusal> {
+    let name = request.name_or_default();
+    validate_nick(name).map_err(|error| {
+        (
+            Why::Invalid,
+            text!(
+                "webhook-name-invalid",
+                "a webhook's name follows the rules for nicknames: {error}",
+                error
+            ),
+        )
+    })?;
+    if context.chat.listeners.webhook_origins().0.is_empty() {
+        let reason = text!(
+            "webhook-needs-address",
+            "webhooks need a web address, and no server has one; the operator can set \
+                       listen and address in the [web] section of server.toml"
+        );
+        return Err((Why::Forbidden, reason));
+    }
+    if !pay_scan(context) {
+        return Ok(());
+    }
+    check_capacity(context, request.room)?;
+    let (_, account) = stored::new_secret(context);
+    if let Some(group) = paged_group {
+        // A retry is recognised by the last write.
+        let by = Author::without_session(context.account());
+        context.change_as(by, registers::paged_group(account), &group)?;
+    }
+    let value = (request.room, name);
+    context.change(registers::webhook(account), &value)?;
+    // The URL must work on every server as soon as the user has it.
+    context.rerun_when_settled();
+    Ok(())
+}
 
 impl FeatureHandler for CreateWebhook {
     const ACCESS: Access<Self> = Access::new(
@@ -63,35 +105,7 @@ impl FeatureHandler for CreateWebhook {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let name = self.name_or_default();
-        validate_nick(name).map_err(|error| {
-            (
-                Why::Invalid,
-                text!(
-                    "webhook-name-invalid",
-                    "a webhook's name follows the rules for nicknames: {error}",
-                    error
-                ),
-            )
-        })?;
-        if context.chat.listeners.webhook_origins().0.is_empty() {
-            let reason = text!(
-                "webhook-needs-address",
-                "webhooks need a web address, and no server has one; the operator can set \
-                       listen and address in the [web] section of server.toml"
-            );
-            return Err((Why::Forbidden, reason));
-        }
-        if !pay_scan(context) {
-            return Ok(());
-        }
-        check_capacity(context, self.room)?;
-        let (_, account) = stored::new_secret(context);
-        let value = (self.room, name);
-        context.change(registers::webhook(account), &value)?;
-        // The URL must work on every server as soon as the user has it.
-        context.rerun_when_settled();
-        Ok(())
+        create(self, context, None)
     }
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
@@ -166,7 +180,7 @@ impl FeatureHandler for RevokeWebhook {
             webhook.room == self.room && webhook.id().eq_ignore_ascii_case(&self.id)
         });
         match found {
-            Some(webhook) if webhook.is_revoked(context.rooms()) => context.done(),
+            Some(webhook) if webhook.was_revoked(context.rooms()) => context.done(),
             Some(webhook) => {
                 context.require_authority_over(webhook.creator, Some(self.room))?;
                 context.change(registers::webhook_revocation(webhook.account), &())?;

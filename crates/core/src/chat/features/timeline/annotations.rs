@@ -13,6 +13,7 @@ use crate::chat::access::Permission;
 use crate::chat::access::Scope;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::profiles::emoji::emoji_named;
+use crate::chat::features::room::paging;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::request::context::MessageLookup;
@@ -93,6 +94,7 @@ fn edited_text(kind: Kind, before: &str, text: &str) -> Result<String, Refusal> 
         (Kind::Poll, _) => {
             text!("poll-not-editable", "a poll can't be edited; delete it and make another")
         }
+        (Kind::Alert, _) => "only its sender changes an alert".into(),
         (Kind::Call, _) => text!("call-not-editable", "the start of a call can't be edited"),
     };
     Err((Why::Forbidden, reason))
@@ -194,6 +196,16 @@ impl FeatureHandler for React {
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         if permitted.is_ok() {
             super::polls::renew_closing(context, self.message, &details)?;
+        }
+        let alert = details.extensions.alert().filter(|_| is_check_mark && !account.is_bot());
+        if let Some(alert) = alert {
+            // Whoever was paged first can still answer after a handover.
+            if self.add && !details.attention.is_urgent_for(account) {
+                paging::authorize_acknowledgement(context, room, &alert.group)?;
+            }
+            let reaction =
+                AnnotationKind::Reaction { emoji: ACKNOWLEDGEMENT.into(), added: self.add };
+            return context.annotate(self.message, reaction);
         }
         if is_check_mark && details.attention.is_urgent_for(account) {
             if permitted.is_err() && !details.awaits_acknowledgement(account) {
@@ -307,7 +319,7 @@ pub(crate) fn find(
     message: Identity,
 ) -> Result<Option<MessageDetails>, Refusal> {
     match context.find_message(message) {
-        MessageLookup::Unknown | MessageLookup::Plans(_) => Ok(None),
+        MessageLookup::Unknown | MessageLookup::Plans(_) | MessageLookup::Several(_) => Ok(None),
         MessageLookup::Found(event) => Ok(Some(event.details())),
         MessageLookup::Deleted => {
             Err((Why::Unknown, text!("message-was-deleted", "that message was deleted")))

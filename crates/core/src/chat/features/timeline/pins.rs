@@ -69,7 +69,9 @@ impl FeatureHandler for Pin {
                     MessageLookup::Missing | MessageLookup::Deleted => {
                         return Err(missing(&name, context));
                     }
-                    MessageLookup::Unknown | MessageLookup::Plans(_) => return Ok(()),
+                    MessageLookup::Unknown
+                    | MessageLookup::Plans(_)
+                    | MessageLookup::Several(_) => return Ok(()),
                 }
             }
             let value = (self.author, self.place);

@@ -36,7 +36,10 @@ impl Pushes {
         task: &Task,
         id: PushId,
     ) -> Decision {
-        let Some(push) = self.wanted_push(context, now_ms, task, id) else { return Decision::Drop };
+        let Some(mut push) = self.wanted_push(context, now_ms, task, id) else {
+            return Decision::Drop;
+        };
+        context.listeners.link_origin(&node.config.me.slot).clone_into(&mut push.web_address);
         let access =
             self.messages.get(&task.message).map(|it| it.entry.event.access_dependencies());
         if !context.withheld.has_all(node, &access.unwrap_or_default()) && !bug!(PushWithheld) {
@@ -73,6 +76,9 @@ impl Pushes {
         }
         let mut all = subscriptions(context.rooms, recipient.account).map(|(_, it)| it);
         let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
+        if subscription.is_ntfy() && urgent_round.is_none() {
+            return None;
+        }
         let Description { author, room, summary } =
             describe(context, now_ms, recipient.account, event, SUMMARY_CHARS_MAX)?;
         let occasion = recipient.plan.map(|(occasion, _)| occasion);
@@ -94,6 +100,7 @@ impl Pushes {
                 urgent_round,
                 is_test: false,
                 occasion,
+                web_address: String::new(),
             }
             .build(),
         )

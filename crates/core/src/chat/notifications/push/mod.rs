@@ -13,12 +13,16 @@
 //! - `notices.rs`: what servers tell each other
 //! - `alerts.rs`: notifying connected sessions, which also works with push turned off
 //! - `reminders.rs`: repeating urgent messages
+//! - `open_alerts.rs`, `on_call.rs` and `pages.rs`: which alerts of paging webhooks page whom, and when
 
 mod alerts;
 mod decision;
 mod interests;
 pub(crate) mod notices;
+pub(crate) mod on_call;
+pub(crate) mod open_alerts;
 mod pacing;
+mod pages;
 pub mod reminders;
 mod rules;
 
@@ -34,21 +38,25 @@ use crate::chat::notifications::Context;
 use crate::chat::rooms::Rooms;
 use crate::io::Severity;
 use crate::node::Node;
-use crate::store::{Batch, Committed, LoadedState, Outcome};
+use crate::store::{Batch, Committed, LoadedState, Outcome, Rows};
 use crate::text;
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid, RequestId, SessionId, Slot};
 use crate::types::push::{
-    Occasion, Push, PushId, PushOutcome, PushSettings, Subscription, SubscriptionId, Urgency,
+    Endpoint, Occasion, Push, PushId, PushOutcome, PushSettings, Subscription, SubscriptionId,
+    Urgency,
 };
 use crate::types::time::{Key, Now, Time};
 use crate::types::translatable::Text;
+use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{Line, ServerState};
 
 use alerts::Alerts;
 use decision::Decision;
 
 use notices::{Notice, Notices};
+use open_alerts::OpenAlerts;
+use pages::Pages;
 use reminders::Reminders;
 use rules::{Medium, Message, Recipient};
 
@@ -87,6 +95,8 @@ pub(crate) struct Pushes {
     pub(crate) interests: Interests,
     pub(crate) notices: Notices,
     pub(crate) reminders: Reminders,
+    pub(crate) open_alerts: OpenAlerts,
+    pages: Pages,
     alerts: Alerts,
     messages: BTreeMap<Identity, PendingMessage>,
     scheduled: BTreeSet<(Time, Task)>,
@@ -97,10 +107,49 @@ pub(crate) struct Pushes {
     outbox: VecDeque<Push>,
     pacing: pacing::Pacing,
     /// The test notifications in flight, and the requests that wait for their outcomes.
-    tests: BTreeMap<PushId, (SessionId, RequestId)>,
+    tests: BTreeMap<PushId, Test>,
     last_id: u64,
     /// Nothing is decided before this time.
     held_until: Time,
+}
+
+/// A test notification, and the request that waits for its outcome.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Test {
+    pub(crate) session: SessionId,
+    pub(crate) request: RequestId,
+    pub(crate) account: AccountId,
+    pub(crate) subscription: Subscription,
+}
+
+impl Test {
+    fn result(&self, outcome: PushOutcome) -> Result<(), Text> {
+        Err(match outcome {
+            PushOutcome::Accepted => return Ok(()),
+            PushOutcome::Gone => text!(
+                "push-gone",
+                "the push service no longer knows this browser; turn notifications off and on"
+            ),
+            PushOutcome::RetryAfter(_) => {
+                text!("push-busy", "the push service is busy; try again later")
+            }
+            PushOutcome::Failed if self.subscription.is_ntfy() => text!(
+                "ntfy-unreachable",
+                "the server can't reach ntfy, or doesn't trust its certificate; ask the operator to read its log"
+            ),
+            PushOutcome::Failed => text!(
+                "push-unreachable",
+                "the server can't reach the push service; ask the operator to read its log"
+            ),
+            _ if self.subscription.is_ntfy() => {
+                text!("ntfy-rejected", "ntfy has rejected it; check the topic and the access token")
+            }
+            _ => text!(
+                "push-rejected",
+                "the push service rejected it; ask the operator to read the server's log"
+            ),
+        })
+    }
 }
 
 /// A message in its current state.
@@ -126,14 +175,48 @@ struct Task {
 
 impl Pushes {
     pub(crate) fn load(rooms: &Rooms, loaded: &LoadedState, now: Time) -> Self {
-        let mut pushes = Self { interests: Interests::load(rooms, loaded), ..Self::default() };
+        let interests = Interests::load(rooms, loaded);
+        let mut pushes = Self { interests, pages: Pages::starting_at(now), ..Self::default() };
+        pushes.open_alerts.plan_load(rooms, now);
         pushes.reminders.plan_load(rooms, now);
         pushes
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Time> {
-        let parts = [self.next_push(), self.reminders.next_deadline(), self.alerts.next_deadline()];
+        let parts = [
+            self.next_push(),
+            self.reminders.next_deadline(),
+            self.alerts.next_deadline(),
+            self.open_alerts.next_deadline(),
+            self.pages.next_deadline(),
+        ];
         parts.into_iter().flatten().min()
+    }
+
+    /// Whether this server would send to a subscription.
+    pub(crate) fn allows(&self, subscription: &Subscription) -> bool {
+        let hosts = self.settings.as_ref().map(|settings| &settings.extra_hosts);
+        hosts.is_some_and(|hosts| Endpoint::parse(&subscription.endpoint, hosts).is_ok())
+    }
+
+    /// Handles a change to an account's subscriptions.
+    pub(crate) fn on_subscribed(&mut self, rooms: &Rooms, account: AccountId) {
+        self.interests.add_subscriber(rooms, account);
+        self.pages.on_working(account, None);
+    }
+
+    /// Handles another server's notice.
+    pub(crate) fn on_notice(&mut self, now_ms: u64, event: &RawEphemeral) {
+        let Ok(notice) = postcard::from_bytes(&event.what) else { return };
+        if let Notice::Paged { subscription, .. } | Notice::Working { subscription } = notice {
+            self.pages.on_working(event.account, Some(subscription));
+        }
+        self.notices.record(now_ms, event.account, notice);
+    }
+
+    pub(crate) fn on_alerts_read(&mut self, now: Time, rows: Rows) {
+        self.open_alerts.on_read(now, rows);
+        self.pages.wake(now);
     }
 
     fn next_push(&self) -> Option<Time> {
@@ -147,15 +230,9 @@ impl Pushes {
     }
 
     /// Sends a test notification, whose outcome answers the request. Returns false if too many are in flight.
-    pub(crate) fn send_test(
-        &mut self,
-        session: SessionId,
-        request: RequestId,
-        subscription: Subscription,
-        time_ms: u64,
-    ) -> bool {
+    pub(crate) fn send_test(&mut self, test: Test, time_ms: u64, web_address: String) -> bool {
         if self.tests.len() >= IN_FLIGHT_MAX
-            || self.tests.values().any(|(other, _)| *other == session)
+            || self.tests.values().any(|other| other.session == test.session)
         {
             return false;
         }
@@ -166,7 +243,7 @@ impl Pushes {
         self.outbox.push_back(
             PushFields {
                 id,
-                subscription,
+                subscription: test.subscription.clone(),
                 message,
                 room: None,
                 author,
@@ -180,10 +257,11 @@ impl Pushes {
                 author_label: Text::default(),
                 summary: Text::default(),
                 is_call: false,
+                web_address,
             }
             .build(),
         );
-        self.tests.insert(id, (session, request));
+        self.tests.insert(id, test);
         true
     }
 
@@ -216,6 +294,8 @@ impl Pushes {
         self.notices.assert_invariants();
         self.reminders.assert_invariants();
         self.alerts.assert_invariants();
+        self.open_alerts.assert_invariants();
+        self.pages.assert_invariants();
     }
 }
 
@@ -262,6 +342,7 @@ impl Pushes {
                 self.reminders.moved(&message, line);
             }
         }
+        self.open_alerts.on_persisted(context.rooms, now.time, batch, committed);
         let Pushes { messages, reminders, alerts, .. } = self;
         for (message, annotations) in committed.annotated.iter().filter(|_| !bug!(PushDeleted)) {
             if annotations.is_deleted {
@@ -285,7 +366,9 @@ impl Pushes {
         committed: &Committed,
     ) {
         let (message, now_ms) = (Message::new(line), node.clock.client_time_ms(now));
-        let is_urgent = message.details.attention.is_urgent();
+        // An alert pages instead. It notifies others only as any message does.
+        let is_alert = line.event.is_alert();
+        let is_urgent = message.details.attention.is_urgent() && !is_alert;
         if message.is_too_old(now_ms, Medium::Push, is_urgent) {
             return;
         }
@@ -293,7 +376,9 @@ impl Pushes {
         let followers = root.and_then(|root| committed.thread_followers.get(&root));
         let mut followers = followers.cloned().unwrap_or_default();
         followers.sort_unstable();
-        self.queue_alert(context, now_ms, &message, &followers, 0);
+        if !is_alert {
+            self.queue_alert(context, now_ms, &message, &followers, 0);
+        }
         // A message that arrives late joins the round that other servers may have pushed already.
         let round = reminders::round_at(now_ms, line.key());
         if is_urgent {
@@ -303,6 +388,7 @@ impl Pushes {
             let accounts = self.interests.candidates(context.rooms, &message, &followers);
             let recipients =
                 accounts.into_iter().map(|it| message.recipient(it, &followers, round));
+            let recipients = recipients.filter(|recipient| !is_alert || recipient.round.is_none());
             self.schedule(context, node, now, &message, recipients);
         }
     }
@@ -351,6 +437,9 @@ impl Pushes {
                 .map_or_else(|| reminders::start_ms(key, round.unwrap_or(0)), |(_, ms)| ms);
             let latest_ms = due_ms.saturating_add(node.config.timing.max_skew_ms);
             for (since, subscription) in subscriptions(context.rooms, account) {
+                if subscription.is_ntfy() && round.is_none() {
+                    continue;
+                }
                 if since.ms() <= latest_ms || bug!(PushBeforeSubscription) {
                     let task = Task {
                         key,
@@ -401,7 +490,10 @@ impl Pushes {
     ) -> Vec<Effect> {
         self.start_rounds(context, node, now);
         self.decide_due(context, node, now);
-        self.due_alerts(context, node, now)
+        self.open_alerts.start_read(context.reads, node, now);
+        let mut effects = self.check_pages(context, node, now);
+        effects.extend(self.due_alerts(context, node, now));
+        effects
     }
 
     fn decide_due(&mut self, context: &Context<'_>, node: &Node, now: Now) {
@@ -438,34 +530,19 @@ impl Pushes {
         id: PushId,
         outcome: PushOutcome,
     ) -> Vec<Effect> {
-        if let Some((session, request)) = self.tests.remove(&id) {
-            let reason = match outcome {
-                PushOutcome::Accepted => {
-                    return vec![Effect::Respond { session, request, result: Ok(()) }];
-                }
-                PushOutcome::Gone => {
-                    text!(
-                        "push-gone",
-                        "the push service no longer knows this browser; turn notifications off and on"
-                    )
-                }
-                PushOutcome::RetryAfter(_) => {
-                    text!("push-busy", "the push service is busy; try again later")
-                }
-                PushOutcome::Failed => {
-                    text!(
-                        "push-unreachable",
-                        "the server can't reach the push service; ask the operator to read its log"
-                    )
-                }
-                _ => {
-                    text!(
-                        "push-rejected",
-                        "the push service rejected it; ask the operator to read the server's log"
-                    )
-                }
-            };
-            return vec![Effect::Respond { session, request, result: Err(reason) }];
+        if let Some(test) = self.tests.remove(&id) {
+            let Test { session, request, account, .. } = test;
+            let mut effects =
+                vec![Effect::Respond { session, request, result: test.result(outcome) }];
+            if outcome == PushOutcome::Accepted {
+                let subscription = test.subscription.id();
+                self.pages.on_working(account, Some(subscription));
+                effects.push(Effect::Broadcast(Notice::Working { subscription }.to_event(account)));
+            }
+            return effects;
+        }
+        if let Some(effects) = self.on_page_sent(node, now, id, outcome) {
+            return effects;
         }
         let Some(task) = self.in_flight.remove(&id) else { return Vec::new() };
         let now_ms = node.clock.client_time_ms(now);

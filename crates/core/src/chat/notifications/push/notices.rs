@@ -36,6 +36,10 @@ pub(super) enum Notice {
     Reminded { subscription: SubscriptionId, message: Identity, time_ms: u64, round: u8 },
     /// The push service has accepted the push for a plan that was due at this Unix millisecond.
     Planned { subscription: SubscriptionId, message: Identity, due_ms: u64 },
+    /// The push service has accepted a page at this Unix millisecond, for a webhook's alerts in one log up to this key.
+    Paged { subscription: SubscriptionId, webhook: AccountId, key: Key, at_ms: u64 },
+    /// The push service has accepted a test. This notice expires at once.
+    Working { subscription: SubscriptionId },
 }
 
 /// What a notice is about.
@@ -47,6 +51,8 @@ enum Scope {
     Log(RoomId, Origin),
     Urgent(Identity),
     Plan(Identity),
+    Page(AccountId, Origin),
+    Test,
 }
 
 impl Notice {
@@ -59,6 +65,10 @@ impl Notice {
                 (account, subscription, Scope::Plan(message))
             }
             Self::Paused { subscription, .. } => (account, subscription, Scope::Subscription),
+            Self::Paged { subscription, webhook, key, .. } => {
+                (account, subscription, Scope::Page(webhook, key.origin))
+            }
+            Self::Working { subscription } => (account, subscription, Scope::Test),
             Self::Reminded { subscription, message, .. } => {
                 (account, subscription, Scope::Urgent(message))
             }
@@ -70,6 +80,8 @@ impl Notice {
             Self::Sent { key, .. } => key.hlc.ms().saturating_add(AGE_MAX_MS),
             Self::Planned { due_ms, .. } => due_ms.saturating_add(AGE_MAX_MS),
             Self::Reminded { time_ms, .. } => time_ms.saturating_add(LATE_MAX_MS),
+            Self::Paged { at_ms, .. } => at_ms.saturating_add(AGE_MAX_MS),
+            Self::Working { .. } => 0,
             Self::Paused { until_ms, .. } => until_ms,
         }
     }
@@ -80,6 +92,8 @@ impl Notice {
             Self::Sent { key, .. } => key.seq,
             Self::Planned { due_ms, .. } => due_ms,
             Self::Reminded { round, .. } => round as u64,
+            Self::Paged { at_ms, .. } => at_ms,
+            Self::Working { .. } => 0,
             Self::Paused { until_ms, .. } => until_ms,
         }
     }
@@ -115,11 +129,18 @@ impl Notices {
         }
     }
 
-    /// Handles another server's notice.
-    pub(crate) fn receive(&mut self, now_ms: u64, event: &RawEphemeral) {
-        if let Ok(notice) = postcard::from_bytes(&event.what) {
-            self.record(now_ms, event.account, notice);
-        }
+    /// For each log, the newest alert of a webhook that a subscription was paged for, and when.
+    pub(super) fn pages(
+        &self,
+        account: AccountId,
+        subscription: SubscriptionId,
+        webhook: AccountId,
+    ) -> impl Iterator<Item = (Key, u64)> {
+        let subject = |origin| (account, subscription, Scope::Page(webhook, Origin::new(origin)));
+        self.latest.range(subject(0)..=subject(u128::MAX)).filter_map(|(_, notice)| match notice {
+            Notice::Paged { key, at_ms, .. } => Some((*key, *at_ms)),
+            _ => None,
+        })
     }
 
     pub(crate) fn events_for_new_link(&self) -> impl Iterator<Item = RawEphemeral> + '_ {

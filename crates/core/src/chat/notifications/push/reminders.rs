@@ -172,7 +172,7 @@ impl Pushes {
             self.reminders.load = Load::Due(now.time + REREAD_DELAY);
             return Vec::new();
         };
-        for mut line in lines {
+        for mut line in lines.into_iter().filter(|line| !line.event.is_alert()) {
             line.refresh(|message| changes.get(message));
             if line.identity().is_some_and(|it| !self.reminders.messages.contains_key(&it)) {
                 let round = round_at(node.clock.client_time_ms(now), line.key());

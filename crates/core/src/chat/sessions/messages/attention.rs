@@ -50,6 +50,14 @@ impl Draft<'_> {
         now: Now,
     ) -> Result<(Vec<AccountId>, Attention), Refusal> {
         let Self { to, author, body, extras } = self;
+        if let Some(alert) = &extras.alert {
+            // What its sender wrote mentions nobody.
+            let mut attention = Attention::default();
+            attention
+                .urgent_for
+                .extend(alert.recipients.iter().map(|user| (*user, chat.nick_of(*user))));
+            return Ok((Vec::new(), attention));
+        }
         let room = to.room();
         let is_mentionable = |who: &AccountId| *who != author && chat.is_participant(room, *who);
         let (mut mentioned, mut recipients, mut room_mention) = (Vec::new(), Vec::new(), None);
@@ -62,7 +70,7 @@ impl Draft<'_> {
                     recipients =
                         at_mentions(text, |name| chat.rooms.account(name).filter(is_mentionable));
                 }
-                if room.is_conversation() && !self.is_alert() {
+                if room.is_conversation() && !self.is_from_bot() {
                     let cut_off = |name: &str| {
                         chat.rooms.account(name).filter(|user| chat.rooms.is_cut_off(room, *user))
                     };
@@ -103,7 +111,7 @@ impl Draft<'_> {
             )),
             Err(_) => Ok((mentioned, Attention::default())),
             Ok(()) => {
-                if self.is_alert() {
+                if self.is_from_bot() {
                     recipients.retain(|user| is_reachable(chat, now_ms, *user));
                     if recipients.len() > MENTIONS_MAX {
                         // A large group must not leave a later one without anybody.
@@ -172,7 +180,7 @@ impl Draft<'_> {
             }
             if !self.extras.is_urgent {
                 members.clear();
-            } else if members.is_empty() && !self.is_alert() {
+            } else if members.is_empty() && !self.is_from_bot() {
                 let reason = text!(
                     "urgent-empty-group",
                     "nobody else in @{name} is in this room with an active account; add them, or mention someone else",
@@ -184,7 +192,7 @@ impl Draft<'_> {
             groups.extend(also_named.map(|member| GroupMention::new(String::new(), vec![*member])));
             groups.push(GroupMention::new(name.to_owned(), members));
         }
-        if self.is_alert() {
+        if self.is_from_bot() {
             mentioned.truncate(limit);
         } else if mentioned.len() > limit {
             let reason = text!(
@@ -230,7 +238,7 @@ impl Draft<'_> {
     }
 
     /// A bot's message is never refused for its recipients, because nobody would read the error in time.
-    fn is_alert(self) -> bool {
+    fn is_from_bot(self) -> bool {
         self.author.is_bot() && !bug!(AlertRefused)
     }
 
@@ -287,6 +295,9 @@ impl Draft<'_> {
                 &MentionedUsers::UNRECORDED,
             );
         }
+        if let Some(alert) = &self.extras.alert {
+            details.extensions.set_alert(&alert.content);
+        }
         let mut bytes = details.encode_after(self.body, besides);
         if bytes.len() > BODY_BYTES_MAX {
             details.extensions.remove_layout();
@@ -296,7 +307,7 @@ impl Draft<'_> {
             details.mentioned = MentionedUsers::UNRECORDED;
             bytes = details.encode_after(self.body, besides);
         }
-        if self.is_alert() && bytes.len() > BODY_BYTES_MAX {
+        if self.is_from_bot() && bytes.len() > BODY_BYTES_MAX {
             details.attention.urgent_for.clear();
             details.attention.groups.clear();
             bytes = details.encode_after(self.body, besides);

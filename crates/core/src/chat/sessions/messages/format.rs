@@ -1,5 +1,6 @@
 //! Chooses between the forms of format 7 and those of 0.4.0, which would drop extensions and miss the new votes.
 
+use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::sessions::request::write::Author;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
@@ -9,12 +10,24 @@ use crate::types::extension::Extensions;
 use crate::types::id::AccountId;
 use crate::types::note::Note;
 use crate::types::time::Now;
+use crate::wire::session::Why;
 
 /// Returns whether every server has format 7. The first time, it writes the marker that keeps older ones away.
 pub(crate) fn begin_format_7(chat: &mut Chat, node: &mut Node, now: Now) -> bool {
     let marker = registers::extensions_used();
     let nobody = Author::without_session(AccountId::new(0));
     chat.rooms.has(marker) || chat.write_change(node, now, nobody, marker, &()).is_ok()
+}
+
+/// Like [`begin_format_7`], for paging, which has no older form.
+pub(crate) fn require_format_7(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    Chat::check_writable(context.node, context.request)?;
+    context
+        .node
+        .check_feature(registers::EXTENSIONS_USED)
+        .map_err(|error| (Why::Forbidden, error))?;
+    begin_format_7(context.chat, context.node, context.now);
+    Ok(())
 }
 
 /// The extensions to store for a mark.

@@ -26,8 +26,20 @@ use crate::wire::session::{Level, Why};
 const RATE: u32 = 2;
 /// How many it can post at once, as it will when many alerts fire together.
 pub(crate) const WEBHOOK_BURST: u32 = 100;
+/// The same for a paging webhook's new alerts and changes of their state.
+const ALERT_RATE: u32 = 10;
+const ALERT_BURST: u32 = 2000;
 
 impl RequestContext<'_> {
+    /// Counts a new alert or a change of one. Alertmanager would give up after `Busy`.
+    pub(crate) fn pay_for_alert(&mut self, webhook: &StoredWebhook) -> Result<(), Refusal> {
+        let now = self.now.time;
+        let fresh = TokenBucket::with_burst(ALERT_RATE, ALERT_BURST);
+        let bucket = self.chat.sessions.rates.account(now, webhook.account, fresh);
+        let reason = "this webhook is sending too many alerts; send the same request again";
+        bucket.take(now, 1).map_err(|_| (Why::NotReady, reason.into()))
+    }
+
     /// Sends a webhook's message unless it is a duplicate, and responds or refuses.
     pub(crate) fn send_as_webhook(
         &mut self,
@@ -67,7 +79,10 @@ impl RequestContext<'_> {
             MessageLookup::Unknown if !uncached.is_empty() => {
                 self.look_up(Query::Lines(uncached));
             }
-            MessageLookup::Unknown | MessageLookup::Missing | MessageLookup::Plans(_) => {
+            MessageLookup::Unknown
+            | MessageLookup::Missing
+            | MessageLookup::Plans(_)
+            | MessageLookup::Several(_) => {
                 return false;
             }
         }

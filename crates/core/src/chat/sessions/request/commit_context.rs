@@ -290,7 +290,7 @@ impl CommitContext<'_> {
 
     /// Considers the author for pushes from now on.
     pub(crate) fn add_push_subscriber(&mut self) {
-        self.chat.pushes.interests.add_subscriber(&self.chat.rooms, self.event.actor);
+        self.chat.pushes.on_subscribed(&self.chat.rooms, self.event.actor);
     }
 
     /// Applies the author's changed settings to their pushes.

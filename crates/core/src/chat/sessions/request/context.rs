@@ -34,7 +34,7 @@ use crate::types::event::{Body, EncodedBody, Event, Identity, Join, Kick};
 use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, SessionId, Slot};
 use crate::types::time::{Hlc, Key, Now};
 use crate::types::vector::Vector;
-use crate::wire::session::{Item, Mode, Plain, Request, Why, id_and_name};
+use crate::wire::session::{Item, Line, Mode, Plain, Request, Why, id_and_name};
 
 /// How many entries are sent when a feature request opens a room: one page.
 const INITIAL_ENTRIES: u32 = 50;
@@ -70,6 +70,8 @@ pub(crate) enum MessageLookup {
     Missing,
     /// The request read its user's plans, and the message with them.
     Plans(Box<FoundPlans>),
+    /// The request looked up several messages, of which these exist or were deleted.
+    Several(Vec<Line>),
 }
 
 impl RequestContext<'_> {
@@ -359,12 +361,17 @@ impl RequestContext<'_> {
     /// Executes the request again once the linked servers also have its writes, so that the
     /// requester finds them after moving to one.
     pub(crate) fn rerun_when_settled(&mut self) {
+        self.settle();
+        self.rerun_when_durable();
+    }
+
+    /// Makes the session's next request wait until the linked servers have its writes.
+    pub(crate) fn settle(&mut self) {
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
             let event = EventId { log: self.node.own_log(), seq: session.causal.barrier };
             self.node.settle(self.now, event);
             session.causal.settling = Some(event);
         }
-        self.rerun_when_durable();
     }
 
     /// Responds with a page of a room, read from disk.
@@ -446,6 +453,12 @@ impl RequestContext<'_> {
     pub(crate) fn look_up(&mut self, query: Query) {
         let purpose = ReadPurpose::Line(Box::new(self.raw_request.clone()));
         self.chat.sessions.read(self.node, self.id, purpose, query);
+    }
+
+    /// Executes the request again with all of these messages that are found as its `lookup`.
+    pub(crate) fn look_up_all(&mut self, messages: Vec<Identity>) {
+        let purpose = ReadPurpose::Lines(Box::new(self.raw_request.clone()));
+        self.chat.sessions.read(self.node, self.id, purpose, Query::Lines(messages));
     }
 
     fn read(&mut self, room: Readable, query: Query) {

@@ -60,6 +60,8 @@ pub(crate) enum ReadPurpose {
     Change(Box<Request>),
     /// To check that the message a feature request refers to exists.
     Line(Box<Request>),
+    /// The same for several messages.
+    Lines(Box<Request>),
     /// Not a disk read: password work for a feature request, with the account's password at the
     /// time.
     Password(Box<Request>, Option<Mid>),
@@ -276,6 +278,18 @@ impl Chat {
                     self.run_feature(node, now, id, *request, &*handler, sought);
                 }
             }
+            (ReadPurpose::Lines(request), Rows::Page(lines, _)) => {
+                if let Some(handler) = feature(&request) {
+                    self.run_feature(
+                        node,
+                        now,
+                        id,
+                        *request,
+                        &*handler,
+                        MessageLookup::Several(lines),
+                    );
+                }
+            }
             (ReadPurpose::Line(request), Rows::Plans(_)) if !is_current => {
                 let reason = "messages changed while they were read; try again";
                 self.refuse(node, id, busy(request_id(&request), reason, BUSY_MS));
@@ -328,6 +342,7 @@ impl Chat {
             ReadPurpose::Message(send, _) => send.request,
             ReadPurpose::Change(request)
             | ReadPurpose::Line(request)
+            | ReadPurpose::Lines(request)
             | ReadPurpose::Password(request, _) => request_id(request),
             ReadPurpose::Login(login) => login.request,
         };

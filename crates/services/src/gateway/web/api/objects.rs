@@ -1,5 +1,6 @@
 //! Messages and their changes as JSON, with the same keys as in the output of `chatty --json`.
 
+use std::collections::BTreeMap;
 use std::ops::Not;
 
 use super::polls::Poll;
@@ -7,6 +8,7 @@ use chatty_archive::Timestamp;
 use chatty_core::event::Body;
 use chatty_core::id::AccountId;
 use chatty_core::session::Line;
+use chatty_core::types::alert::{AlertContent, acknowledgers};
 use chatty_core::types::attention::RoomMention;
 use chatty_core::types::content::Content;
 use chatty_core::types::message::{self, MessageAction, MessageUpdate};
@@ -84,9 +86,54 @@ pub(super) struct Message {
     /// Present if it says that a call has started.
     #[serde(skip_serializing_if = "Not::not")]
     call: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    alert: Option<Alert>,
     /// The labels of an app's buttons.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     buttons: Vec<String>,
+}
+
+/// An alert of a paging webhook. To acknowledge it, react with ✅.
+#[derive(Serialize, JsonSchema)]
+struct Alert {
+    #[schemars(extend("enum" = ["firing", "acknowledged", "resolved"]))]
+    state: &'static str,
+    title: String,
+    description: String,
+    labels: BTreeMap<String, String>,
+    /// A web address, or empty.
+    source: String,
+    /// A web address, or empty.
+    runbook: String,
+    /// When it began. It is null if only an acknowledgement ends it.
+    started: Option<String>,
+    resolved: Option<String>,
+    /// The user group that it pages.
+    group: String,
+    /// Whether nobody could be paged when it fired.
+    unpaged: bool,
+    /// The names of those who have acknowledged it.
+    acknowledged_by: Vec<String>,
+}
+
+impl Alert {
+    fn new(content: AlertContent, reactions: &[message::Reaction]) -> Self {
+        let state = content.state(reactions).as_str();
+        let report = content.report;
+        Self {
+            state,
+            title: report.title,
+            description: report.description,
+            labels: report.labels.into_iter().map(|label| (label.name, label.value)).collect(),
+            source: report.source,
+            runbook: report.runbook,
+            started: report.started_ms.map(|ms| Timestamp(ms).to_string()),
+            resolved: report.resolved_ms.map(|ms| Timestamp(ms).to_string()),
+            group: content.group,
+            unpaged: content.is_unpaged,
+            acknowledged_by: acknowledgers(reactions).map(|(_, nick)| nick.clone()).collect(),
+        }
+    }
 }
 
 /// The message that a forward refers to, and the comment on it.
@@ -184,6 +231,7 @@ impl Message {
         let content = event.content()?;
         Some(Self {
             call: content == Content::Call,
+            alert: details.extensions.alert().map(|alert| Alert::new(alert, &state.reactions)),
             forward: match content {
                 Content::Forward { original, comment } => Some(Original {
                     link: message_link::format(original),
@@ -191,7 +239,7 @@ impl Message {
                     author: original.account.to_string(),
                     comment: comment.to_owned(),
                 }),
-                Content::Text(_) | Content::Poll(_) | Content::Call => None,
+                Content::Text(_) | Content::Poll(_) | Content::Call | Content::Alert { .. } => None,
             },
             buttons: details.buttons.into_iter().map(|button| button.label).collect(),
             poll: Poll::of(event, &state.notes),

@@ -47,7 +47,7 @@ pub(super) fn message(body: &[u8]) -> Result<Message, HookError> {
 }
 
 /// Reads JSON, or a form with the JSON in [`FORM_FIELD`].
-fn parse(body: &str) -> Result<Value, HookError> {
+pub(super) fn parse(body: &str) -> Result<Value, HookError> {
     let body = body.trim_start_matches('\u{feff}').trim_start();
     let field = form_urlencoded::parse(body.as_bytes()).find(|(name, _)| name == FORM_FIELD);
     let parsed = match field.filter(|_| !body.starts_with('{')) {

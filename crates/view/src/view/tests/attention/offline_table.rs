@@ -161,7 +161,7 @@ fn statuses(team: &Team) -> String {
             snapshot.push.test,
             snapshot.plans.map(|plans| plans.status),
             snapshot.reports,
-            snapshot.user_groups.status,
+            (snapshot.user_groups.status, snapshot.paging.status),
             &view.account().status,
             view.people().change
         )

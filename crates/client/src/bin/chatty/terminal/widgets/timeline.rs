@@ -271,7 +271,7 @@ impl TimelineLayout<'_> {
             // The name column is too narrow for a tag, so it starts the text.
             lead.extend(tag.iter().flat_map(|tag| [tag.clone(), space()]));
         }
-        if entry.urgency.is_some() {
+        if entry.urgency.is_some() && entry.alert.is_none() {
             lead.extend([StyledSpan::new("[URGENT]", self.theme.alert), space()]);
         }
         if let Some(file) = &entry.file {

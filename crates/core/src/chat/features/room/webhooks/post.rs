@@ -5,10 +5,13 @@ pub use chatty_protocol::features::room::webhooks::post::{
 };
 
 use super::StoredWebhook;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
+use crate::chat::features::room::paging::WebhookPages;
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, TextField};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::registers;
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::secret_link::SECRET_BYTES_MAX;
+use crate::wire::session::Item;
 
 fn post_message(
     request: &PostWebhook,
@@ -18,6 +21,9 @@ fn post_message(
     let (rooms, now_ms) = (context.rooms(), context.clock_ms());
     let webhook = StoredWebhook::authenticate(rooms, context.token_key(), now_ms, &request.secret)?;
     if request.text.is_empty() {
+        if rooms.has(registers::paged_group(webhook.account)) {
+            context.answer(Item::Fact(WebhookPages::default().to_fact()));
+        }
         context.done();
     } else {
         context.send_as_webhook(&webhook, request, is_urgent);

@@ -7,7 +7,7 @@ use crate::bugs::bug;
 use crate::chat::access::Scope;
 use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::features::{Refusal, RequestContext};
-use crate::chat::registers::WEBHOOK;
+use crate::chat::registers::{PAGED_GROUP, WEBHOOK};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::rules::is_archived;
 use crate::chat::rooms::typed::Written;
@@ -46,8 +46,8 @@ pub(crate) struct StoredWebhook {
     /// The author of its messages.
     pub(crate) account: AccountId,
     pub(crate) room: RoomId,
-    pub(super) name: String,
-    pub(super) creator: AccountId,
+    pub(crate) name: String,
+    pub(crate) creator: AccountId,
 }
 
 impl StoredWebhook {
@@ -69,11 +69,20 @@ impl StoredWebhook {
         Self::all(rooms).filter(move |webhook| webhook.room == room && !webhook.is_revoked(rooms))
     }
 
+    /// The paging webhooks that nobody has revoked, each with its group. This includes those that new keys have ended.
+    pub(crate) fn paging(rooms: &Rooms) -> impl Iterator<Item = (Self, &str)> {
+        let accounts = rooms.subjects(PAGED_GROUP, RoomId::cluster()).map(AccountId::new);
+        accounts.filter_map(|account| {
+            let webhook = Self::find(rooms, account).filter(|found| !found.was_revoked(rooms))?;
+            Some((webhook, rooms.get(registers::paged_group(account))?))
+        })
+    }
+
     /// Finds the webhook with this secret, if it can post.
     ///
     /// # Errors
     /// `NotReady` if this server has not received it yet, so that the sender retries.
-    pub(super) fn authenticate(
+    pub(crate) fn authenticate(
         rooms: &Rooms,
         key: &TokenKey,
         now_ms: u64,
@@ -111,7 +120,7 @@ impl StoredWebhook {
     }
 
     /// The first 48 bits of its account.
-    pub(super) fn id(&self) -> String {
+    pub(crate) fn id(&self) -> String {
         format!("{:012x}", self.account.bits() >> 80)
     }
 
@@ -125,12 +134,16 @@ impl StoredWebhook {
     }
 
     pub(super) fn is_revoked(&self, rooms: &Rooms) -> bool {
+        self.was_revoked(rooms) || rooms.predates_keys(registers::webhook(self.account))
+    }
+
+    /// Whether someone has ended it on purpose.
+    pub(super) fn was_revoked(&self, rooms: &Rooms) -> bool {
         rooms.has(registers::webhook_revocation(self.account))
-            || rooms.predates_keys(registers::webhook(self.account))
             || rooms.is_account_deleted(self.account)
     }
 
-    pub(super) fn is_paused(&self, rooms: &Rooms, now_ms: u64) -> bool {
+    pub(crate) fn is_paused(&self, rooms: &Rooms, now_ms: u64) -> bool {
         access::removal_of(rooms, now_ms, self.creator, self.room).is_some()
             || access::is_silenced(rooms, self.room, self.creator)
             || access::check_active(rooms, now_ms, self.creator, Scope::Webhook).is_err()

@@ -16,6 +16,7 @@ use crate::chat::features::account::favourites::SetFavourite;
 use crate::chat::features::account::gateway::{Quit, StartGateway, Synchronize};
 use crate::chat::features::account::login::Login;
 use crate::chat::features::account::notifications::SetNotificationPreferences;
+use crate::chat::features::account::ntfy::{Ntfy, SetNtfy, TestPage};
 use crate::chat::features::account::password::ChangePassword;
 use crate::chat::features::account::positions::{GetCursor, ReadTime, SaveCursor};
 use crate::chat::features::account::push::TestPush;
@@ -81,6 +82,9 @@ use crate::chat::features::room::imported_direct::ReadDirectHistory;
 use crate::chat::features::room::leave::LeaveRoom;
 use crate::chat::features::room::modes::{GetRoomModes, RoomMode, SetRoomMode};
 use crate::chat::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
+use crate::chat::features::room::paging::{
+    AcknowledgeAlerts, CreatePagingWebhook, GetPaging, PostAlerts, RevokePagingWebhook, SetFallback,
+};
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::room::section::SetSection;
 use crate::chat::features::room::webhooks::{
@@ -421,6 +425,20 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &app_passwords::CreateAppPassword::new(name())),
         numbered_request(n, &RevokeApiToken::new("1".parse().unwrap())),
         numbered_request(n, &CreateWebhook::new(room, name())),
+        numbered_request(
+            n,
+            &CreatePagingWebhook::new(CreateWebhook::new(room, name()), "crew".into()),
+        ),
+        numbered_request(n, &PostAlerts::new(password(), Vec::new())),
+        numbered_request(n, &AcknowledgeAlerts::new(room, crate::types::time::Key::MAX)),
+        numbered_request(n, &SetFallback::new("crew".into(), None)),
+        numbered_request(n, &GetPaging::default()),
+        numbered_request(n, &RevokePagingWebhook::new(name())),
+        numbered_request(
+            n,
+            &SetNtfy::new(Some(Ntfy::new(password(), password(), false, "en".into()))),
+        ),
+        numbered_request(n, &TestPage::default()),
         numbered_request(n, &ListWebhooks::new(room)),
         numbered_request(n, &RevokeWebhook::new(room, name())),
         numbered_request(n, &PostWebhook::new(password(), name(), None)),

@@ -1,0 +1,210 @@
+//! `paging` and its subcommands, and the warnings of other commands that would leave nobody on call.
+
+use std::path::PathBuf;
+
+use chatty_client::Chat;
+use chatty_client::sanitize::one_line;
+use chatty_protocol::features::account::ntfy::{Ntfy, NtfyStatus};
+use chatty_protocol::features::room::paging::{OnCall, PagingProblem, PagingWebhook, Reach};
+use chatty_protocol::types::secret::Secret;
+use clap::Subcommand;
+use serde_json::json;
+
+use crate::Trouble;
+use crate::args::Answers;
+use crate::commands::password_input::PasswordSource;
+use crate::commands::run::{CommandContext, require_room};
+use crate::output::printer;
+
+#[derive(Debug, Subcommand)]
+pub enum PagingCommand {
+    /// Show who each paging webhook would reach now, and its open alerts.
+    Status,
+    /// Acknowledge all open alerts of a room.
+    Acknowledge {
+        /// The room.
+        room: String,
+    },
+    /// Send your pages and urgent messages to an ntfy topic, until this device is logged out.
+    Ntfy {
+        /// The topic, such as https://ntfy.example.org/a-long-random-name.
+        #[arg(required_unless_present = "off")]
+        url: Option<String>,
+        /// A file with an ntfy access token.
+        #[arg(long, value_name = "FILE", conflicts_with = "off")]
+        token_file: Option<PathBuf>,
+        /// Let ntfy have the text too. Otherwise it gets only a link.
+        #[arg(long, conflicts_with = "off")]
+        with_text: bool,
+        /// Stop sending to ntfy.
+        #[arg(long, conflicts_with = "url")]
+        off: bool,
+    },
+    /// Send a test page to your ntfy topic.
+    Test,
+    /// Revoke a paging webhook of any room, as an administrator.
+    Revoke {
+        /// Its ID, from `chatty paging status`.
+        id: String,
+    },
+}
+
+pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<(), Trouble> {
+    let done =
+        |kind: &str, text: &str| context.out.print(&json!({ "type": kind }), |_| text.into());
+    match command {
+        PagingCommand::Status => status(context).await,
+        PagingCommand::Acknowledge { room } => {
+            let chat = context.connect(Answers::Anywhere).await?;
+            chat.acknowledge_alerts(&require_room(chat, room).await?).await?;
+            done("acknowledged", "No alert of that room is open now.")
+        }
+        PagingCommand::Ntfy { url: None, .. } => {
+            context.connect(Answers::Anywhere).await?.set_ntfy(None).await?;
+            done("ntfy-off", "Nothing is sent to ntfy any more.")
+        }
+        PagingCommand::Ntfy { url: Some(url), token_file, with_text, .. } => {
+            let token = match token_file {
+                Some(file) => PasswordSource::new(Some(file))?.next("the access token")?,
+                None => Secret::default(),
+            };
+            let [url, token] = [url.as_str(), token.reveal()].map(|text| Secret::new(text.trim()));
+            let ntfy = Ntfy::new(url, token, *with_text, "en".into());
+            context.connect(Answers::Anywhere).await?.set_ntfy(Some(ntfy)).await?;
+            done("ntfy-on", "Your pages go to that topic. Try it: chatty paging test")
+        }
+        PagingCommand::Test => {
+            context.connect(Answers::ThatServer).await?.test_page().await?;
+            done("test-page", "ntfy has accepted a test page. Check that your phone rings.")
+        }
+        PagingCommand::Revoke { id } => {
+            context.connect(Answers::Anywhere).await?.revoke_paging_webhook(id).await?;
+            done("webhook-revoked", "Webhook revoked. Its messages stay.")
+        }
+    }
+}
+
+async fn status(context: &CommandContext) -> Result<(), Trouble> {
+    let status = context.connect(Answers::ThatServer).await?.paging().await?;
+    if status.webhooks.is_empty() {
+        printer::note("No paging webhook concerns you.");
+    }
+    for webhook in &status.webhooks {
+        let mut object = json!(webhook);
+        object["type"] = "paging".into();
+        context.out.print(&object, |_| describe(webhook))?;
+    }
+    let NtfyStatus { host: Some(host), shows_text, has_ended, .. } = &status.ntfy else {
+        return Ok(());
+    };
+    let object = json!({ "type": "ntfy", "host": host, "text": shows_text, "ended": has_ended });
+    context.out.print(&object, |_| {
+        one_line(&match has_ended {
+            true => format!("Your pages no longer go to {host}. Run `chatty paging ntfy` again."),
+            false => format!("Your pages go to {host}."),
+        })
+    })
+}
+
+const fn explain(problem: PagingProblem) -> &'static str {
+    match problem {
+        PagingProblem::NobodyReachable => "nobody can be reached",
+        PagingProblem::Paused => {
+            "it is paused, because its creator is removed, read-only or suspended"
+        }
+        PagingProblem::RoomGone => "its room was deleted or archived",
+        PagingProblem::GroupGone => "its group was removed",
+        PagingProblem::OldKeys => "it is from before the keys were replaced",
+        _ => "it pages nobody",
+    }
+}
+
+fn members(all: &[OnCall]) -> String {
+    let describe = |member: &OnCall| {
+        let reach = match member.reach {
+            Reach::Ntfy => "by ntfy",
+            Reach::Push => "by a browser's notification",
+            Reach::Session => "only while connected",
+            Reach::Failing => "unreachable: sending to their phone fails",
+            Reach::Silenced => "unreachable: has silenced it",
+            Reach::NotInRoom => "unreachable: not in the room, or not active",
+            _ => "unreachable: no ntfy topic or notifications, and not connected",
+        };
+        format!("{} ({reach})", member.nick)
+    };
+    if all.is_empty() {
+        "no members".into()
+    } else {
+        Vec::from_iter(all.iter().map(describe)).join(", ")
+    }
+}
+
+fn describe(webhook: &PagingWebhook) -> String {
+    let PagingWebhook { id, name, group, open_alerts, .. } = webhook;
+    let open = printer::count((*open_alerts).into(), "open alert", "open alerts");
+    let mut lines = Vec::new();
+    match &webhook.room {
+        None => lines.push(format!("{id}  in a room that you can't read: pages @{group}, {open}")),
+        Some(room) => {
+            lines.push(format!("{id}  {name} in {room}: {open}"));
+            lines.push(format!("pages @{group}: {}", members(&webhook.members)));
+            lines.extend(webhook.fallback.iter().map(|fallback| {
+                let members = members(&webhook.fallback_members);
+                format!("after {} min @{}: {members}", fallback.after_minutes, fallback.group)
+            }));
+        }
+    }
+    lines.extend(webhook.problem.map(|problem| format!("Problem: {}.", explain(problem))));
+    Vec::from_iter(lines.iter().map(|line| one_line(line))).join("\n    ")
+}
+
+/// The paging webhooks that the user can see. An older server has none.
+pub async fn webhooks(chat: &Chat) -> Vec<PagingWebhook> {
+    chat.paging().await.map(|status| status.webhooks).unwrap_or_default()
+}
+
+/// Warns of each webhook that pages this group and doesn't reach its members.
+pub async fn warn_about_group(chat: &Chat, group: &str) {
+    let is_it = |name: &str| name.to_lowercase() == group.to_lowercase();
+    for webhook in webhooks(chat).await {
+        let fallback = webhook.fallback.as_ref().filter(|fallback| is_it(&fallback.group));
+        let all = match fallback {
+            Some(_) => &webhook.fallback_members,
+            None if is_it(&webhook.group) => &webhook.members,
+            None => continue,
+        };
+        let reaches_all = !all.is_empty() && all.iter().all(|member| member.reach.is_reachable());
+        if webhook.problem.is_some() || (webhook.room.is_some() && !reaches_all) {
+            printer::note("Warning: not everyone in that group would be paged.");
+            describe(&webhook).lines().for_each(printer::note);
+        }
+    }
+}
+
+/// Warns before a user is removed from a room, or without one from the chat, if paging depends on them.
+pub async fn warn_before_removing(chat: &Chat, nick: &str, room: Option<&str>) {
+    let is_them = |other: &str| other.to_lowercase() == nick.trim_start_matches('@').to_lowercase();
+    for webhook in webhooks(chat).await {
+        if room.is_some_and(|room| webhook.room.as_deref() != Some(room)) {
+            continue;
+        }
+        let PagingWebhook { id, group, .. } = &webhook;
+        let warning = if is_them(&webhook.creator) {
+            format!(
+                "Warning: this pauses the webhook {id}, which {nick} created and which pages @{group}. Create a new one."
+            )
+        } else if webhook
+            .members
+            .iter()
+            .chain(&webhook.fallback_members)
+            .any(|member| is_them(&member.nick))
+        {
+            format!(
+                "Warning: the webhook {id} pages {nick}, and will no longer reach them. Check `chatty paging status`."
+            )
+        } else {
+            continue;
+        };
+        printer::note(&one_line(&warning));
+    }
+}

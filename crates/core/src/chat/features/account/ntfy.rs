@@ -1,0 +1,125 @@
+//! An account's ntfy subscription. It is stored among its push subscriptions, so that the same things end it.
+
+pub use chatty_protocol::features::account::ntfy::*;
+
+use super::push::{subscriptions, turned_off};
+use crate::chat::features::{
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
+};
+use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::registers::values::StoredSubscription;
+use crate::chat::sessions::messages::format::require_format_7;
+use crate::chat::{Chat, registers};
+use crate::text;
+use crate::types::id::AccountId;
+use crate::types::push::{Authority, ENDPOINT_BYTES_MAX, Endpoint, Subscription};
+use crate::wire::session::Why;
+
+/// Its subkey among the account's subscriptions. The others are hashes.
+pub(super) const SUBKEY: u128 = 0;
+/// ntfy's limit.
+const TOPIC_BYTES_MAX: usize = 64;
+
+/// The host and the topic of a topic's URL.
+fn split(url: &str) -> Option<(Authority, &str)> {
+    let (host, topic) = url.strip_prefix("https://")?.split_once('/')?;
+    let is_topic = (1..=TOPIC_BYTES_MAX).contains(&topic.len())
+        && topic.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+    Some((Authority::parse(host)?, topic)).filter(|_| is_topic)
+}
+
+/// The account's subscription, if it gets pages.
+fn active(chat: &Chat, account: AccountId) -> Option<Subscription> {
+    let mut all = subscriptions(&chat.rooms, account).map(|(_, subscription)| subscription);
+    all.find(|subscription| subscription.is_ntfy() && chat.pushes.allows(subscription))
+}
+
+/// `None` if the account has never had a subscription.
+pub(crate) fn status(chat: &Chat, account: AccountId) -> Option<NtfyStatus> {
+    let stored = chat.rooms.get(registers::push_subscription(account, SUBKEY))?;
+    let Some(ntfy) = stored.and_then(|stored| stored.subscription.ntfy()) else {
+        return Some(NtfyStatus::default());
+    };
+    let host = split(ntfy.url.reveal()).map(|(host, _)| host.to_string());
+    Some(NtfyStatus::new(host, ntfy.shows_text, active(chat, account).is_none()))
+}
+
+/// Lets the user's devices know if that has ended their subscription.
+pub(super) fn on_login_changed(context: &mut CommitContext<'_>) {
+    if context.rooms().has(registers::push_subscription(context.event.actor, SUBKEY)) {
+        context.changed_for_own_devices();
+    }
+}
+
+fn check(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
+    let settings = context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
+    let Some((host, _)) = split(ntfy.url.reveal()) else {
+        let reason = text!(
+            "ntfy-url-invalid",
+            "give a topic's address, such as https://ntfy.example.org/my-topic; a topic has up to 64 letters, digits, - and _"
+        );
+        return Err((Why::Invalid, reason));
+    };
+    if !Endpoint::parse(ntfy.url.reveal(), &settings.extra_hosts).is_ok_and(|to| to.is_listed) {
+        let reason = text!(
+            "ntfy-host-unlisted",
+            "the ntfy server {host} is not allowed; ask the operator to add it to the setting push.extra_hosts",
+            host = host.to_string()
+        );
+        return Err((Why::Invalid, reason));
+    }
+    if !ntfy.token.reveal().bytes().all(|byte| byte.is_ascii_graphic()) {
+        let reason = text!(
+            "ntfy-token-invalid",
+            "that is not an access token; those of ntfy start with tk_"
+        );
+        return Err((Why::Invalid, reason));
+    }
+    Ok(())
+}
+
+impl FeatureHandler for SetNtfy {
+    const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let Some(ntfy) = &self.ntfy else { return Vec::new() };
+        vec![
+            TextField { what: "link", text: ntfy.url.reveal(), max: ENDPOINT_BYTES_MAX },
+            TextField { what: "token", text: ntfy.token.reveal(), max: TOKEN_BYTES_MAX },
+            TextField::name(&ntfy.language),
+        ]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if let Some(ntfy) = &self.ntfy {
+            check(context, ntfy)?;
+            require_format_7(context)?;
+        }
+        let stored = self.ntfy.as_ref().map(|ntfy| StoredSubscription {
+            subscription: Subscription::of_ntfy(ntfy),
+            login: context.login(),
+        });
+        context.change(registers::push_subscription(context.account(), SUBKEY), &stored)?;
+        context.done();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for TestPage {
+    const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        5 * cost::WRITE
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let missing = text!("ntfy-not-set-up", "you have no working ntfy topic; set one up first");
+        let subscription =
+            active(context.chat, context.account()).ok_or((Why::Unknown, missing))?;
+        super::push::send_test(context, subscription)
+    }
+}

@@ -1,0 +1,280 @@
+//! Setting up paging, and acknowledging alerts. `notifications/push/pages.rs` sends the pages.
+//!
+//! - `post.rs`: turning a sender's reports into messages and edits
+//! - `status.rs`: who would be paged, and what is broken
+
+mod post;
+pub(crate) mod status;
+
+pub use chatty_protocol::features::room::paging::*;
+pub use status::PagingHealth;
+
+use super::webhooks::{StoredWebhook, pay_scan};
+use crate::chat::access::Permission;
+use crate::chat::features::admin::audit::{AuditAction, Draft};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::registers;
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::messages::format::require_format_7;
+use crate::chat::sessions::request::write::Author;
+use crate::text;
+use crate::types::annotation::AnnotationKind;
+use crate::types::attention::ACKNOWLEDGEMENT;
+use crate::types::id::{Mid, RoomId};
+use crate::types::strings::name::fold;
+use crate::wire::session::Why;
+
+/// The most paging webhooks that are not revoked. Every server checks each of them all the time.
+const WEBHOOKS_MAX: usize = 200;
+/// How many alerts are acknowledged between two writes to the disk.
+const ACKNOWLEDGED_PER_STEP: usize = 128;
+
+/// The name of a group as it was written.
+fn group_named(rooms: &Rooms, name: &str) -> Result<String, Refusal> {
+    let found = rooms.mentioned_group(name).map(str::to_owned);
+    found.ok_or_else(|| {
+        (Why::Unknown, text!("no-such-user-group", "no group is named {name:?}", name))
+    })
+}
+
+/// Refuses a change that would keep a paging webhook from working.
+fn refuse_if_used(
+    rooms: &Rooms,
+    is_affected: impl Fn(&StoredWebhook, &str) -> bool,
+) -> Result<(), Refusal> {
+    let mut all = StoredWebhook::paging(rooms);
+    let Some((webhook, _)) = all.find(|(webhook, group)| is_affected(webhook, group)) else {
+        return Ok(());
+    };
+    let reason = text!(
+        "paging-would-stop",
+        "that would stop the pages of the webhook {id}; revoke it first",
+        id = webhook.id()
+    );
+    Err((Why::Conflict, reason))
+}
+
+/// Checks that a room can be deleted or archived.
+pub(super) fn check_room_unused(rooms: &Rooms, room: RoomId) -> Result<(), Refusal> {
+    refuse_if_used(rooms, |webhook, _| webhook.room == room)
+}
+
+/// Checks that a user group can be removed.
+pub(crate) fn check_group_unused(rooms: &Rooms, name: &str) -> Result<(), Refusal> {
+    let is_it = |other: &str| fold(other) == fold(name);
+    refuse_if_used(rooms, |_, group| {
+        is_it(group) || rooms.fallback(group).is_some_and(|fallback| is_it(&fallback.group))
+    })
+}
+
+/// Checks that the requester can end the pages of these groups for everyone.
+pub(crate) fn authorize_acknowledgement(
+    context: &RequestContext<'_>,
+    room: RoomId,
+    group: &str,
+) -> Result<(), Refusal> {
+    let rooms = context.rooms();
+    let user = context.account();
+    let fallback = rooms.fallback(group);
+    let mut groups = [group].into_iter().chain(fallback.as_ref().map(|to| to.group.as_str()));
+    let is_paged = groups.any(|group| rooms.user_group_members(group).contains(&user));
+    let is_full_member = !rooms.is_external(user) && !rooms.is_visitor(user);
+    let can_post = context.authorize(room, Permission::Say).is_ok();
+    if !user.is_bot() && (is_paged || (is_full_member && can_post)) {
+        return Ok(());
+    }
+    let reason = text!(
+        "alert-not-yours",
+        "only someone who is paged, or a full member who can post here, can acknowledge an alert"
+    );
+    Err((Why::Forbidden, reason))
+}
+
+fn authorize_creation(
+    request: &CreatePagingWebhook,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    context.authorize(request.webhook.room, Permission::ManageWebhooks)?;
+    let group = context.rooms().user_group(&request.group);
+    let is_editor = group.is_some_and(|(_, editors)| editors.contains(&context.account()));
+    if is_editor || context.chat_rank() >= ChatRank::Administrator {
+        return Ok(());
+    }
+    let reason = text!(
+        "paging-forbidden",
+        "only an administrator or one of a group's editors can make a webhook page it"
+    );
+    Err((Why::Forbidden, reason))
+}
+
+impl FeatureHandler for CreatePagingWebhook {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::ACCOUNT,
+        Needs::Rule(
+            "Can manage the room's webhooks, and is an administrator or an editor of the group",
+            authorize_creation,
+        ),
+        Audit::One(&[AuditAction::WebhookCreated]),
+    );
+
+    fn cost(&self) -> u64 {
+        2 * cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.webhook.name), TextField::name(&self.group)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let group = group_named(context.rooms(), &self.group)?;
+        if StoredWebhook::paging(context.rooms()).count() >= WEBHOOKS_MAX {
+            let reason = text!(
+                "limit-paging-webhooks",
+                "this chat has reached the limit of {max} paging webhooks; revoke one",
+                max = WEBHOOKS_MAX
+            );
+            return Err((Why::Full, reason));
+        }
+        require_format_7(context)?;
+        super::webhooks::create(&self.webhook, context, Some(&group))
+    }
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        self.webhook.execute_retry(context)
+    }
+}
+
+impl FeatureHandler for RevokePagingWebhook {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Administrator),
+        Audit::One(&[AuditAction::WebhookRevoked]),
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        vec![TextField::name(&self.id)]
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if !pay_scan(context) {
+            return Ok(());
+        }
+        let found = StoredWebhook::paging(context.rooms())
+            .find(|(webhook, _)| webhook.id().eq_ignore_ascii_case(&self.id));
+        let Some((webhook, _)) = found else {
+            let reason = text!("no-such-paging-webhook", "no paging webhook has that ID");
+            return Err((Why::Unknown, reason));
+        };
+        context.change(registers::webhook_revocation(webhook.account), &())?;
+        context.rerun_when_settled();
+        Ok(())
+    }
+}
+
+impl FeatureHandler for SetFallback {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::FULL,
+        Needs::Rank(ChatRank::Administrator),
+        Audit::One(&[AuditAction::UserGroupChanged]),
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<TextField<'_>> {
+        let fallback = self.fallback.iter().map(|fallback| TextField::name(&fallback.group));
+        fallback.chain([TextField::name(&self.group)]).collect()
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let group = group_named(context.rooms(), &self.group)?;
+        let mut fallback = self.fallback.clone();
+        if let Some(fallback) = &mut fallback {
+            fallback.group = group_named(context.rooms(), &fallback.group)?;
+            if fallback.group == group {
+                let reason = text!("fallback-is-same", "a group can't be its own fallback");
+                return Err((Why::Invalid, reason));
+            }
+            if !FALLBACK_MINUTES.contains(&fallback.after_minutes) {
+                return Err((
+                    Why::Invalid,
+                    "the delay must be 5, 10, 15, 20, 25 or 30 minutes".into(),
+                ));
+            }
+        }
+        require_format_7(context)?;
+        context.audit(Draft::new(AuditAction::UserGroupChanged, context.account()).detail(&group));
+        context.change(registers::user_group_fallback(&group), &fallback)?;
+        context.done();
+        Ok(())
+    }
+}
+
+/// Removes the fallback of a group that is being removed, so that a new one of that name starts without.
+pub(crate) fn forget_fallback(
+    context: &mut RequestContext<'_>,
+    group: &str,
+) -> Result<(), Refusal> {
+    let register = registers::user_group_fallback(group);
+    if context.rooms().get(register).flatten().is_some() {
+        context.change_as(Author::without_session(context.account()), register, &None)?;
+    }
+    Ok(())
+}
+
+impl FeatureHandler for AcknowledgeAlerts {
+    const ACCESS: Access<Self> = Access::new(
+        Scopes::API,
+        Needs::InRoom(Permission::Read, |request| request.room),
+        Audit::None,
+    );
+
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    /// It runs again until none are left.
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        let open = &context.chat.pushes.open_alerts;
+        if open.is_loading() || !context.is_caught_up() {
+            let reason = text!(
+                "syncing-messages",
+                "this server is still syncing recent messages; try again"
+            );
+            return Err((Why::Busy, reason));
+        }
+        let mut messages = Vec::new();
+        let mut rejection = None;
+        for (message, alert) in
+            open.in_room(self.room).filter(|(_, alert)| alert.key() <= self.upto)
+        {
+            match authorize_acknowledgement(context, self.room, &alert.content.group) {
+                Ok(()) => messages.push(message),
+                Err(error) => rejection = Some(error),
+            }
+            if messages.len() == ACKNOWLEDGED_PER_STEP {
+                break;
+            }
+        }
+        if messages.is_empty() {
+            rejection.map_or(Ok(()), Err)?;
+            context.done();
+            return Ok(());
+        }
+        crate::chat::Chat::check_writable(context.node, context.request)?;
+        for message in messages {
+            let mid = Mid::at(context.clock_ms(), context.node.rng.bits128());
+            let reaction = AnnotationKind::Reaction { emoji: ACKNOWLEDGEMENT.into(), added: true };
+            context.annotate_as(context.account(), mid, message, reaction)?;
+            context.chat.pushes.open_alerts.on_acknowledged(message);
+        }
+        context.rerun_when_settled();
+        Ok(())
+    }
+}

@@ -1,0 +1,132 @@
+//! Who would be paged now, and what keeps a paging webhook from working.
+
+use super::{GetPaging, OnCall, PagingProblem, PagingStatus, PagingWebhookFields};
+use crate::chat::Chat;
+use crate::chat::access::Permission;
+use crate::chat::features::account::ntfy;
+use crate::chat::features::room::webhooks::{StoredWebhook, pay_scan};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, cost};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::notifications::push::on_call::OnCallTeam;
+use crate::chat::registers;
+use crate::chat::rooms::rules::is_archived;
+use crate::wire::session::Item;
+
+/// An alert that is open for longer than this is a problem.
+const UNACKNOWLEDGED_MAX_MS: u64 = 30 * 60_000;
+
+/// What is wrong with paging, as one server sees it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PagingHealth {
+    /// Whether a paging webhook or an open alert reaches nobody.
+    pub reaches_nobody: bool,
+    /// Whether an alert has been open for over 30 minutes.
+    pub has_unacknowledged: bool,
+    /// Whether a paging webhook refuses alerts, or has lost its group.
+    pub has_broken_webhook: bool,
+}
+
+fn problem(
+    chat: &Chat,
+    now_ms: u64,
+    webhook: &StoredWebhook,
+    group: &str,
+) -> Option<PagingProblem> {
+    let rooms = &chat.rooms;
+    if rooms.predates_keys(registers::webhook(webhook.account)) {
+        Some(PagingProblem::OldKeys)
+    } else if rooms.is_deleted(webhook.room) || is_archived(rooms, webhook.room) {
+        Some(PagingProblem::RoomGone)
+    } else if webhook.is_paused(rooms, now_ms) {
+        Some(PagingProblem::Paused)
+    } else if rooms.user_group(group).is_none() {
+        Some(PagingProblem::GroupGone)
+    } else {
+        let team = OnCallTeam::of(chat, now_ms, webhook.room, webhook.account, group);
+        team.reaches_nobody().then_some(PagingProblem::NobodyReachable)
+    }
+}
+
+pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
+    let mut health = PagingHealth::default();
+    for (webhook, group) in StoredWebhook::paging(&chat.rooms) {
+        match problem(chat, now_ms, &webhook, group) {
+            Some(PagingProblem::NobodyReachable) => health.reaches_nobody = true,
+            Some(_) => health.has_broken_webhook = true,
+            None => {}
+        }
+    }
+    // A revoked webhook's alerts still page.
+    for (source, alerts) in chat.pushes.open_alerts.by_webhook() {
+        let team = OnCallTeam::of(chat, now_ms, source.room, source.webhook, source.group);
+        health.reaches_nobody |= team.reaches_nobody();
+        health.has_unacknowledged |= alerts
+            .iter()
+            .any(|alert| now_ms.saturating_sub(alert.content.fired_ms) >= UNACKNOWLEDGED_MAX_MS);
+    }
+    health
+}
+
+impl FeatureHandler for GetPaging {
+    const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
+
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn has_long_response(&self) -> bool {
+        true
+    }
+
+    fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if !pay_scan(context) {
+            return Ok(());
+        }
+        let chat = &*context.chat;
+        let user = context.account();
+        let now_ms = context.clock_ms();
+        let rank = context.chat_rank();
+        let mut status = PagingStatus::default();
+        status.ntfy = ntfy::status(chat, user).unwrap_or_default();
+        // Like the list of groups, the rest is not for external members.
+        let webhooks = StoredWebhook::paging(&chat.rooms).filter(|_| rank >= ChatRank::Member);
+        for (webhook, group) in webhooks {
+            let team = OnCallTeam::of(chat, now_ms, webhook.room, webhook.account, group);
+            let can_read = context.authorize(webhook.room, Permission::Read).is_ok();
+            let is_concerned = team.everyone().any(|member| member.account == user)
+                || context.authorize(webhook.room, Permission::ManageWebhooks).is_ok();
+            if !(can_read && is_concerned) && rank < ChatRank::Administrator {
+                continue;
+            }
+            let [members, fallback_members] = [&team.members, &team.fallback_members].map(|all| {
+                let shown = all.iter().filter(|_| can_read);
+                shown
+                    .map(|member| OnCall::new(chat.nick_of(member.account), member.reach))
+                    .collect()
+            });
+            let open = chat.pushes.open_alerts.in_room(webhook.room);
+            let open = open.filter(|(message, _)| message.account == webhook.account).count();
+            let described = PagingWebhookFields {
+                id: webhook.id(),
+                name: if can_read { webhook.name.clone() } else { String::new() },
+                creator: chat.nick_of(webhook.creator),
+                room: chat.rooms.name(webhook.room).filter(|_| can_read).map(str::to_owned),
+                group: group.to_owned(),
+                fallback: team.fallback,
+                members,
+                fallback_members,
+                open_alerts: u32::try_from(open).unwrap_or(u32::MAX),
+                problem: problem(chat, now_ms, &webhook, group),
+            };
+            status.webhooks.push(described.build());
+        }
+        let groups = chat.rooms.user_group_names().filter(|_| rank >= ChatRank::Member);
+        for group in groups.into_iter().flatten() {
+            status.fallbacks.extend(chat.rooms.fallback(group).map(|to| (group.to_owned(), to)));
+        }
+        context.answer(Item::Fact(status.to_fact()));
+        context.done();
+        Ok(())
+    }
+}

@@ -1,0 +1,206 @@
+//! The alerts that are firing and that nobody has acknowledged.
+//!
+//! They always come from the disk: all of them at the start, and then each one that a batch has posted or annotated.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use crate::bugs::bug;
+use crate::chat::registers::{self, PAGED_GROUP};
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::request::disk_reads::PendingReads;
+use crate::io::Output;
+use crate::node::Node;
+use crate::store::{Batch, Committed, Query, Rows, is_retained};
+use crate::types::alert::{AlertContent, PAGES_FOR_MS};
+use crate::types::event::Identity;
+use crate::types::id::{AccountId, Mid, ReadToken, RoomId};
+use crate::types::time::{Key, Now, Time};
+use crate::wire::session::Line;
+
+/// The most open alerts in memory. Further ones are read when half of these have ended.
+const OPEN_MAX: usize = 4096;
+/// The most messages in one read.
+const READ_MAX: usize = 1024;
+/// The delay before a read that has failed is repeated.
+const REREAD_DELAY: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct OpenAlert {
+    pub(super) line: Line,
+    pub(crate) content: AlertContent,
+}
+
+impl OpenAlert {
+    pub(crate) fn key(&self) -> Key {
+        self.line.key()
+    }
+}
+
+/// What the alerts of one webhook have in common.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Source<'a> {
+    pub(crate) room: RoomId,
+    pub(crate) webhook: AccountId,
+    pub(crate) group: &'a str,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct OpenAlerts {
+    open: BTreeMap<Identity, OpenAlert>,
+    /// The messages to read again.
+    changed: BTreeSet<Identity>,
+    /// The read in progress, and its messages unless it is of all.
+    reading: Option<(ReadToken, Option<Vec<Identity>>)>,
+    /// When the next read starts.
+    read_at: Option<Time>,
+    /// Whether all have been read.
+    is_loaded: bool,
+    /// Whether some were left out.
+    is_truncated: bool,
+}
+
+impl OpenAlerts {
+    pub(super) fn next_deadline(&self) -> Option<Time> {
+        self.read_at.filter(|_| self.reading.is_none())
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.open.is_empty()
+    }
+
+    /// Whether a read is this one's.
+    pub(crate) fn expects(&self, token: ReadToken) -> bool {
+        self.reading.as_ref().is_some_and(|(expected, _)| *expected == token)
+    }
+
+    /// Whether the stored alerts are still being read.
+    pub(crate) const fn is_loading(&self) -> bool {
+        !self.is_loaded && (self.read_at.is_some() || self.reading.is_some())
+    }
+
+    pub(crate) fn in_room(&self, room: RoomId) -> impl Iterator<Item = (Identity, &OpenAlert)> {
+        let first = Identity { room, account: AccountId::new(0), mid: Mid::new(0) };
+        let later = self.open.range(first..).map(|(message, alert)| (*message, alert));
+        later.take_while(move |(message, _)| message.room == room)
+    }
+
+    pub(crate) fn by_webhook(&self) -> BTreeMap<Source<'_>, Vec<&OpenAlert>> {
+        let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (message, alert) in &self.open {
+            let group = &alert.content.group;
+            let source = Source { room: message.room, webhook: message.account, group };
+            all.entry(source).or_default().push(alert);
+        }
+        all
+    }
+
+    /// Ends an alert before its acknowledgement has been read back.
+    pub(crate) fn on_acknowledged(&mut self, message: Identity) {
+        self.open.remove(&message);
+    }
+
+    /// Plans to read all, once the cluster may have any.
+    pub(super) fn plan_load(&mut self, rooms: &Rooms, now: Time) {
+        let is_unread = !self.is_loaded && self.reading.is_none();
+        if is_unread && rooms.features(PAGED_GROUP, RoomId::cluster()).next().is_some() {
+            self.read_at.get_or_insert(now);
+            self.is_loaded = bug!(AlertForgotten);
+        }
+    }
+
+    pub(super) fn on_persisted(
+        &mut self,
+        rooms: &Rooms,
+        now: Time,
+        batch: &Batch,
+        committed: &Committed,
+    ) {
+        self.plan_load(rooms, now);
+        // A message can arrive before the registers of its webhook.
+        let events = batch.entries.iter().map(|entry| &entry.event);
+        let posted = events.filter(|event| event.actor.is_webhook() && event.is_alert());
+        let posted = posted.filter_map(|event| event.identity());
+        let annotated = committed.annotated.keys().copied().filter(|message| {
+            self.open.contains_key(message)
+                || (message.account.is_webhook()
+                    && rooms.has(registers::paged_group(message.account)))
+        });
+        let changed = Vec::from_iter(posted.chain(annotated));
+        if !changed.is_empty() {
+            self.changed.extend(changed);
+            self.read_at.get_or_insert(now);
+        }
+        if self.changed.len() > 4 * OPEN_MAX {
+            self.changed.clear();
+            self.is_loaded = false;
+        }
+    }
+
+    pub(super) fn start_read(&mut self, reads: &mut PendingReads, node: &mut Node, now: Now) {
+        if self.next_deadline().is_none_or(|at| at > now.time) {
+            return;
+        }
+        let token = reads.next_token();
+        let messages = self.is_loaded.then(|| {
+            Vec::from_iter(std::iter::from_fn(|| self.changed.pop_first()).take(READ_MAX))
+        });
+        let query = match &messages {
+            Some(messages) => Query::Lines(messages.clone()),
+            // An alert can fire again at any time in its message's day.
+            None => Query::Urgent {
+                since_ms: node.clock.client_time_ms(now).saturating_sub(2 * PAGES_FOR_MS),
+                within: node.broadcast.durable().clone(),
+            },
+        };
+        self.read_at.take_if(|_| self.changed.is_empty());
+        self.reading = Some((token, messages));
+        node.emit(Output::Read(token, query));
+    }
+
+    pub(super) fn on_read(&mut self, now: Time, rows: Rows) {
+        let Some((_, messages)) = self.reading.take() else { return };
+        let Rows::Page(lines, has_more) = rows else {
+            self.is_loaded = false;
+            self.read_at = Some(now + REREAD_DELAY);
+            return;
+        };
+        match messages {
+            Some(messages) => messages.iter().for_each(|message| _ = self.open.remove(message)),
+            None => {
+                self.open.clear();
+                self.is_loaded = true;
+                self.is_truncated = has_more;
+            }
+        }
+        for line in lines {
+            let Some((message, content)) = line.identity().zip(line.event.details().open_alert())
+            else {
+                continue;
+            };
+            if self.open.len() < OPEN_MAX {
+                self.open.insert(message, OpenAlert { line, content });
+            } else {
+                self.is_truncated = true;
+            }
+        }
+    }
+
+    /// Drops those that have paged for a day, or whose messages are gone.
+    pub(super) fn expire(&mut self, rooms: &Rooms, now: Time, now_ms: u64) {
+        self.open.retain(|message, alert| {
+            now_ms.saturating_sub(alert.content.fired_ms) < PAGES_FOR_MS
+                && is_retained(&alert.line.event, rooms.cutoff_ms(message.room))
+                && !rooms.is_account_erased(message.account)
+        });
+        if self.is_truncated && self.open.len() < OPEN_MAX / 2 {
+            self.is_truncated = false;
+            self.is_loaded = false;
+            self.read_at.get_or_insert(now + REREAD_DELAY);
+        }
+    }
+
+    pub(super) fn assert_invariants(&self) {
+        assert!(self.open.len() <= OPEN_MAX, "open alerts exceed their limit");
+    }
+}

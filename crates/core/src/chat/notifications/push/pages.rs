@@ -1,0 +1,409 @@
+//! Pages the people on call while any alert is open.
+//!
+//! Each server works out once a second who is owed a page, from the open alerts, the groups' current members, the time and
+//! the notices of earlier pages. So there is no leader and no stored timer. Servers take turns as they do for pushes.
+//! One page stands for all open alerts of a webhook.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use chatty_protocol::types::push::PushFields;
+
+use super::notices::{Notice, Notices};
+use super::on_call::{Member, OnCallTeam};
+use super::open_alerts::{OpenAlert, Source};
+use super::reminders::{INTERVAL_MS, LAST_ROUND};
+use super::{IN_FLIGHT_MAX, Pushes, RETRY_DELAY, rank_delay};
+use crate::bugs::bug;
+use crate::chat::features::account::notifications::Alert;
+use crate::chat::features::account::push::subscriptions;
+use crate::chat::notifications::describe::{Description, describe};
+use crate::chat::notifications::{Context, Effect};
+use crate::node::Node;
+use crate::text;
+use crate::types::id::{AccountId, Origin};
+use crate::types::push::{Push, PushId, PushOutcome, Subscription, SubscriptionId, Urgency};
+use crate::types::time::{Key, Now, Time};
+use crate::wire::session::ServerState;
+
+/// How often a server checks who is owed a page.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// How long a server that has just started waits, so that it has links, presence and notices.
+const START_DELAY: Duration = Duration::from_secs(5);
+/// The time between two rounds after [`LAST_ROUND`].
+const LATE_INTERVAL_MS: u64 = 30 * 60_000;
+/// The least time between a page and the next one for a new alert.
+const NEW_GAP_MS: u64 = 60_000;
+/// The same for a reminder, so that the rounds of a storm's alerts coincide.
+const REMINDER_GAP_MS: u64 = 4 * 60_000;
+/// A notice from further in the future than this is ignored, so that a wrong clock silences nobody.
+const FUTURE_MAX_MS: u64 = 60_000;
+/// After this many failures in a row, a subscription doesn't count as a way to reach its user.
+const FAILING_FROM: u32 = 2;
+/// The most failing subscriptions that are remembered.
+const FAILURES_MAX: usize = 4096;
+const SUMMARY_CHARS_MAX: usize = 200;
+
+/// One subscription or session of one person, for one webhook's alerts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct Target {
+    account: AccountId,
+    subscription: SubscriptionId,
+    webhook: AccountId,
+}
+
+/// A page that this server may have to send.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Turn {
+    owed_since: Time,
+    /// After an attempt: the earliest time of the next.
+    not_before: Time,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Pages {
+    check_at: Option<Time>,
+    /// Nothing is checked before this time.
+    starts_at: Time,
+    turns: BTreeMap<Target, Turn>,
+    /// With the notices to send once each is accepted.
+    in_flight: BTreeMap<PushId, (Target, Vec<Notice>)>,
+    /// The failures in a row of each subscription, until a page or a test gets through.
+    failures: BTreeMap<(AccountId, SubscriptionId), u32>,
+    /// What this server's sessions have got. Each session's ID stands in for that of a subscription.
+    alerted: Notices,
+}
+
+/// An alert's latest round that is due, and its start in Unix milliseconds.
+fn round_at(now_ms: u64, fired_ms: u64) -> (u8, u64) {
+    let age_ms = now_ms.saturating_sub(fired_ms);
+    let early = (age_ms / INTERVAL_MS).min(LAST_ROUND.into());
+    let late = (age_ms - early * INTERVAL_MS) / LATE_INTERVAL_MS;
+    let round = u8::try_from(early + late).unwrap_or(u8::MAX);
+    (round, fired_ms.saturating_add(early * INTERVAL_MS + late * LATE_INTERVAL_MS))
+}
+
+/// The open alerts that one log has of a webhook.
+#[derive(Clone, Copy)]
+struct LogAlerts {
+    newest: Key,
+    /// When one last began to fire, and when a round last began, in Unix milliseconds.
+    fired_ms: u64,
+    round_ms: u64,
+}
+
+/// What a page to the members of one group would say and stand for.
+struct Due<'a> {
+    count: usize,
+    newest: &'a OpenAlert,
+    logs: BTreeMap<Origin, LogAlerts>,
+}
+
+impl<'a> Due<'a> {
+    /// `None` unless an alert has been firing for `delay_ms`.
+    fn of(alerts: &[&'a OpenAlert], now_ms: u64, delay_ms: u64) -> Option<Self> {
+        let is_due =
+            |alert: &&&OpenAlert| now_ms.saturating_sub(alert.content.fired_ms) >= delay_ms;
+        let due = || alerts.iter().filter(is_due).copied();
+        let newest = due().max_by_key(|alert| (alert.content.fired_ms, alert.key()))?;
+        let mut logs = BTreeMap::new();
+        for alert in due() {
+            let fired_ms = alert.content.fired_ms;
+            let (_, round_ms) = round_at(now_ms, fired_ms);
+            let first = LogAlerts { newest: alert.key(), fired_ms, round_ms };
+            let log: &mut LogAlerts = logs.entry(alert.key().origin).or_insert(first);
+            log.newest = log.newest.max(alert.key());
+            log.fired_ms = log.fired_ms.max(fired_ms);
+            log.round_ms = log.round_ms.max(round_ms);
+        }
+        Some(Self { count: due().count(), newest, logs })
+    }
+
+    /// Whether a target is owed a page now, given the notices of earlier ones.
+    fn is_owed(&self, target: Target, notices: &Notices, now_ms: u64) -> bool {
+        let sent = notices.pages(target.account, target.subscription, target.webhook);
+        let sent = Vec::from_iter(sent.filter(|(_, at_ms)| *at_ms <= now_ms + FUTURE_MAX_MS));
+        let last_ms = sent.iter().map(|(_, at_ms)| *at_ms).max().unwrap_or(0);
+        self.logs.iter().any(|(origin, log)| {
+            let page = sent.iter().find(|(key, _)| key.origin == *origin);
+            // A page stands for all that its sender had of the log, which has no gaps.
+            let known =
+                page.filter(|(key, at_ms)| key.seq >= log.newest.seq && *at_ms >= log.fired_ms);
+            match known {
+                _ if bug!(PageCoversUnseen) && last_ms >= log.round_ms => false,
+                None => now_ms >= last_ms + NEW_GAP_MS,
+                Some((_, at_ms)) => *at_ms < log.round_ms && now_ms >= last_ms + REMINDER_GAP_MS,
+            }
+        })
+    }
+
+    fn notices(&self, target: Target, now_ms: u64) -> Vec<Notice> {
+        let Target { subscription, webhook, .. } = target;
+        let notice = |log: &LogAlerts| {
+            // The clock of the server that accepted an alert may be ahead.
+            let at_ms = now_ms.max(log.round_ms);
+            Notice::Paged { subscription, webhook, key: log.newest, at_ms }
+        };
+        self.logs.values().map(notice).collect()
+    }
+
+    fn round(&self, now_ms: u64) -> u8 {
+        round_at(now_ms, self.newest.content.fired_ms).0
+    }
+
+    /// Whether this server knows of every removal that the newest alert's server knew of.
+    fn can_show(&self, context: &Context<'_>, node: &Node) -> bool {
+        context.withheld.has_all(node, &self.newest.line.event.access_dependencies())
+    }
+
+    fn push(
+        &self,
+        context: &Context<'_>,
+        node: &Node,
+        now_ms: u64,
+        account: AccountId,
+        subscription: Subscription,
+        id: PushId,
+    ) -> Option<Push> {
+        let event = &self.newest.line.event;
+        let Description { author, room, summary } =
+            describe(context, now_ms, account, event, SUMMARY_CHARS_MAX)?;
+        let count = self.count;
+        let summary = if !self.can_show(context, node) {
+            text!("push-alerts-hidden", "Open alerts: {count}", count)
+        } else if count > 1 {
+            let title = &self.newest.content.report.title;
+            text!("push-alerts", "{count} alerts are firing. The newest: {title}", count, title)
+        } else {
+            summary
+        };
+        let push = PushFields {
+            id,
+            subscription,
+            message: event.identity()?,
+            room,
+            author: author.to_string(),
+            author_label: author,
+            text: summary.to_string(),
+            summary,
+            is_call: false,
+            file: None,
+            time_ms: now_ms,
+            urgency: Urgency::High,
+            urgent_round: Some(self.round(now_ms)),
+            is_test: false,
+            occasion: None,
+            web_address: context.listeners.link_origin(&node.config.me.slot).to_owned(),
+        };
+        Some(push.build())
+    }
+}
+
+impl Pages {
+    pub(super) fn starting_at(now: Time) -> Self {
+        Self { starts_at: now + START_DELAY, ..Self::default() }
+    }
+
+    pub(super) const fn next_deadline(&self) -> Option<Time> {
+        self.check_at
+    }
+
+    /// Checks soon, because the open alerts have changed.
+    pub(super) fn wake(&mut self, now: Time) {
+        self.check_at.get_or_insert(now.max(self.starts_at));
+    }
+
+    pub(super) fn is_failing(&self, account: AccountId, subscription: SubscriptionId) -> bool {
+        self.failures.get(&(account, subscription)) >= Some(&FAILING_FROM)
+    }
+
+    /// Notes that some server has got through to a subscription, or that its user has set it up again.
+    pub(super) fn on_working(&mut self, account: AccountId, subscription: Option<SubscriptionId>) {
+        self.failures
+            .retain(|(user, id), _| *user != account || subscription.is_some_and(|one| one != *id));
+    }
+
+    pub(super) fn assert_invariants(&self) {
+        assert!(self.in_flight.len() <= IN_FLIGHT_MAX, "too many pages are being sent");
+        assert!(self.failures.len() <= FAILURES_MAX, "failing subscriptions exceed their limit");
+        self.alerted.assert_invariants();
+    }
+}
+
+/// One check of who is owed a page.
+struct Check<'a> {
+    context: &'a Context<'a>,
+    node: &'a Node,
+    pushes: &'a Pushes,
+    now: Time,
+    now_ms: u64,
+    turns: BTreeMap<Target, Turn>,
+    /// The pages to send, each with its notices.
+    pages: Vec<(Target, Push, Vec<Notice>)>,
+    /// The same for sessions.
+    alerts: Vec<(Target, Effect, Vec<Notice>)>,
+}
+
+impl Check<'_> {
+    fn webhook(&mut self, source: Source<'_>, alerts: &[&OpenAlert]) {
+        let team = OnCallTeam::in_context(self.context, self.pushes, self.now_ms, source);
+        if let Some(due) = Due::of(alerts, self.now_ms, 0) {
+            team.members.iter().for_each(|member| self.member(*member, source, &due));
+        }
+        let Some(fallback) = &team.fallback else { return };
+        let waits = team.reaches_members() || bug!(FallbackAlwaysWaits);
+        let delay_ms = if waits { u64::from(fallback.after_minutes) * 60_000 } else { 0 };
+        let Some(due) = Due::of(alerts, self.now_ms, delay_ms) else { return };
+        for member in &team.fallback_members {
+            if team.members.iter().all(|other| other.account != member.account) {
+                self.member(*member, source, &due);
+            }
+        }
+    }
+
+    fn member(&mut self, member: Member, source: Source<'_>, due: &Due<'_>) {
+        if !member.is_paged() {
+            return;
+        }
+        let account = member.account;
+        let target = |subscription| Target { account, subscription, webhook: source.webhook };
+        for (_, subscription) in subscriptions(self.context.rooms, account) {
+            let target = target(subscription.id());
+            if self.pushes.allows(&subscription)
+                && due.is_owed(target, &self.pushes.notices, self.now_ms)
+            {
+                self.take_turn(target, subscription, due);
+            }
+        }
+        for session in self.context.activity.watchers_of(account) {
+            let target = target(SubscriptionId(session.0));
+            if due.is_owed(target, &self.pushes.pages.alerted, self.now_ms)
+                && due.can_show(self.context, self.node)
+            {
+                let room = self.context.rooms.name(source.room).map(str::to_owned);
+                let alert = Alert::new(due.newest.line.clone(), room, due.round(self.now_ms));
+                let effect = Effect::Alert { sessions: vec![session], alert };
+                self.alerts.push((target, effect, due.notices(target, self.now_ms)));
+            }
+        }
+    }
+
+    fn take_turn(&mut self, target: Target, subscription: Subscription, due: &Due<'_>) {
+        let pages = &self.pushes.pages;
+        let new = Turn { owed_since: self.now, not_before: self.now };
+        let mut turn = pages.turns.get(&target).copied().unwrap_or(new);
+        // The first server waits for one check, so that a storm's first page has a count.
+        let own_at = turn.owed_since + CHECK_INTERVAL + rank_delay(self.node, target.account);
+        let has_space = pages.in_flight.len() + self.pages.len() < IN_FLIGHT_MAX;
+        if self.now >= own_at.max(turn.not_before) && has_space {
+            let id = PushId(self.pushes.last_id + 1 + self.pages.len() as u64);
+            let push =
+                due.push(self.context, self.node, self.now_ms, target.account, subscription, id);
+            self.pages.extend(push.map(|push| (target, push, due.notices(target, self.now_ms))));
+            turn.not_before = self.now + Duration::from_millis(NEW_GAP_MS);
+        }
+        self.turns.insert(target, turn);
+    }
+}
+
+impl Pushes {
+    /// Sends the pages that are owed, if it is time to check.
+    pub(super) fn check_pages(
+        &mut self,
+        context: &Context<'_>,
+        node: &Node,
+        now: Now,
+    ) -> Vec<Effect> {
+        if self.pages.check_at.is_none_or(|at| at > now.time) {
+            return Vec::new();
+        }
+        let now_ms = node.clock.client_time_ms(now);
+        self.open_alerts.expire(context.rooms, now.time, now_ms);
+        self.pages.check_at = (!self.open_alerts.is_empty()).then(|| now.time + CHECK_INTERVAL);
+        // It may still lack acknowledgements, and changes of the groups.
+        if node.state() == ServerState::CatchingUp {
+            return Vec::new();
+        }
+        let mut check = Check {
+            context,
+            node,
+            pushes: self,
+            now: now.time,
+            now_ms,
+            turns: BTreeMap::new(),
+            pages: Vec::new(),
+            alerts: Vec::new(),
+        };
+        for (source, alerts) in self.open_alerts.by_webhook() {
+            check.webhook(source, &alerts);
+        }
+        let Check { turns, pages, alerts, .. } = check;
+        self.pages.turns = turns;
+        for (target, push, notices) in pages {
+            self.last_id = self.last_id.max(push.id.0);
+            self.pages.in_flight.insert(push.id, (target, notices));
+            self.outbox.push_back(push);
+        }
+        let record = |(target, effect, notices): (Target, Effect, Vec<Notice>)| {
+            for notice in notices {
+                self.pages.alerted.record(now_ms, target.account, notice);
+            }
+            effect
+        };
+        alerts.into_iter().map(record).collect()
+    }
+
+    /// Handles the result of sending a push, if that was a page.
+    pub(super) fn on_page_sent(
+        &mut self,
+        node: &Node,
+        now: Now,
+        id: PushId,
+        outcome: PushOutcome,
+    ) -> Option<Vec<Effect>> {
+        let (target, notices) = self.pages.in_flight.remove(&id)?;
+        let Target { account, subscription, .. } = target;
+        let delay = match outcome {
+            PushOutcome::Accepted => {
+                self.pages.on_working(account, Some(subscription));
+                let now_ms = node.clock.client_time_ms(now);
+                let announce = |notice: Notice| {
+                    self.notices.record(now_ms, account, notice);
+                    Effect::Broadcast(notice.to_event(account))
+                };
+                return Some(notices.into_iter().map(announce).collect());
+            }
+            PushOutcome::Gone => {
+                return Some(vec![Effect::EndSubscription { account, subscription }]);
+            }
+            PushOutcome::RetryAfter(delay) => {
+                delay.clamp(CHECK_INTERVAL, Duration::from_millis(INTERVAL_MS))
+            }
+            _ => RETRY_DELAY,
+        };
+        if let Some(turn) = self.pages.turns.get_mut(&target) {
+            turn.not_before = now.time + delay;
+        }
+        if self.pages.failures.len() >= FAILURES_MAX {
+            self.pages.failures.pop_first();
+        }
+        let failures = self.pages.failures.entry((account, subscription)).or_default();
+        *failures = failures.saturating_add(1);
+        Some(Vec::new())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rounds_are_five_minutes_apart_for_half_an_hour_and_then_half_an_hour() {
+        for (age, round, start) in
+            [(0, 0, 0), (4, 0, 0), (5, 1, 5), (59, 6, 30), (60, 7, 60), (1439, 52, 1410)]
+        {
+            assert_eq!(round_at(1000 + age * 60_000, 1000), (round, 1000 + start * 60_000));
+        }
+        assert_eq!(round_at(0, 1000), (0, 1000), "the accepting server's clock is ahead");
+    }
+}

@@ -1,0 +1,204 @@
+//! Paging: webhooks whose alerts notify a user group until someone acknowledges them.
+
+use chatty_derive::{Fields, New, request, update};
+use serde::{Deserialize, Serialize};
+
+use super::webhooks::CreateWebhook;
+use crate::features::account::ntfy::NtfyStatus;
+use crate::types::alert::Report;
+use crate::types::id::RoomId;
+use crate::types::secret::Secret;
+use crate::types::time::Key;
+
+/// The most alerts in one [`PostAlerts`].
+pub const ALERTS_PER_REQUEST_MAX: usize = 64;
+/// The delays that a [`Fallback`] can have, in minutes.
+pub const FALLBACK_MINUTES: [u8; 6] = [5, 10, 15, 20, 25, 30];
+
+/// The group that is also paged if nobody acknowledges an alert.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct Fallback {
+    /// Its name.
+    pub group: String,
+    /// After how many minutes: one of [`FALLBACK_MINUTES`].
+    pub after_minutes: u8,
+}
+
+/// Creates a webhook that pages a user group. It needs format 7 on every server.
+///
+/// - Response: `CreatedWebhook` (41), then `Done`. A retry returns the same URLs.
+#[request(237, Changes)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct CreatePagingWebhook {
+    /// The webhook.
+    pub webhook: CreateWebhook,
+    /// The group's name.
+    pub group: String,
+}
+
+/// Precedes the `Done` of a `PostWebhook` without text, if the webhook pages.
+#[update(158)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct WebhookPages {}
+
+/// Posts or updates a paging webhook's alerts. The HTTP gateway sends it before the attach.
+///
+/// - Response: `Done`. The next request waits until the linked servers have the alerts.
+// Alerts are deduplicated by their identity, not as changes.
+#[request(238, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct PostAlerts {
+    /// The end of the webhook's URL.
+    pub secret: Secret,
+    /// At most [`ALERTS_PER_REQUEST_MAX`] alerts.
+    pub reports: Vec<Report>,
+}
+
+/// Acknowledges all open alerts of a room.
+///
+/// - Response: `Done`.
+// Repeating it changes nothing.
+#[request(239, Reads)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct AcknowledgeAlerts {
+    /// The room.
+    pub room: RoomId,
+    /// The newest message that the user has seen. Later alerts stay open.
+    pub upto: Key,
+}
+
+/// Sets or removes a user group's fallback.
+///
+/// - Response: `Done`.
+#[request(240, Changes)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct SetFallback {
+    /// The group's name.
+    pub group: String,
+    /// Its fallback.
+    pub fallback: Option<Fallback>,
+}
+
+/// Asks who would be paged now.
+///
+/// - Response: `PagingStatus` (156), then `Done`.
+#[request(241, Reads)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct GetPaging {}
+
+/// Revokes a paging webhook of any room, even one whose room is gone or whose keys were replaced.
+///
+/// - Response: `Done`.
+#[request(242, Changes)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct RevokePagingWebhook {
+    /// Its [`PagingWebhook::id`].
+    pub id: String,
+}
+
+/// The response to [`GetPaging`].
+#[update(156)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct PagingStatus {
+    /// The paging webhooks that the user manages or is paged by. An administrator gets all.
+    pub webhooks: Vec<PagingWebhook>,
+    /// The groups that have a fallback, each with it.
+    pub fallbacks: Vec<(String, Fallback)>,
+    /// The user's own ntfy subscription.
+    pub ntfy: NtfyStatus,
+}
+
+/// A paging webhook that has not been revoked.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Fields)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct PagingWebhook {
+    /// What to revoke it by.
+    pub id: String,
+    /// Its name.
+    pub name: String,
+    /// Its creator's nickname.
+    pub creator: String,
+    /// Its room's name, if the user can read that.
+    pub room: Option<String>,
+    /// The group that it pages.
+    pub group: String,
+    /// That group's fallback.
+    pub fallback: Option<Fallback>,
+    /// The members of the group. Empty unless the user can read the room.
+    pub members: Vec<OnCall>,
+    /// The same for the fallback group.
+    pub fallback_members: Vec<OnCall>,
+    /// How many of its alerts are open.
+    pub open_alerts: u32,
+    /// Why it pages nobody.
+    pub problem: Option<PagingProblem>,
+}
+
+/// A member of a paged group.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct OnCall {
+    /// Their nickname.
+    pub nick: String,
+    /// How a page would reach them.
+    pub reach: Reach,
+}
+
+/// How a page reaches someone, or why it doesn't.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Reach {
+    /// By ntfy.
+    Ntfy,
+    /// By a browser's push notification.
+    Push,
+    /// Only while they stay connected.
+    Session,
+    /// They have no subscription and are not connected.
+    Nothing,
+    /// Sending to their subscriptions keeps failing.
+    Failing,
+    /// They have silenced urgent messages for now, or blocked the webhook.
+    Silenced,
+    /// They are not a member of the room, or their account is not active.
+    NotInRoom,
+}
+
+impl Reach {
+    /// Whether a page gets to them.
+    pub const fn is_reachable(self) -> bool {
+        matches!(self, Self::Ntfy | Self::Push | Self::Session)
+    }
+}
+
+/// Why a paging webhook pages nobody.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum PagingProblem {
+    /// Nobody in its group or its fallback can be reached.
+    NobodyReachable,
+    /// Its creator is removed, read-only or suspended.
+    Paused,
+    /// Its room was deleted or archived.
+    RoomGone,
+    /// Its group was removed.
+    GroupGone,
+    /// It is from before the cluster's keys were replaced.
+    OldKeys,
+}

@@ -1,0 +1,291 @@
+//! Turns the body of a request to a paging webhook into reports.
+//!
+//! Alertmanager's JSON, which Grafana also sends, gives one report for each alert. Any other object gives one that only an
+//! acknowledgement ends. A sender doesn't repeat a refused request, so whatever is too long is cut instead.
+
+use std::collections::BTreeMap;
+
+use chatty_core::chat::features::room::paging::ALERTS_PER_REQUEST_MAX;
+use chatty_core::types::alert::{
+    DESCRIPTION_BYTES_MAX, LABELS_BYTES_MAX, Label, Report, TITLE_BYTES_MAX, is_link,
+};
+use chatty_core::types::{summary, to_bytes};
+use serde_json::Value;
+
+use super::HookError;
+use super::payload::{self, invalid};
+
+/// The most bytes of the reports in one request to the core.
+const BATCH_BYTES_MAX: usize = 48 << 10;
+/// The most bytes of a label's name or value.
+const LABEL_BYTES_MAX: usize = 200;
+/// The keys in which other monitoring programs have their text.
+const TEXT_KEYS: [&str; 6] = ["title", "summary", "message", "msg", "description", "body"];
+
+/// `request_key` is the same for each attempt to send one request.
+pub(super) fn reports(body: &[u8], request_key: &[u8]) -> Result<Vec<Report>, HookError> {
+    let payload = payload::parse(&String::from_utf8_lossy(body))?;
+    let alerts = payload["alerts"].as_array().map_or(&[][..], Vec::as_slice);
+    let is_alertmanagers = alerts.iter().any(|alert| alert["labels"].is_object())
+        || (payload["receiver"].is_string() && payload.get("alerts").is_some());
+    if !is_alertmanagers {
+        return Ok(vec![other(&payload, request_key)?]);
+    }
+    if let Some(position) = alerts.iter().position(|alert| !alert.is_object()) {
+        return Err(invalid(format!("alerts[{position}] is not an object; nothing was posted")));
+    }
+    // Of several reports of one alert, the last counts.
+    let mut reports: Vec<Report> = Vec::new();
+    let mut positions = BTreeMap::new();
+    for report in alerts.iter().map(|alert| report(alert, &payload)) {
+        let key = (report.fingerprint, report.started_ms);
+        match positions.get(&key).and_then(|position| reports.get_mut(*position)) {
+            Some(earlier) => *earlier = report,
+            None => {
+                positions.insert(key, reports.len());
+                reports.push(report);
+            }
+        }
+    }
+    reports.extend(left_out(&payload));
+    if reports.is_empty() {
+        return Err(invalid(r#""alerts" must be a list with at least one alert"#));
+    }
+    // If the rate limit stops the request, those that page have been stored.
+    reports.sort_by_key(Report::is_resolved);
+    Ok(reports)
+}
+
+/// Splits reports into what fits into one request.
+pub(super) fn batches(reports: Vec<Report>) -> Vec<Vec<Report>> {
+    let mut batches: Vec<Vec<Report>> = Vec::new();
+    let mut bytes = 0;
+    for report in reports {
+        let size = to_bytes(&report).len();
+        match batches.last_mut() {
+            Some(last)
+                if last.len() < ALERTS_PER_REQUEST_MAX && bytes + size <= BATCH_BYTES_MAX =>
+            {
+                last.push(report);
+                bytes += size;
+            }
+            _ => {
+                batches.push(vec![report]);
+                bytes = size;
+            }
+        }
+    }
+    batches
+}
+
+fn hash(bytes: &[u8]) -> u64 {
+    blake3::hash(bytes).as_bytes().first_chunk().copied().map_or(0, u64::from_le_bytes)
+}
+
+fn cut(mut text: String, bytes_max: usize) -> String {
+    if text.len() > bytes_max {
+        text.truncate(text.floor_char_boundary(bytes_max - '…'.len_utf8()));
+        text.push('…');
+    }
+    text
+}
+
+fn one_line(text: &str, bytes_max: usize) -> String {
+    let is_space = |character: char| character.is_whitespace() || character.is_control();
+    cut(Vec::from_iter(text.split(is_space).filter(|word| !word.is_empty())).join(" "), bytes_max)
+}
+
+fn lines(text: &str) -> String {
+    let lines = Vec::from_iter(text.trim().lines().map(|line| one_line(line, usize::MAX)));
+    cut(lines.join("\n"), DESCRIPTION_BYTES_MAX)
+}
+
+fn string(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    }
+}
+
+/// A web address with the characters encoded that could end a link in a text. Anything else becomes empty.
+fn link(value: &Value) -> String {
+    let mut url = String::new();
+    for byte in value.as_str().unwrap_or_default().trim().bytes() {
+        if byte.is_ascii_graphic() && !b"`<>()[]".contains(&byte) {
+            url.push(byte.into());
+        } else {
+            url += &format!("%{byte:02X}");
+        }
+    }
+    if is_link(&url) { url } else { String::new() }
+}
+
+/// Go writes a time that is not set as the year 1, which gives `None`.
+fn time_ms(value: &Value) -> Option<u64> {
+    let time: jiff::Timestamp = value.as_str()?.parse().ok()?;
+    u64::try_from(time.as_millisecond()).ok()
+}
+
+fn labels(all: &Value, title: &str) -> Vec<Label> {
+    let label = |(name, value): (&String, &Value)| Label {
+        name: one_line(name, LABEL_BYTES_MAX),
+        value: one_line(&string(value), LABEL_BYTES_MAX),
+    };
+    let mut labels = Vec::from_iter(all.as_object().into_iter().flatten().map(label));
+    labels.retain(|label| label.name != "alertname" || label.value != title);
+    labels.sort_by_key(|label| (label.name != "severity", label.name.clone()));
+    let mut bytes = 0;
+    labels.retain(|label| {
+        bytes += label.bytes();
+        bytes <= LABELS_BYTES_MAX
+    });
+    labels
+}
+
+fn report(alert: &Value, payload: &Value) -> Report {
+    let annotations = &alert["annotations"];
+    let titles = [&annotations["summary"], &annotations["title"], &alert["labels"]["alertname"]];
+    let mut titles = titles.into_iter().map(|title| one_line(&string(title), TITLE_BYTES_MAX));
+    let title = titles.find(|title| !title.is_empty()).unwrap_or_else(|| "Alert".into());
+    let description = annotations.get("description").unwrap_or(&annotations["message"]);
+    let started_ms = time_ms(&alert["startsAt"]);
+    let status = alert.get("status").unwrap_or(&payload["status"]);
+    let resolved_ms = time_ms(&alert["endsAt"]).or(started_ms).unwrap_or(0);
+    let fingerprint = match alert["fingerprint"].as_str().filter(|given| !given.is_empty()) {
+        Some(given) => given.to_owned(),
+        None => {
+            let labels = alert["labels"].as_object().into_iter().flatten();
+            format!("{:?}", BTreeMap::from_iter(labels.map(|(name, value)| (name, string(value)))))
+        }
+    };
+    Report {
+        fingerprint: hash(fingerprint.as_bytes()),
+        started_ms,
+        resolved_ms: (*status == "resolved").then_some(resolved_ms),
+        description: lines(&string(description)),
+        labels: labels(&alert["labels"], &title),
+        title,
+        source: link(&alert["generatorURL"]),
+        runbook: link(annotations.get("runbook_url").unwrap_or(&annotations["runbook"])),
+    }
+}
+
+/// The report that Alertmanager has left alerts out.
+fn left_out(payload: &Value) -> Option<Report> {
+    let count = payload["truncatedAlerts"].as_u64().filter(|count| *count > 0)?;
+    Some(Report {
+        fingerprint: hash(format!("truncated {}", payload["groupKey"]).as_bytes()),
+        title: format!("The sender has left out {count} of its alerts"),
+        description: "Look at them there, and set max_alerts to 0.".into(),
+        labels: labels(&payload["groupLabels"], ""),
+        source: link(&payload["externalURL"]),
+        ..Report::default()
+    })
+}
+
+fn other(payload: &Value, request_key: &[u8]) -> Result<Report, HookError> {
+    if payload.as_object().is_some_and(serde_json::Map::is_empty) {
+        return Err(invalid(
+            r#"send Alertmanager's JSON, or an object such as {"text":"The site is down"}"#,
+        ));
+    }
+    let slack_text = summary::plain(&chatty_archive::slack::payload_text(payload));
+    let mut texts = Vec::from_iter(TEXT_KEYS.map(|key| string(&payload[key])));
+    texts.insert(1, slack_text);
+    let text = texts.join("\n");
+    let mut all = text.lines().filter(|line| !one_line(line, usize::MAX).is_empty());
+    let (title, description) = match all.next() {
+        // A first line that is too long for a title is kept whole in the description.
+        Some(first) if first.len() > TITLE_BYTES_MAX => (first, text.clone()),
+        Some(first) => (first, Vec::from_iter(all).join("\n")),
+        None => ("Alert", payload.to_string()),
+    };
+    Ok(Report {
+        fingerprint: hash(request_key),
+        title: one_line(title, TITLE_BYTES_MAX),
+        description: lines(&description),
+        ..Report::default()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn read(payload: &Value) -> Vec<Report> {
+        reports(payload.to_string().as_bytes(), b"key").unwrap()
+    }
+
+    #[test]
+    fn each_alert_is_a_report_and_so_are_those_left_out() {
+        let alert = |status: &str, host: &str| {
+            json!({
+                "status": status,
+                "labels": { "alertname": "DiskFull", "host": host, "severity": "critical" },
+                "annotations": { "summary": "Disk is\nfull", "runbook_url": "javascript:alert(1)" },
+                "startsAt": "2027-01-01T01:00:00.123456789+01:00",
+                "endsAt": "0001-01-01T00:00:00Z",
+                "generatorURL": "http://prometheus:9090/graph?g0.expr=rate(x[5m])",
+            })
+        };
+        let alerts = [alert("resolved", "db1"), alert("resolved", "db2"), alert("firing", "db2")];
+        let [firing, left_out, resolved] =
+            <[Report; 3]>::try_from(read(&json!({ "alerts": alerts, "truncatedAlerts": 7 })))
+                .unwrap();
+        assert_eq!((firing.started_ms, firing.resolved_ms), (Some(1_798_761_600_123), None));
+        assert_eq!((firing.title.as_str(), firing.runbook.as_str()), ("Disk is full", ""));
+        assert_eq!(firing.source, "http://prometheus:9090/graph?g0.expr=rate%28x%5B5m%5D%29");
+        let labels = Vec::from_iter(firing.labels.iter().map(Label::to_string));
+        assert_eq!(labels, ["severity=critical", "alertname=DiskFull", "host=db2"]);
+        assert!(resolved.is_resolved() && resolved.fingerprint != firing.fingerprint);
+        assert!(left_out.title.contains('7') && left_out.started_ms.is_none());
+    }
+
+    #[test]
+    fn any_other_object_is_one_alert() {
+        for (payload, title, description) in [
+            (json!({ "text": "*Site* down\nsince 3" }), "Site down", "since 3"),
+            (json!({ "title": "Down", "message": "ping" }), "Down", "ping"),
+            (json!({ "code": 7 }), "Alert", r#"{"code":7}"#),
+        ] {
+            let report = read(&payload).remove(0);
+            assert_eq!((report.title.as_str(), report.description.as_str()), (title, description));
+        }
+    }
+
+    #[test]
+    fn malformed_payloads_say_what_is_wrong() {
+        for (body, hint) in [
+            ("down", "JSON"),
+            ("{}", "Alertmanager"),
+            (r#"{"receiver":"a","alerts":7}"#, "list"),
+            (r#"{"receiver":"a","alerts":[{},1]}"#, "alerts[1]"),
+        ] {
+            let error = reports(body.as_bytes(), b"").unwrap_err();
+            assert!(error.status == 400 && error.reason.contains(hint), "{body}: {error:?}");
+        }
+    }
+
+    #[test]
+    fn every_report_is_valid_and_every_batch_fits() {
+        for long in ["", "é\u{0}`(", "\r\n\t ", "a b\n", "\u{85}東"].map(|text| text.repeat(900))
+        {
+            let alert = |number: usize| {
+                json!({
+                    "labels": { "alertname": long, &long: number, "a": long },
+                    "annotations": { "description": long, "runbook_url": format!("https://{long}") },
+                    "fingerprint": number.to_string(),
+                })
+            };
+            let mut all = read(&json!({ "alerts": Vec::from_iter((0..70).map(alert)) }));
+            all.extend(read(&json!({ "msg": long })));
+            assert!(all.iter().all(Report::is_valid), "{long:.8?}");
+            let batches = batches(all);
+            assert_eq!(batches.iter().map(Vec::len).sum::<usize>(), 71);
+            assert!(batches.iter().all(|batch| to_bytes(batch).len() <= BATCH_BYTES_MAX + 1));
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! Alerts, and the setup of paging.
+
+pub use chatty_protocol::features::account::ntfy::NtfyStatus;
+pub use chatty_protocol::features::room::paging::{
+    Fallback, OnCall, PagingProblem, PagingWebhook, Reach,
+};
+use chatty_protocol::types::secret::Secret;
+use serde::{Deserialize, Serialize};
+
+use super::{Author, RequestStatus};
+
+/// An alert of a paging webhook. Its entry's [urgency](super::Urgency) says who has acknowledged it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct AlertCard {
+    /// Its state.
+    pub state: AlertState,
+    /// What is wrong.
+    pub title: String,
+    /// More about that, in plain text. It may be empty.
+    pub description: String,
+    /// Each is `name=value`.
+    pub labels: Vec<String>,
+    /// The web address of where it comes from, or empty.
+    pub source: String,
+    /// The web address of what to do about it, or empty.
+    pub runbook: String,
+    /// When it began, in Unix milliseconds.
+    pub started_ms: u64,
+    /// How long it lasted, if it is resolved and that is known.
+    pub lasted_ms: Option<u64>,
+    /// The group that it pages.
+    pub group: String,
+    /// Whom it paged first.
+    pub paged: Vec<Author>,
+    /// The fallback group when it fired, and from which Unix millisecond that is paged.
+    pub escalation: Option<(String, u64)>,
+    /// Whether the fallback group was paged at once, because nobody else could be reached.
+    pub skipped_group: bool,
+    /// Whether nobody could be paged when it fired.
+    pub is_unpaged: bool,
+    /// When its pages stop, in Unix milliseconds.
+    pub pages_until_ms: u64,
+    /// Whether it is the newest of several open alerts. Offer [`PagingAction::AcknowledgeAll`] then.
+    pub is_last_of_several: bool,
+}
+
+/// The state of an alert.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum AlertState {
+    /// It pages.
+    Firing,
+    /// Someone is looking into it.
+    Acknowledged,
+    /// Its sender says that it is over.
+    Resolved,
+}
+
+/// How paging is set up.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct PagingState {
+    /// The paging webhooks that concern the user, once they are [loaded](PagingAction::Load).
+    pub webhooks: Vec<PagingWebhook>,
+    /// The groups that have a fallback, each with it. They are loaded too.
+    pub fallbacks: Vec<(String, Fallback)>,
+    /// The user's ntfy subscription.
+    pub ntfy: NtfyStatus,
+    /// The status of the latest change or test.
+    pub status: RequestStatus,
+}
+
+/// Something to do with paging.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum PagingAction {
+    /// Loads the webhooks and the fallbacks, and forgets the status.
+    Load,
+    /// Sets or removes this group's fallback.
+    SetFallback(String, Option<Fallback>),
+    /// Revokes the paging webhook with this ID.
+    Revoke(String),
+    /// Sends the user's pages to an ntfy topic.
+    SetNtfy {
+        /// The topic's address.
+        #[cfg_attr(feature = "ts", ts(type = "string"))]
+        url: Secret,
+        /// The access token, or empty.
+        #[cfg_attr(feature = "ts", ts(type = "string"))]
+        token: Secret,
+        /// Whether ntfy may get the text.
+        shows_text: bool,
+        /// The user's language.
+        language: String,
+    },
+    /// Stops that.
+    RemoveNtfy,
+    /// Sends a test page there.
+    Test,
+    /// Acknowledges all open alerts of the active room.
+    AcknowledgeAll,
+}

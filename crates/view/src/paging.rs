@@ -1,0 +1,149 @@
+//! Shows alerts, and sets up paging.
+
+use chatty_protocol::client::Failure;
+use chatty_protocol::features::account::ntfy::{Ntfy, NtfyStatus, SetNtfy, TestPage};
+use chatty_protocol::features::room::paging::{
+    AcknowledgeAlerts, GetPaging, PagingStatus, RevokePagingWebhook, SetFallback,
+};
+use chatty_protocol::features::{Feature, Tell as _};
+use chatty_protocol::id::AccountId;
+use chatty_protocol::session::Fact;
+use chatty_protocol::types::alert::{PAGES_FOR_MS, State, acknowledgers};
+use chatty_protocol::types::secret::Secret;
+
+use crate::account::NO_CONVERSATION;
+use crate::conversations::Conversations;
+use crate::conversations::timeline::RawEntry;
+use crate::model::{
+    AlertCard, AlertState, Author, ConversationId, PagingAction, PagingState, RequestStatus,
+    TimelineEntry, Urgency,
+};
+use crate::requests::RequestPurpose;
+use crate::session::Session;
+use crate::translation::translate;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Paging {
+    pub(crate) state: PagingState,
+}
+
+impl Paging {
+    /// Handles an update if it is about paging, and returns whether it was.
+    pub(crate) fn on_update(&mut self, update: &Fact) -> bool {
+        if let Some(ntfy) = NtfyStatus::read(update) {
+            self.state.ntfy = ntfy;
+        } else if let Some(status) = PagingStatus::read(update) {
+            self.state.webhooks = status.webhooks;
+            self.state.fallbacks = status.fallbacks;
+            self.state.ntfy = status.ntfy;
+        } else {
+            return false;
+        }
+        true
+    }
+
+    pub(crate) fn act(
+        &mut self,
+        action: PagingAction,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        match action {
+            PagingAction::Load => self.load(RequestStatus::default(), session),
+            PagingAction::SetFallback(group, fallback) => {
+                let group = group.trim().trim_start_matches('@').to_owned();
+                self.request(&SetFallback::new(group, fallback), session);
+            }
+            PagingAction::Revoke(id) => self.request(&RevokePagingWebhook::new(id), session),
+            PagingAction::SetNtfy { url, token, shows_text, language } => {
+                let [url, token] = [url, token].map(|pasted| Secret::new(pasted.reveal().trim()));
+                let ntfy = Ntfy::new(url, token, shows_text, language);
+                self.request(&SetNtfy::new(Some(ntfy)), session);
+            }
+            PagingAction::RemoveNtfy => self.request(&SetNtfy::new(None), session),
+            PagingAction::Test => self.request(&TestPage::default(), session),
+            PagingAction::AcknowledgeAll => {
+                let Some(conv @ ConversationId::Room(room)) = conversations.active_id() else {
+                    return;
+                };
+                let Some(upto) = conversations.get(&conv).and_then(|room| room.timeline.newest())
+                else {
+                    return;
+                };
+                session.request_feature(
+                    conv,
+                    RequestPurpose::Quiet,
+                    &AcknowledgeAlerts::new(room, upto),
+                );
+            }
+        }
+    }
+
+    fn request(&mut self, request: &impl Feature, session: &mut Session) {
+        self.state.status = RequestStatus::Pending;
+        session.request_feature(NO_CONVERSATION, RequestPurpose::Paging, request);
+    }
+
+    pub(crate) fn on_response(&mut self, failure: Option<&Failure>, session: &mut Session) {
+        let failed = |failure: &Failure| RequestStatus::Failed(translate(failure));
+        self.load(failure.map_or(RequestStatus::Done, failed), session);
+    }
+
+    fn load(&mut self, status: RequestStatus, session: &mut Session) {
+        self.state.status = status;
+        session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &GetPaging::default());
+    }
+}
+
+impl RawEntry {
+    pub(crate) fn is_open_alert(&self) -> bool {
+        self.alert.as_ref().is_some_and(|alert| alert.state(&self.reactions) == State::Firing)
+    }
+}
+
+/// Adds an entry's alert. `newest_first` are the loaded entries of its conversation.
+pub(crate) fn render<'a>(
+    entry: &RawEntry,
+    newest_first: impl Iterator<Item = &'a RawEntry>,
+    me: AccountId,
+    shown: &mut TimelineEntry,
+) {
+    let Some(alert) = &entry.alert else { return };
+    let author = |(user, nick): &(AccountId, String)| Author::new(*user, nick, *user == me);
+    let is_open = entry.is_open_alert();
+    let mut open = newest_first.filter(|other| other.is_open_alert());
+    let is_last = is_open && open.next().is_some_and(|last| last.id == entry.id);
+    let report = &alert.report;
+    let lasted_ms = report.resolved_ms.zip(report.started_ms);
+    shown.urgency = Some(Urgency {
+        acknowledged: acknowledgers(&entry.reactions).map(author).collect(),
+        needs_my_acknowledgement: is_open,
+        ..Urgency::default()
+    });
+    shown.alert = Some(Box::new(AlertCard {
+        state: match alert.state(&entry.reactions) {
+            State::Firing => AlertState::Firing,
+            State::Acknowledged => AlertState::Acknowledged,
+            State::Resolved => AlertState::Resolved,
+        },
+        title: report.title.clone(),
+        description: report.description.clone(),
+        labels: report.labels.iter().map(ToString::to_string).collect(),
+        source: report.source.clone(),
+        runbook: report.runbook.clone(),
+        started_ms: report.started_ms.map_or(alert.fired_ms, |ms| ms.min(alert.fired_ms)),
+        lasted_ms: lasted_ms
+            .and_then(|(end_ms, start_ms)| end_ms.checked_sub(start_ms))
+            .filter(|ms| *ms > 0),
+        group: alert.group.clone(),
+        paged: entry.attention.urgent_for.iter().map(author).collect(),
+        escalation: alert.fallback.as_ref().map(|fallback| {
+            let delay_ms = u64::from(fallback.after_minutes) * 60_000;
+            (fallback.group.clone(), alert.fired_ms.saturating_add(delay_ms))
+        }),
+        skipped_group: alert.fallback.as_ref().is_some_and(|fallback| fallback.after_minutes == 0),
+        is_unpaged: alert.is_unpaged,
+        pages_until_ms: alert.fired_ms.saturating_add(PAGES_FOR_MS),
+        is_last_of_several: is_last && open.next().is_some(),
+    }));
+}

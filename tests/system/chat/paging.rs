@@ -1,0 +1,177 @@
+//! Paging on real servers. `programs.rs` has the tests with Alertmanager and ntfy.
+
+mod programs;
+
+use std::process::Command;
+
+use chatty_tests::{
+    Browser, HttpResponse, LONG, TestCluster, TestUser, eventually, http_request, repository,
+    system,
+};
+use serde_json::{Value, json};
+
+/// Ann owns the chat. Bob is on call in `alerts`, and Cid is his fallback.
+struct Team {
+    cluster: TestCluster,
+    ann: TestUser,
+    bob: TestUser,
+    cid: TestUser,
+    /// The paging webhook's ID, and its URL at each server.
+    id: String,
+    urls: Vec<String>,
+}
+
+impl Team {
+    fn new(servers: usize) -> Self {
+        let cluster = TestCluster::up(servers);
+        cluster.wait_linked();
+        let ann = cluster.owner("ann");
+        let [bob, cid] = ["bob", "cid"].map(|nick| cluster.user(nick));
+        for user in [&ann, &bob, &cid] {
+            user.ok(&["join", "alerts"]);
+            cluster.wait_converged();
+        }
+        ann.ok(&["user-group", "set", "team-leads", "cid"]);
+        ann.ok(&[
+            "user-group",
+            "set",
+            "on-call",
+            "bob",
+            "--fallback",
+            "team-leads",
+            "--after",
+            "5m",
+        ]);
+        let created = ann
+            .ok(&["webhook", "create", "alerts", "--name", "monitor", "--page", "on-call"])
+            .remove(0);
+        let urls = serde_json::from_value(created["urls"].clone()).unwrap();
+        let id = created["id"].as_str().unwrap().to_owned();
+        cluster.wait_converged();
+        Self { cluster, ann, bob, cid, id, urls }
+    }
+
+    fn post(&self, server: usize, body: &str) -> HttpResponse {
+        http_request("POST", &self.urls[server], &[], body.as_bytes())
+    }
+
+    fn messages(&self) -> Vec<Value> {
+        self.ann.ok(&["history", "alerts", "--last", "500"])
+    }
+
+    #[track_caller]
+    fn wait_for_states(&self, expected: &[&str]) {
+        eventually(&format!("the alerts are {expected:?}"), LONG, || {
+            let states = Vec::from_iter(
+                self.messages().iter().map(|message| message["alert"]["state"].clone()),
+            );
+            if states == expected { Ok(()) } else { Err(format!("{states:?}")) }
+        });
+    }
+
+    #[track_caller]
+    fn wait_for_problem(&self, code: &str, is_present: bool) {
+        eventually(&format!("{code} is {is_present}"), LONG, || {
+            let report = format!("{:?}", self.ann.run(&["health"]).objects);
+            if report.contains(code) == is_present { Ok(()) } else { Err(report) }
+        });
+    }
+}
+
+/// Alertmanager's JSON for alerts about these hosts.
+fn payload(status: &str, started: &str, hosts: impl IntoIterator<Item = String>) -> String {
+    let alert = |host| {
+        json!({
+            "status": status,
+            "labels": { "alertname": "DiskFull", "host": host },
+            "annotations": { "summary": "@channel `the` **disk** is full, @ann" },
+            "startsAt": started,
+            "endsAt": if status == "resolved" { "2099-01-01T00:00:00Z" } else { "0001-01-01T00:00:00Z" },
+        })
+    };
+    json!({ "version": "4", "status": status, "alerts": Vec::from_iter(hosts.into_iter().map(alert)) }).to_string()
+}
+
+#[test]
+fn alert_changes_in_place_and_health_says_when_nobody_can_be_paged() {
+    let team = Team::new(1);
+    let report = |status, started, host: &str| {
+        assert_eq!(team.post(0, &payload(status, started, [host.to_owned()])).status, 200);
+    };
+    let (started, restarted) = ("2020-01-01T00:00:00Z", "2020-01-01T00:07:00Z");
+    report("firing", started, "@bob");
+    let message = team.messages().remove(0);
+    assert_eq!(
+        [&message["alert"]["unpaged"], &message["alert"]["labels"]["host"]],
+        [&json!(true), &json!("@bob")]
+    );
+    assert_eq!([&message["room_mention"], &message["urgent_for"]], [&Value::Null; 2]);
+    assert_eq!(team.ann.ok(&["activity"]), [] as [Value; 0], "its text mentions nobody");
+
+    // A false resolution is undone, and a restarted Prometheus resolves it under another start.
+    for (status, started) in
+        [("firing", started), ("resolved", started), ("firing", started), ("resolved", restarted)]
+    {
+        report(status, started, "@bob");
+        team.wait_for_states(&[status]);
+    }
+    assert_eq!(team.messages()[0]["edited"], Value::Null);
+    report("resolved", started, "unknown");
+    assert_eq!(team.post(0, r#"{"msg":"The site is down"}"#).status, 200);
+    team.wait_for_states(&["resolved", "resolved", "firing"]);
+    team.cid.ok(&["paging", "acknowledge", "alerts"]);
+    team.wait_for_states(&["resolved", "resolved", "acknowledged"]);
+
+    for (body, status) in [("down".to_owned(), 400), (" ".repeat((4 << 20) + 1), 413)] {
+        let response = team.post(0, &body);
+        assert!(
+            response.status == status && response.text().contains("send"),
+            "{}",
+            response.summary()
+        );
+    }
+
+    let forbidden = team.bob.refused(&["user-group", "set", "on-call", "--no-fallback"]);
+    assert!(forbidden.contains("only the owner"), "{forbidden}");
+    for command in [&["user-group", "remove", "team-leads"][..], &["delete", "alerts"]] {
+        assert!(team.ann.refused(command).contains(&team.id), "{command:?}");
+    }
+    team.wait_for_problem("nobody_on_call", true);
+    let tail = team.cid.tail("alerts");
+    team.wait_for_problem("nobody_on_call", false);
+    drop(tail);
+    team.ann.ok(&["paging", "revoke", &team.id]);
+    assert_eq!(team.post(0, r#"{"msg":"again"}"#).status, 404);
+    team.ann.ok(&["user-group", "remove", "on-call"]);
+}
+
+/// The steps are in `tests/browser/paging.js`.
+fn page_in_the_web_app(width: &str) {
+    if !Browser::is_available() {
+        return;
+    }
+    let team = Team::new(1);
+    let password = team.cluster.folder().join("password");
+    std::fs::write(&password, "correct horse").unwrap();
+    team.ann.ok(&["register", "--password-file", password.to_str().unwrap()]);
+    let allow = ["config", "set", "push.extra_hosts", "127.0.0.1:1"];
+    system::output(&mut team.cluster.server("s1").command(&allow)).unwrap();
+    let browser = Command::new("node")
+        .arg(repository().join("tests/browser/paging.js"))
+        .args(["--address", &team.cluster.web_address("s1"), "--width", width])
+        .status();
+    assert!(browser.unwrap().success());
+}
+
+#[test]
+fn paging_is_set_up_and_acknowledged_in_the_web_app() {
+    page_in_the_web_app("1366");
+}
+
+mod long {
+    #[test]
+    #[ignore = "long"]
+    fn paging_on_a_phone() {
+        super::page_in_the_web_app("320");
+    }
+}
