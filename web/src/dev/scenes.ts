@@ -99,6 +99,12 @@ function initialState(): State {
     unread: [],
     requires_invitation: false,
     are_files_off: false,
+    paging: {
+      webhooks: [],
+      fallbacks: [],
+      ntfy: { host: null, shows_text: false, has_ended: false },
+      status: "idle",
+    },
     user_groups: { names: [], groups: [], status: "idle" },
     account: initialAccount(),
     people: {

@@ -150,6 +150,7 @@ export class StubSession implements ChatSession {
       reports: rest.reports,
       email: rest.email,
       user_groups: rest.user_groups,
+      paging: rest.paging,
       prompts: rest.prompts,
       unread: rest.unread,
       requires_invitation: rest.requires_invitation,

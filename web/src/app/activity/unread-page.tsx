@@ -177,7 +177,7 @@ function Message({
               </time>
             </a>
             {quote && <small>{t("thread-title")}</small>}
-            {message.urgency && <UrgentTag />}
+            {message.urgency && (!message.alert || message.alert.state === "firing") && <UrgentTag />}
           </div>
         </>
       )}

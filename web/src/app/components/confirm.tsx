@@ -23,7 +23,7 @@ export function Confirm({
   children,
   onConfirm,
   onClose,
-}: Question & { cancel?: string; onClose: () => void }) {
+}: Question & { cancel?: string | undefined; onClose: () => void }) {
   // Outside the parent dialog, so that its styles and forms don't apply.
   return createPortal(
     <Dialog name={title} variant="centered confirm" role="alertdialog" onClose={onClose}>

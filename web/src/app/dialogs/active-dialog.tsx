@@ -92,6 +92,7 @@ export function ActiveDialog(props: Props) {
         <NotificationsDialog
           {...{ now, onClose }}
           settings={activity.notifications}
+          paging={snapshot.paging}
           act={(attention) => act({ attention })}
         />
       )
@@ -147,7 +148,7 @@ export function ActiveDialog(props: Props) {
     if (open.kind === "add_people")
       return <AddPeopleDialog {...{ conversation, onClose }} room={id.room} status={snapshot.rooms.status} />;
     if (open.kind === "webhooks")
-      return <WebhooksDialog {...{ session, now, name, onClose }} room={id.room} />;
+      return <WebhooksDialog {...{ session, snapshot, now, name, onClose }} room={id.room} />;
     return (
       <RestrictionsDialog {...{ session, name, onClose }} room={id.room} isModerator={role !== "member"} />
     );

@@ -2,8 +2,9 @@
 
 import { useState } from "preact/hooks";
 import { t, tx } from "../../i18n";
-import type { AttentionAction, DoNotDisturb, NotificationSettings } from "../../types";
+import type { AttentionAction, DoNotDisturb, NotificationSettings, PagingState } from "../../types";
 import { Dialog } from "../components/dialog";
+import { NtfySettings } from "../paging/ntfy";
 import { dayNumber, formatShortDay, formatTime } from "../util/time-format";
 import { localTimeZone } from "../util/time-zone";
 import { Switch } from "../components/card";
@@ -47,12 +48,13 @@ function pausesFrom(now: number): [string, DoNotDisturb][] {
 
 interface Props {
   settings: NotificationSettings;
+  paging: PagingState;
   now: number;
   act: (action: AttentionAction) => void;
   onClose: () => void;
 }
 
-export function NotificationsDialog({ settings, now, act, onClose }: Props) {
+export function NotificationsDialog({ settings, paging, now, act, onClose }: Props) {
   const { quiet_hours: hours, requires_at: requiresAt, silences_urgent: silencesUrgent } = settings;
   const weekend = settings.weekend_quiet_hours;
   const isAllDay = weekend !== null && weekend[0] === weekend[1];
@@ -127,6 +129,7 @@ export function NotificationsDialog({ settings, now, act, onClose }: Props) {
         />
         <p>{t("notify-requires-at-hint")}</p>
       </div>
+      <NtfySettings paging={paging} />
     </Dialog>
   );
 }

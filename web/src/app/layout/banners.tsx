@@ -6,6 +6,7 @@ import { PasswordReminder } from "../auth/password-reminder";
 import { PendingName } from "../auth/pending-name";
 import { Renewal } from "../auth/renewal";
 import { UrgentBanner } from "../messages/urgency";
+import { NtfyEndedBanner } from "../paging/ntfy";
 import { useNavigation } from "../navigation";
 import type { useNotifications } from "../use-notifications";
 import { HealthBanner } from "./health-banner";
@@ -33,6 +34,7 @@ export function Banners({ snapshot, notifications, outageMs }: Props & { outageM
       <ConnectionBanner connectionState={snapshot.connection} sinceMs={outageMs} />
       <SitesNote away={snapshot.sites_away} />
       <HealthBanner problems={snapshot.problems} />
+      {snapshot.paging.ntfy.has_ended && <NtfyEndedBanner />}
       <div class="message-alert" aria-live="polite">
         {alert && (
           <button onClick={() => go(openingOf(alert))}>

@@ -4,11 +4,20 @@ import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { formatList, t } from "../../i18n";
 import { EDITORS_MAX, MEMBERS_MAX } from "../../limits";
-import type { Author, Profile, Snapshot, UserGroupAction, UserGroupSummary } from "../../types";
+import type {
+  Author,
+  Fallback,
+  PagingState,
+  Profile,
+  Snapshot,
+  UserGroupAction,
+  UserGroupSummary,
+} from "../../types";
 import { ConfirmButton } from "../components/confirm";
 import { Dialog } from "../components/dialog";
 import { Field } from "../components/request-form";
 import { useNavigation } from "../navigation";
+import { FallbackFields, WebhookReach, describeFallback } from "../paging/setup";
 import { PeoplePicker } from "./people-picker";
 import { usePeople } from "./use-people";
 
@@ -27,12 +36,15 @@ export function UserGroups({ snapshot }: { snapshot: Snapshot }): JSX.Element {
   const { act } = useNavigation();
   const people = usePeople();
   const { groups, status, names } = snapshot.user_groups;
+  const { fallbacks, webhooks } = snapshot.paging;
   const isAdministrator = snapshot.chat.can_administer;
   const [edited, setEdited] = useState<UserGroupSummary | null>(null);
   const root = useRef<HTMLDivElement>(null);
   const isConnected = snapshot.connection === "connected";
   useLayoutEffect(() => {
-    if (isConnected && !edited) act({ user_groups: "load" });
+    if (!isConnected || edited) return;
+    act({ user_groups: "load" });
+    act({ paging: "load" });
   }, [isConnected, edited, JSON.stringify(names)]);
   const edit = (group: UserGroupSummary | null) => {
     // The button is about to disappear.
@@ -56,6 +68,10 @@ export function UserGroups({ snapshot }: { snapshot: Snapshot }): JSX.Element {
                     <bdi>@{group.name}</bdi>
                   </b>
                   <small>{namesOf(group.members) || t("groups-no-members")}</small>
+                  {fallbacks.map(
+                    ([name, fallback]) =>
+                      name === group.name && <small key={name}>{describeFallback(fallback)}</small>,
+                  )}
                 </div>
                 {(isAdministrator || group.editors.some(({ is_me }) => is_me)) && (
                   <button
@@ -74,9 +90,48 @@ export function UserGroups({ snapshot }: { snapshot: Snapshot }): JSX.Element {
               {t("groups-create")}
             </button>
           )}
+          {webhooks.length > 0 && <PagingWebhooks paging={snapshot.paging} canRevoke={isAdministrator} />}
         </>
       )}
     </div>
+  );
+}
+
+function PagingWebhooks({ paging, canRevoke }: { paging: PagingState; canRevoke: boolean }): JSX.Element {
+  const { act } = useNavigation();
+  return (
+    <>
+      <h2>{t("paging-title")}</h2>
+      <ul>
+        {paging.webhooks.map((webhook) => (
+          <li key={webhook.id}>
+            <div>
+              <bdi>
+                {webhook.room === null
+                  ? t("paging-other-room", { id: webhook.id })
+                  : t("paging-in-room", { name: webhook.name, room: webhook.room })}
+              </bdi>
+              <WebhookReach webhook={webhook} />
+            </div>
+            {canRevoke && (
+              <ConfirmButton
+                label={t("app-revoke")}
+                title={t("credentials-webhook-revoke-question", { name: webhook.name || webhook.id })}
+                action={t("credentials-webhook-revoke")}
+                onConfirm={() => act({ paging: { revoke: webhook.id } })}
+              >
+                {t("credentials-webhook-after-revoking")}
+              </ConfirmButton>
+            )}
+          </li>
+        ))}
+      </ul>
+      {typeof paging.status === "object" && (
+        <p class="warning" role="alert">
+          {paging.status.failed}
+        </p>
+      )}
+    </>
   );
 }
 
@@ -86,20 +141,35 @@ interface FormProps {
   onClose: () => void;
 }
 
-function GroupForm({ group, snapshot: { chat, user_groups: state }, onClose }: FormProps): JSX.Element {
+function GroupForm({
+  group,
+  snapshot: { chat, user_groups: state, paging },
+  onClose,
+}: FormProps): JSX.Element {
   const { act } = useNavigation();
   const [name, setName] = useState(group.name);
   const [members, setMembers] = useState<(Author | Profile)[]>(group.members);
   const [editors, setEditors] = useState<(Author | Profile)[]>(group.editors);
-  const [attempt, setAttempt] = useState<"sent" | "taken" | null>(null);
-  const status = attempt === "sent" ? state.status : "idle";
+  /** Undefined until the user changes it. */
+  const [fallback, setFallback] = useState<Fallback | null>();
+  const [attempt, setAttempt] = useState<"saved" | "removed" | "fallback" | "taken" | null>(null);
+  const [isNew, setNew] = useState(group === NEW_GROUP);
+  const isSent = attempt === "saved" || attempt === "removed";
+  const status = attempt === "fallback" ? paging.status : isSent ? state.status : "idle";
+  // A new group must exist before it can get a fallback.
   useEffect(() => {
-    if (status === "done") onClose();
-  }, [status]);
-  const isNew = group === NEW_GROUP;
+    if (status !== "done") return;
+    if (attempt !== "saved" || fallback === undefined) {
+      onClose();
+      return;
+    }
+    act({ paging: { set_fallback: [name, fallback] } });
+    setNew(false);
+    setAttempt("fallback");
+  }, [status, attempt]);
   const send = (action: UserGroupAction) => {
     if (status !== "pending") act({ user_groups: action });
-    setAttempt("sent");
+    setAttempt(typeof action === "object" && "remove" in action ? "removed" : "saved");
   };
   const submit = (event: Event) => {
     event.preventDefault();
@@ -133,6 +203,17 @@ function GroupForm({ group, snapshot: { chat, user_groups: state }, onClose }: F
           onChange={setEditors}
           max={EDITORS_MAX}
           offersMe
+        />
+      )}
+      {chat.can_administer && (
+        <FallbackFields
+          groups={state.names.map(([other]) => other).filter((other) => other !== group.name)}
+          fallback={
+            fallback === undefined
+              ? (paging.fallbacks.find(([of]) => of === group.name)?.[1] ?? null)
+              : fallback
+          }
+          set={setFallback}
         />
       )}
       {failure && (

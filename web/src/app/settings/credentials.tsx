@@ -2,12 +2,13 @@
 
 import { useLayoutEffect, useState } from "preact/hooks";
 import { t, tx } from "../../i18n";
-import type { CredentialSummary, NewCredential } from "../../types";
+import type { CredentialSummary, NewCredential, PagingWebhook, Snapshot } from "../../types";
 import type { ChatSession } from "../chat-session";
 import { ConfirmButton } from "../components/confirm";
 import { Dialog } from "../components/dialog";
 import { Field, RequestForm } from "../components/request-form";
 import { CopyLink } from "../dialogs/invite";
+import { GroupChoice, WebhookReach } from "../paging/setup";
 import { formatShortDay } from "../util/time-format";
 
 interface Props {
@@ -46,9 +47,22 @@ const TOKEN_TEXTS = {
   afterRevoking: "credentials-token-after-revoking",
 };
 
-export function WebhooksDialog({ name, ...props }: Props & { room: string; name: string }) {
+export function WebhooksDialog({
+  name,
+  snapshot,
+  ...props
+}: Props & { room: string; name: string; snapshot: Snapshot }) {
+  const { session } = props;
+  const count = session.accountState().credentials?.items.length;
+  useLayoutEffect(() => session.act({ paging: "load" }), [session, count]);
   return (
-    <CredentialsDialog {...props} title={t("credentials-webhooks", { room: name })} texts={WEBHOOK_TEXTS} />
+    <CredentialsDialog
+      {...props}
+      title={t("credentials-webhooks", { room: name })}
+      texts={WEBHOOK_TEXTS}
+      groups={snapshot.user_groups.names.map(([group]) => group)}
+      paging={snapshot.paging.webhooks}
+    />
   );
 }
 
@@ -62,11 +76,15 @@ interface DialogProps extends Props {
   title: string;
   /** Message IDs. */
   texts: typeof TOKEN_TEXTS;
+  /** The user groups that a new webhook could page. */
+  groups?: string[];
+  paging?: PagingWebhook[];
 }
 
 function CredentialsDialog(props: DialogProps) {
-  const { session, now, onClose, room, title, texts } = props;
+  const { session, now, onClose, room, title, texts, groups = [], paging = [] } = props;
   const [name, setName] = useState("");
+  const [group, setGroup] = useState("");
   /** Whether the latest request came from the form, which shows its own errors. */
   const [isCreating, setCreating] = useState(false);
   /** Until the first request, the state may still hold another dialog's list and secret. */
@@ -95,6 +113,7 @@ function CredentialsDialog(props: DialogProps) {
             class="link"
             onClick={() => {
               setName("");
+              setGroup("");
               setCreating(false);
               load();
             }}
@@ -110,10 +129,13 @@ function CredentialsDialog(props: DialogProps) {
             submitLabel={t(texts.create)}
             request={() => {
               setCreating(true);
+              if (room !== null && group) return { create_paging_webhook: [room, name.trim(), group] };
               return { create_credential: [room, name.trim()] };
             }}
           >
             <Field name={t(texts.name)} value={name} set={setName} />
+            <GroupChoice label={t("paging-choose")} groups={groups} chosen={group} choose={setGroup} />
+            {group && <small>{t("paging-choose-hint")}</small>}
           </RequestForm>
         </>
       )}
@@ -128,7 +150,7 @@ function CredentialsDialog(props: DialogProps) {
           <ul>
             {list.map((item) => (
               <li key={item.id}>
-                <Summary item={item} now={now} />
+                <Summary item={item} now={now} paging={paging.find(({ id }) => id === item.id)} />
                 <ConfirmButton
                   label={t("app-revoke")}
                   title={t(texts.revokeQuestion, { name: item.name })}
@@ -167,7 +189,15 @@ function Secrets({ created, texts }: DialogProps & { created: NewCredential }) {
   );
 }
 
-function Summary({ item, now }: { item: CredentialSummary; now: number }) {
+function Summary({
+  item,
+  now,
+  paging,
+}: {
+  item: CredentialSummary;
+  now: number;
+  paging: PagingWebhook | undefined;
+}) {
   const created = { day: formatShortDay(item.created_ms, now), id: item.id };
   return (
     <div>
@@ -178,6 +208,7 @@ function Summary({ item, now }: { item: CredentialSummary; now: number }) {
           : tx("credentials-created-by", { ...created, creator: <bdi>{item.creator}</bdi> })}
       </small>
       {item.is_paused && <small class="warning">{t("credentials-paused")}</small>}
+      {paging && <WebhookReach webhook={paging} />}
     </div>
   );
 }

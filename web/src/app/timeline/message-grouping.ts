@@ -69,7 +69,8 @@ export function isContinuationOf(before: TimelineEntry, entry: TimelineEntry, wi
   const isOneSpeaker =
     before.kind === "message" && entry.kind === "message" && before.author?.account === entry.author?.account;
   const isSoon = !entry.time_ms || !before.time_ms || entry.time_ms - before.time_ms < withinMs;
-  // Each alert gets a heading of its own, which shows where it starts.
+  if (entry.alert && before.alert) return isOneSpeaker && isSoon;
+  // Unlike a card, a bot's text needs a heading of its own to show where it starts.
   if (entry.author?.tag === "bot" || entry.author?.tag === "app") return false;
   // One imported bot can post under several names.
   const isOneName = !entry.author?.tag || before.author?.nick === entry.author.nick;

@@ -21,6 +21,7 @@ import { AppButtons } from "../messages/app-buttons";
 import { LinkedMessage, PagePreview } from "../messages/linked";
 import { Poll } from "../messages/poll";
 import { Reactions } from "../messages/reactions";
+import { Alert } from "../paging/alert-card";
 import { Acknowledgements, UrgentTag } from "../messages/urgency";
 import { ThreadSummary } from "../thread/thread-summary";
 import { EventText } from "../people/event-text";
@@ -59,7 +60,9 @@ export class MessageRow extends Component<Props, State> {
     return (
       next.isContinuation !== isContinuation ||
       next.highlight !== highlight ||
-      ((entry.thread ?? entry.reminder_ms ?? entry.quotation) !== undefined &&
+      // An open alert counts down to its escalation.
+      (entry.alert?.state === "firing" && Math.floor(next.now / 10_000) !== Math.floor(now / 10_000)) ||
+      ((entry.thread ?? entry.reminder_ms ?? entry.quotation ?? entry.alert) !== undefined &&
         dayNumber(next.now) !== dayNumber(now)) ||
       !deepEqual(state, this.state) ||
       !deepEqual(next.entry, entry)
@@ -117,7 +120,9 @@ export class MessageRow extends Component<Props, State> {
         </div>
       );
     if (!isMessage(entry)) return <Note entry={entry} actions={actions} />;
-    const { kind, author, quote, file, urgency } = entry;
+    const { kind, author, quote, file, alert } = entry;
+    // An alert's card has its own way to acknowledge it.
+    const urgency = alert ? null : entry.urgency;
     const name = author && <Name who={author} actions={actions} />;
     const isInline = kind !== "message";
     const isTile = part === "tile";
@@ -182,7 +187,9 @@ export class MessageRow extends Component<Props, State> {
         )}
         {quote && !isTile && <QuotedMessage quote={quote} tabIndex={tabIndex} />}
 
-        {entry.poll ? (
+        {alert ? (
+          <Alert {...{ entry, alert, now, tabIndex }} act={actions.act} />
+        ) : entry.poll ? (
           <Poll poll={entry.poll} entry={entry.id} tabIndex={tabIndex} act={actions.act}>
             {text}
           </Poll>

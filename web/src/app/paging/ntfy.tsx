@@ -1,0 +1,95 @@
+// Sends the user's pages to the ntfy app on their phone.
+
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { locale, t } from "../../i18n";
+import type { PagingAction, PagingState } from "../../types";
+import { Switch } from "../components/card";
+import { Field } from "../components/request-form";
+import { useNavigation } from "../navigation";
+
+type Attempt = "save" | "test" | "remove";
+
+export function NtfySettings({ paging }: { paging: PagingState }): ComponentChildren {
+  const { act } = useNavigation();
+  const { host, has_ended: hasEnded } = paging.ntfy;
+  const [url, setUrl] = useState("");
+  const [token, setToken] = useState("");
+  const [showsText, setShowsText] = useState(paging.ntfy.shows_text);
+  const [isOpen, setOpen] = useState(hasEnded);
+  const [attempt, setAttempt] = useState<Attempt | null>(null);
+  const status = attempt === null ? "idle" : paging.status;
+  const isSaved = attempt === "save" && status === "done";
+  useLayoutEffect(() => {
+    if (!isSaved) return;
+    setOpen(false);
+    setToken("");
+  }, [isSaved]);
+  const send = (kind: Attempt, action: PagingAction): void => {
+    if (status === "pending") return;
+    act({ paging: action });
+    setAttempt(kind);
+  };
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    send("save", { set_ntfy: { url, token, shows_text: showsText, language: locale() } });
+  };
+  const isOn = host !== null && !hasEnded;
+  return (
+    <section class="ntfy" aria-labelledby="ntfy">
+      <h3 id="ntfy">{t("ntfy-title")}</h3>
+      <p class={hasEnded ? "warning" : undefined}>
+        {hasEnded ? t("ntfy-ended") : isOn ? t("ntfy-on", { host }) : t("ntfy-introduction")}
+      </p>
+      {isOpen ? (
+        <form onSubmit={submit}>
+          <Field name={t("ntfy-url")} value={url} set={setUrl} />
+          <Field name={t("ntfy-token")} type="password" value={token} set={setToken} />
+          <div class="menu">
+            <Switch name={t("ntfy-shows-text")} isOn={showsText} toggle={() => setShowsText(!showsText)} />
+          </div>
+          <small>{t("ntfy-hint")}</small>
+          <button class="primary" aria-disabled={status === "pending"}>
+            {t("app-save")}
+          </button>
+        </form>
+      ) : null}
+      <div class="pauses">
+        {isOn && !isOpen && (
+          <button class="primary" aria-disabled={status === "pending"} onClick={() => send("test", "test")}>
+            {t("ntfy-test")}
+          </button>
+        )}
+        {!isOpen && (
+          <button class="secondary" onClick={() => setOpen(true)}>
+            {isOn ? t("ntfy-change") : t("ntfy-set-up")}
+          </button>
+        )}
+        {host !== null && (
+          <button class="secondary" onClick={() => send("remove", "remove_ntfy")}>
+            {t("ntfy-turn-off")}
+          </button>
+        )}
+      </div>
+      {typeof status === "object" && (
+        <p class="warning" role="alert">
+          {status.failed}
+        </p>
+      )}
+      <p role="status">{attempt === "test" && status === "done" && t("ntfy-test-sent")}</p>
+    </section>
+  );
+}
+
+/** Someone on call must not find out by sleeping through an alert. */
+export function NtfyEndedBanner(): ComponentChildren {
+  const { openDialog } = useNavigation();
+  return (
+    <div class="banner warning" role="status">
+      <p>{t("ntfy-ended")}</p>
+      <button class="secondary" onClick={() => openDialog({ kind: "notifications" })}>
+        {t("ntfy-set-up")}
+      </button>
+    </div>
+  );
+}
