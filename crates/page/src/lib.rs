@@ -9,6 +9,8 @@
 #[forbid(unsafe_code)]
 pub mod json;
 #[forbid(unsafe_code)]
+mod drawn;
+#[forbid(unsafe_code)]
 mod frames;
 #[forbid(unsafe_code)]
 mod outbox;

@@ -22,6 +22,7 @@ use chatty_view::offline::{CacheWrite, OfflineData};
 use chatty_view::translation::{translate, translate_failure};
 use chatty_view::{Action, ComposerMode, View, Viewport, Visibility, view};
 
+use crate::drawn::Drawn;
 use crate::frames::{FrameBuffer, MESSAGE_BYTES_MAX, frame};
 use crate::json::{Visitor, read};
 use crate::outbox::{self, StoredOutbox};
@@ -149,6 +150,7 @@ pub struct Machine {
     visibility: Visibility,
     /// The version that [`Self::changed_people`] last returned.
     people_version: Option<u64>,
+    drawn: Drawn,
     /// The composers as the web app knows them.
     composers: view::Composers<'static>,
     todo: VecDeque<HostCommand>,
@@ -201,6 +203,7 @@ impl Machine {
             ping_behind: None,
             visibility: Visibility::Visible,
             people_version: None,
+            drawn: Drawn::default(),
             composers: view::Composers::default(),
             todo: VecDeque::new(),
         };
@@ -251,6 +254,21 @@ impl Machine {
     pub fn show(&self, json: &str) -> Result<String, String> {
         let viewport: Viewport = read(json).map_err(|error| error.to_string())?;
         serde_json::to_string(&self.view.snapshot(&viewport)).map_err(|error| error.to_string())
+    }
+
+    /// Like [`Self::show`], for a snapshot that is going to be drawn. It returns an array of the snapshot, without its
+    /// conversations, and their list. There, a number is the position of an unchanged one in the previous list.
+    ///
+    /// # Errors
+    /// The JSON is not a valid viewport.
+    pub fn draw(&mut self, json: &str) -> Result<String, String> {
+        let viewport: Viewport = read(json).map_err(|error| error.to_string())?;
+        self.drawn.replace(&self.view, viewport).map_err(|error| error.to_string())
+    }
+
+    /// Whether the snapshot and the account's state are still as they were at the last [`Self::draw`], except for the clock.
+    pub fn is_drawn(&self) -> bool {
+        self.drawn.is_current(&self.view)
     }
 
     /// Returns the user's [`chatty_view::AccountState`] as JSON.

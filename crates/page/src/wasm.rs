@@ -134,6 +134,19 @@ impl Machine {
         self.0.show(json).map_err(|error| JsError::new(&error))
     }
 
+    /// Returns `[Snapshot, (ConversationSummary | number)[]]` as JSON. See [`machine::Machine::draw`].
+    ///
+    /// # Errors
+    /// The JSON is not a valid viewport.
+    pub fn draw(&mut self, json: &str) -> Result<String, JsError> {
+        self.0.draw(json).map_err(|error| JsError::new(&error))
+    }
+
+    /// Whether another `draw` would change nothing.
+    pub fn is_drawn(&self) -> bool {
+        self.0.is_drawn()
+    }
+
     /// Returns the user's `AccountState` as JSON.
     ///
     /// # Errors

@@ -159,7 +159,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     localSettings.name = me;
   }, [me]);
   // Subscribe before the first paint, so that no change is missed.
-  useLayoutEffect(() => session.onChange(draw), [session]);
+  useLayoutEffect(() => session.onChange(() => session.isDrawn() || draw()), [session]);
   useEffect(focusComposer, [hasKeys]);
   const people = usePeople();
   const title = conversation ? people.conversationName(conversation) : "";

@@ -14,6 +14,10 @@ import type {
 export interface ChatSession {
   act(act: Action): void;
   show(viewport: Viewport): Snapshot;
+  /** The snapshot that the root component renders. A conversation is the same object for as long as it doesn't change. */
+  draw(viewport: Viewport): Snapshot;
+  /** Whether nothing has changed since the last `draw`, except for the clock and `people`. */
+  isDrawn(): boolean;
   accountState(): AccountState;
   /** The same object for as long as nothing in it changes. */
   people(): PeopleState;

@@ -135,6 +135,14 @@ export class StubSession implements ChatSession {
     } else changes.forEach((change) => this.update(change));
   }
 
+  draw(viewport: Viewport): Snapshot {
+    return this.show(viewport);
+  }
+
+  isDrawn(): boolean {
+    return false;
+  }
+
   show({ count, last }: Viewport): Snapshot {
     const { entries, history, has_unread_above } = this.here;
     const end = entries.findIndex(({ id }) => id === last) + 1 || entries.length;

@@ -1,7 +1,7 @@
 /**
  * A chat session: drives the wasm state machine with this browser's connections, timers and storage.
  *
- * The UI renders `show()` after each `onChange`, reports user actions with `act()`, and holds no chat state.
+ * The UI renders `draw()` after each `onChange`, reports user actions with `act()`, and holds no chat state.
  */
 
 import { Machine, type Step, hash_file, hash_piece } from "../../machine/chatty_page.js";
@@ -17,6 +17,7 @@ import type {
   Action,
   AccountState,
   ChatNotification,
+  ConversationSummary,
   PeopleState,
   SecurityAction,
   Viewport,
@@ -72,6 +73,13 @@ const to_json = (input: unknown): string =>
     typeof value === "string" ? value.replace(/\p{Surrogate}/gu, "\ufffd") : value,
   );
 
+/** Whether an action only reports what has been drawn. */
+function reports_screen(action: Action): boolean {
+  if (typeof action === "string") return false;
+  if ("attention" in action) return typeof action.attention === "object" && "shown" in action.attention;
+  return "mark_read" in action || ("people" in action && "show" in action.people);
+}
+
 export class Session {
   readonly #env: BrowserEnv;
   readonly #connections: Connections;
@@ -85,6 +93,12 @@ export class Session {
   #stand_in: StandIn | undefined;
   #snapshot_timer: ReturnType<typeof setTimeout> | undefined;
   #people!: PeopleState;
+  /** The list that `draw` has returned last. */
+  #drawn_conversations: ConversationSummary[] = [];
+  /** Whether something has happened since then that the UI may show, although the snapshot is the same. */
+  #needs_drawing = false;
+  /** What `accountState` has returned last. */
+  #account_json = "";
   #token: Uint8Array<ArrayBuffer> = new Uint8Array();
   #pages: string[] = [];
   /** The address of the server that was connected to last. */
@@ -198,20 +212,42 @@ export class Session {
 
   /** Performs a user action. */
   act(act: Action): void {
+    this.#needs_drawing ||= !reports_screen(act);
     this.#stand_in?.act(act);
     this.#drive((machine, now) => {
       machine.act(now, to_json(act));
     });
   }
 
-  /** Returns a snapshot to render. */
+  /** Returns the snapshot to render. A conversation is the same object for as long as it doesn't change. */
+  draw(viewport: Viewport): Snapshot {
+    if (this.#stand_in) return this.#stand_in.show();
+    const json = this.#machine.draw(to_json(viewport));
+    const [snapshot, rows] = JSON.parse(json) as [Snapshot, (ConversationSummary | number)[]];
+    const before = this.#drawn_conversations;
+    this.#drawn_conversations = rows.flatMap((row) => (typeof row === "number" ? (before[row] ?? []) : row));
+    this.#needs_drawing = false;
+    return { ...snapshot, conversations: this.#drawn_conversations };
+  }
+
+  /** Whether nothing has changed since the last `draw`, except for the clock and `people`. */
+  isDrawn(): boolean {
+    return !this.#stand_in && !this.#needs_drawing && this.#machine.is_drawn();
+  }
+
+  /** Returns a snapshot for any other purpose. */
   show(viewport: Viewport): Snapshot {
     return this.#stand_in?.show() ?? (JSON.parse(this.#machine.show(to_json(viewport))) as Snapshot);
   }
 
   /** Returns the results of account and admin requests. */
   accountState(): AccountState {
-    return this.#stand_in?.stored.account ?? (JSON.parse(this.#machine.affairs()) as AccountState);
+    if (this.#stand_in) return this.#stand_in.stored.account;
+    const json = this.#machine.affairs();
+    // A component that renders by itself may now show a state that is over before the next frame.
+    this.#needs_drawing ||= json !== this.#account_json;
+    this.#account_json = json;
+    return JSON.parse(json) as AccountState;
   }
 
   /** Returns the profiles on screen and the custom emoji: the same object for as long as they don't change. */
@@ -506,6 +542,7 @@ export class Session {
       this.#shares_name ||= direct.length > 0;
       if (from === this.#env.origin) this.#is_origin_down = false;
       if (from === this.liveOrigin()) this.#allows_guests = guests !== "no";
+      this.#needs_drawing = true;
       this.#change();
       this.#store?.save_pages(pages);
       return pages;

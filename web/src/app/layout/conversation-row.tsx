@@ -1,26 +1,51 @@
 // A conversation in the sidebar, with its unread count.
 
+import { Component } from "preact";
 import { t } from "../../i18n";
-import { useContext } from "preact/hooks";
-import { CallsContext, Faces, callIn } from "../calls/calls";
-import type { ConversationSummary } from "../../types";
+import { Faces } from "../calls/calls";
+import type { CallMember, ConversationSummary } from "../../types";
 import { Icon } from "../components/icon";
 import { useNavigation } from "../navigation";
 import { ConversationAvatar, ConversationName } from "../people/conversation-name";
+import { deepEqual } from "../util/deep-equal";
 import { formatCount } from "../util/unread-counts";
 
 interface Props {
   entry: ConversationSummary;
-  /** Its position in the sidebar, from 1. */
-  nth: number;
+  /** The number of its keyboard shortcut. */
+  shortcut: number | null;
+  /** Who is in its call, if it has one. */
+  callMembers: CallMember[] | undefined;
   /** The attributes for roving focus. */
-  row: Record<string, unknown>;
+  row: { tabIndex: number };
+  language: string;
 }
 
-export function ConversationRow({ entry, nth, row }: Props) {
+/** Renders only when it has changed, so that an incoming message doesn't cost more in a long list. */
+export class ConversationRow extends Component<Props> {
+  override shouldComponentUpdate(next: Props): boolean {
+    const { entry, shortcut, callMembers, row, language } = this.props;
+    return (
+      next.entry !== entry ||
+      next.shortcut !== shortcut ||
+      next.row.tabIndex !== row.tabIndex ||
+      next.language !== language ||
+      !deepEqual(next.callMembers, callMembers)
+    );
+  }
+
+  render() {
+    return (
+      <li>
+        <RowButton {...this.props} />
+      </li>
+    );
+  }
+}
+
+function RowButton({ entry, shortcut, callMembers, row }: Props) {
   const { go } = useNavigation();
   const { id, mentions, unread } = entry;
-  const call = callIn(useContext(CallsContext), id);
   const kind = mentions || unread || entry.is_new ? "unread" : entry.is_muted ? "muted" : "";
   return (
     <button
@@ -30,16 +55,16 @@ export function ConversationRow({ entry, nth, row }: Props) {
       onClick={() => go({ open: id })}
       {...row}
     >
-      {nth < 10 && (
+      {shortcut !== null && (
         <kbd class="shortcut-number" aria-hidden="true">
-          {nth}
+          {shortcut}
         </kbd>
       )}
       <span class={"person" in id ? "label person-line" : "label"}>
         <ConversationName conversation={entry} />
       </span>
-      <span class="row-icon">{call ? <Icon name="headphones" /> : <RowIcon entry={entry} />}</span>
-      {call && <Faces members={call.members} />}
+      <span class="row-icon">{callMembers ? <Icon name="headphones" /> : <RowIcon entry={entry} />}</span>
+      {callMembers && <Faces members={callMembers} />}
       {entry.has_draft && !entry.is_active && (
         <span class="draft" role="img" aria-label={t("shell-draft")} title={t("shell-draft")}>
           <Icon name="edit" />

@@ -2,8 +2,8 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useReducer, useRef, useState } from "preact/hooks";
-import { t } from "../../i18n";
-import { OwnCallBar } from "../calls/calls";
+import { locale, t } from "../../i18n";
+import { OwnCallBar, callIn } from "../calls/calls";
 import type { ConversationSummary, Snapshot } from "../../types";
 import { conversationKey } from "../chat-session";
 import { Avatar } from "../components/avatar";
@@ -23,6 +23,9 @@ import { ConversationRow } from "./conversation-row";
 import { store } from "../people/store";
 import { groupConversations, rowsOf, type Section, toggleSection } from "./sections";
 import { UnreadMarker } from "./unread-markers";
+
+/** How many rows have a number for their keyboard shortcut. */
+const SHORTCUTS_MAX = 9;
 
 /** `children` go above the conversations. */
 export function Sidebar({ snapshot, children }: { snapshot: Snapshot; children?: ComponentChildren }) {
@@ -78,7 +81,7 @@ export function Sidebar({ snapshot, children }: { snapshot: Snapshot; children?:
 }
 
 function Conversations({
-  snapshot: { conversations, activity, chat, clock_ms: now },
+  snapshot: { conversations, activity, chat, calls, clock_ms: now },
 }: {
   snapshot: Snapshot;
 }) {
@@ -88,6 +91,7 @@ function Conversations({
   const groups = groupConversations(conversations);
   const { favourites, direct, rooms, sections } = groups;
   const list = rowsOf(groups);
+  const numbered = list.slice(0, SHORTCUTS_MAX);
   const active = list.find((entry) => entry.is_active);
   const keyOf = (entry: ConversationSummary) => conversationKey(entry.id);
   const roving = useRovingFocus(
@@ -104,9 +108,14 @@ function Conversations({
   const rows = (label: string, entries: ConversationSummary[]) => (
     <ul aria-label={label}>
       {entries.map((entry) => (
-        <li key={keyOf(entry)}>
-          <ConversationRow entry={entry} nth={list.indexOf(entry) + 1} row={roving.row(keyOf(entry))} />
-        </li>
+        <ConversationRow
+          key={keyOf(entry)}
+          entry={entry}
+          shortcut={numbered.indexOf(entry) + 1 || null}
+          callMembers={callIn(calls, entry.id)?.members}
+          row={roving.row(keyOf(entry))}
+          language={locale()}
+        />
       ))}
     </ul>
   );

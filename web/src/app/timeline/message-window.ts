@@ -201,10 +201,10 @@ export class MessageWindow {
 
   #refresh(): Snapshot {
     const isShort = this.isStarting && this.#lastId === null && this.#count === INITIAL_ENTRIES;
-    let snapshot = this.#session.show({ count: isShort ? START_ENTRIES : this.#count, last: this.#lastId });
+    let snapshot = this.#session.draw({ count: isShort ? START_ENTRIES : this.#count, last: this.#lastId });
     // The timeline opens at the first unread entry if the whole window has it.
     if (isShort && snapshot.active?.has_unread_above)
-      snapshot = this.#session.show({ count: this.#count, last: null });
+      snapshot = this.#session.draw({ count: this.#count, last: null });
     this.#active = snapshot.active;
     return snapshot;
   }

@@ -381,3 +381,17 @@ test("the drafts of each tab of 0.4.0 are taken over once", async () => {
   session.act({ set_draft: "" });
   expect(draft_in(await open(browser.open(S1, page)))).toBe("");
 });
+
+test("a drawn snapshot stays current until it changes, and keeps its unchanged conversations", async () => {
+  const session = await open(browser.open(S1));
+  const before = session.draw(viewport);
+  session.act({ attention: { shown: [] } });
+  expect(session.isDrawn()).toBe(true);
+  expect(session.draw(viewport).conversations[0]).toBe(before.conversations[0]);
+
+  send_message(session, "one");
+  expect(session.draw(viewport).active?.entries.at(-1)?.delivery).toBe("sending");
+  await until(() => expect(session.isDrawn()).toBe(false));
+  session.act({ set_draft: "two" });
+  expect(session.draw(viewport).conversations).toEqual([{ ...before.conversations[0], has_draft: true }]);
+});
