@@ -64,6 +64,13 @@ export class Machine {
      */
     disconnected(now_ms: number, conn: number, reason: string): void;
     /**
+     * Returns `[Snapshot, (ConversationSummary | number)[]]` as JSON. See [`machine::Machine::draw`].
+     *
+     * # Errors
+     * The JSON is not a valid viewport.
+     */
+    draw(json: string): string;
+    /**
      * Reports that the tab may be about to close.
      */
     ends(now_ms: number): void;
@@ -71,6 +78,10 @@ export class Machine {
      * Reports that the tab is hidden.
      */
     hidden(now_ms: number): void;
+    /**
+     * Whether another `draw` would change nothing.
+     */
+    is_drawn(): boolean;
     /**
      * Reports that the outbox is saved up to this version.
      */
@@ -164,8 +175,10 @@ export interface InitOutput {
     readonly machine_complete: (a: number, b: number, c: number) => [number, number];
     readonly machine_connected: (a: number, b: number, c: number) => void;
     readonly machine_disconnected: (a: number, b: number, c: number, d: number, e: number) => void;
+    readonly machine_draw: (a: number, b: number, c: number) => [number, number, number, number];
     readonly machine_ends: (a: number, b: number) => void;
     readonly machine_hidden: (a: number, b: number) => void;
+    readonly machine_is_drawn: (a: number) => number;
     readonly machine_kept: (a: number, b: number, c: number) => void;
     readonly machine_merge_drafts: (a: number, b: number, c: number) => void;
     readonly machine_new: (a: number, b: number, c: bigint, d: number, e: number, f: number, g: number, h: number, i: number, j: number, k: number, l: number, m: number, n: number, o: number) => [number, number, number];

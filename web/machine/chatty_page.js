@@ -143,6 +143,34 @@ export class Machine {
         wasm.machine_disconnected(this.__wbg_ptr, val2, val3, ptr0, len0);
     }
     /**
+     * Returns `[Snapshot, (ConversationSummary | number)[]]` as JSON. See [`machine::Machine::draw`].
+     *
+     * # Errors
+     * The JSON is not a valid viewport.
+     * @param {string} json
+     * @returns {string}
+     */
+    draw(json) {
+        let deferred3_0;
+        let deferred3_1;
+        try {
+            const ptr0 = passStringToWasm0(json, wasm.__wbindgen_malloc, wasm.__wbindgen_realloc);
+            const len0 = WASM_VECTOR_LEN;
+            const ret = wasm.machine_draw(this.__wbg_ptr, ptr0, len0);
+            var ptr2 = ret[0];
+            var len2 = ret[1];
+            if (ret[3]) {
+                ptr2 = 0; len2 = 0;
+                throw takeFromExternrefTable0(ret[2]);
+            }
+            deferred3_0 = ptr2;
+            deferred3_1 = len2;
+            return getStringFromWasm0(ptr2, len2);
+        } finally {
+            wasm.__wbindgen_free(deferred3_0, deferred3_1, 1);
+        }
+    }
+    /**
      * Reports that the tab may be about to close.
      * @param {number} now_ms
      */
@@ -155,6 +183,14 @@ export class Machine {
      */
     hidden(now_ms) {
         wasm.machine_hidden(this.__wbg_ptr, now_ms);
+    }
+    /**
+     * Whether another `draw` would change nothing.
+     * @returns {boolean}
+     */
+    is_drawn() {
+        const ret = wasm.machine_is_drawn(this.__wbg_ptr);
+        return ret !== 0;
     }
     /**
      * Reports that the outbox is saved up to this version.

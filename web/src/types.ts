@@ -1191,7 +1191,7 @@ shows_text: boolean,
 /** The user's language. */
 language: string, } } | "remove_ntfy" | "test" | "acknowledge_all";
 
-export type PagingProblem = "nobody_reachable" | "paused" | "room_gone" | "group_gone" | "old_keys";
+export type PagingProblem = "nobody_reachable" | "paused" | "room_gone" | "group_gone" | "old_keys" | "revoked";
 
 export type PagingState = {
 /** The paging webhooks that concern the user, once they are [loaded](PagingAction::Load). */
@@ -1223,7 +1223,7 @@ members: Array<OnCall>,
 fallback_members: Array<OnCall>,
 /** How many of its alerts are open. */
 open_alerts: number,
-/** Why it pages nobody. */
+/** What is wrong with it. */
 problem: PagingProblem | null,
 };
 
@@ -1463,7 +1463,7 @@ text: string,
 link: string,
 };
 
-export type Reach = "ntfy" | "push" | "session" | "nothing" | "failing" | "silenced" | "not_in_room";
+export type Reach = "ntfy" | "push" | "session" | "nothing" | "failing" | "silenced" | "not_in_room" | "ntfy_ended";
 
 export type ReactionSummary = {
 /** The emoji. */

@@ -46,4 +46,5 @@ mod purge;
 mod push;
 mod sso;
 mod search;
+mod texts;
 mod follower;

@@ -8,12 +8,12 @@ use chatty_protocol::features::room::paging::{
 use chatty_protocol::features::{Feature, Tell as _};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::Fact;
+use chatty_protocol::time::Key;
 use chatty_protocol::types::alert::{PAGES_FOR_MS, State, acknowledgers};
-use chatty_protocol::types::secret::Secret;
 
 use crate::account::NO_CONVERSATION;
 use crate::conversations::Conversations;
-use crate::conversations::timeline::RawEntry;
+use crate::conversations::timeline::{NewerEntries, RawEntry};
 use crate::model::{
     AlertCard, AlertState, Author, ConversationId, PagingAction, PagingState, RequestStatus,
     TimelineEntry, Urgency,
@@ -56,8 +56,7 @@ impl Paging {
             }
             PagingAction::Revoke(id) => self.request(&RevokePagingWebhook::new(id), session),
             PagingAction::SetNtfy { url, token, shows_text, language } => {
-                let [url, token] = [url, token].map(|pasted| Secret::new(pasted.reveal().trim()));
-                let ntfy = Ntfy::new(url, token, shows_text, language);
+                let ntfy = Ntfy::pasted(url.reveal(), token.reveal(), shows_text, language);
                 self.request(&SetNtfy::new(Some(ntfy)), session);
             }
             PagingAction::RemoveNtfy => self.request(&SetNtfy::new(None), session),
@@ -66,10 +65,12 @@ impl Paging {
                 let Some(conv @ ConversationId::Room(room)) = conversations.active_id() else {
                     return;
                 };
-                let Some(upto) = conversations.get(&conv).and_then(|room| room.timeline.newest())
-                else {
+                let Some(timeline) = conversations.get(&conv).map(|room| &room.timeline) else {
                     return;
                 };
+                // An alert that fires after the click stays open, unless the timeline's end isn't loaded anyway.
+                let is_at_end = timeline.below() == NewerEntries::Nothing;
+                let upto = timeline.newest().filter(|_| is_at_end).unwrap_or(Key::MAX);
                 session.request_feature(
                     conv,
                     RequestPurpose::Quiet,

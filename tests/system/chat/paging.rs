@@ -5,8 +5,8 @@ mod programs;
 use std::process::Command;
 
 use chatty_tests::{
-    Browser, HttpResponse, LONG, TestCluster, TestUser, eventually, http_request, repository,
-    system,
+    Browser, HttpResponse, LONG, Terminal, TestCluster, TestUser, eventually, http_request,
+    repository, system,
 };
 use serde_json::{Value, json};
 
@@ -137,12 +137,57 @@ fn alert_changes_in_place_and_health_says_when_nobody_can_be_paged() {
         assert!(team.ann.refused(command).contains(&team.id), "{command:?}");
     }
     team.wait_for_problem("nobody_on_call", true);
-    let tail = team.cid.tail("alerts");
-    team.wait_for_problem("nobody_on_call", false);
-    drop(tail);
+    assert_eq!(team.post(0, r#"{"msg":"The last one"}"#).status, 200);
     team.ann.ok(&["paging", "revoke", &team.id]);
+    assert_eq!(team.ann.ok(&["paging", "status"])[0]["problem"], "revoked");
+    team.ann.ok(&["paging", "acknowledge", "alerts"]);
+    assert_eq!(team.ann.ok(&["paging", "status"]), [] as [Value; 0]);
     assert_eq!(team.post(0, r#"{"msg":"again"}"#).status, 404);
     team.ann.ok(&["user-group", "remove", "on-call"]);
+}
+
+#[test]
+fn terminal_counts_as_reachable_and_acknowledges_a_storm_that_it_has_not_loaded() {
+    let team = Team::new(2);
+    let wait_for_status = |pointer: &str, expected: Value| {
+        for server in ["s1", "s2"] {
+            eventually(&format!("{pointer} is {expected} on {server}"), LONG, || {
+                let status = team.ann.on(server).ok(&["paging", "status"]).remove(0);
+                if status.pointer(pointer) == Some(&expected) {
+                    Ok(())
+                } else {
+                    Err(status.to_string())
+                }
+            });
+        }
+    };
+    let _tail = team.bob.tail("alerts");
+    team.cid.ok(&["send", "alerts", "All is quiet."]);
+    let hosts = (0..120).map(|host| host.to_string());
+    assert_eq!(team.post(0, &payload("firing", "2020-01-01T00:00:00Z", hosts)).status, 200);
+    wait_for_status("/open_alerts", json!(120));
+    wait_for_status("/members/0/reach", json!("nothing"));
+
+    team.cid.ok(&["join", "deck"]);
+    let terminal = Terminal::start(&team.cid);
+    wait_for_status("/fallback_members/0/reach", json!("session"));
+    terminal.send("/join alerts");
+    terminal.wait_for_text("DiskFull");
+    terminal.send("/ack all");
+    wait_for_status("/open_alerts", json!(0));
+
+    terminal.send("/join deck");
+    terminal.wait_for_absence("DiskFull");
+    team.ann.ok(&["user-group", "set", "on-call", "cid"]);
+    team.cluster.wait_converged();
+    let second = ["webhook", "create", "alerts", "--name", "second", "--page", "on-call"];
+    let created = team.ann.ok(&second).remove(0);
+    team.cluster.wait_converged();
+    let url = created["urls"][0].as_str().unwrap();
+    assert_eq!(http_request("POST", url, &[], br#"{"msg":"Flooding"}"#).status, 200);
+    terminal.wait_for_text("Flooding");
+    terminal.send("/quit");
+    wait_for_status("/members/0/reach", json!("nothing"));
 }
 
 /// The steps are in `tests/browser/paging.js`.

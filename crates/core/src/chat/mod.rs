@@ -302,7 +302,10 @@ impl Chat {
         self.activity.assert_invariants();
         self.positions.assert_invariants();
         self.withheld.assert_invariants();
-        self.presence.assert_invariants(self.sessions.presence_entries());
+        let watching =
+            self.activity.watching_sessions().filter(|(_, id)| !self.sessions.is_api(*id));
+        let notified = watching.map(|(account, _)| (account, presence::NOTIFIED));
+        self.presence.assert_invariants(self.sessions.presence_entries().chain(notified));
         self.away_statuses.assert_invariants();
         self.addresses.assert_invariants();
         self.login_cache.assert_invariants();

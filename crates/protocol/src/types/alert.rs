@@ -3,14 +3,14 @@
 //! An alert's content is an [extension](super::extension). The webhook changes its state with an edit, so the state that
 //! was received last wins. An acknowledgement is a ✅ reaction, which no edit undoes.
 //!
-//! Like [`content`](super::content), these types are not part of the public API.
+//! Like [`content`](super::content), these types are not part of the public API, except for [`Fallback`].
 
+use chatty_derive::New;
 use serde::{Deserialize, Serialize};
 
 use super::attention::ACKNOWLEDGEMENT;
 use super::id::AccountId;
 use super::message::{MessageDetails, Reaction};
-use crate::features::room::paging::Fallback;
 
 /// The most bytes of a title.
 pub const TITLE_BYTES_MAX: usize = 300;
@@ -25,6 +25,20 @@ pub const PAGES_FOR_MS: u64 = 24 * 3_600_000;
 
 const FIRING: &str = "🔥 Firing: ";
 const RESOLVED: &str = "✅ Resolved: ";
+
+/// The delays that a [`Fallback`] can have, in minutes.
+pub const FALLBACK_MINUTES: [u8; 6] = [5, 10, 15, 20, 25, 30];
+
+/// The group that is also paged if nobody acknowledges an alert.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct Fallback {
+    /// Its name.
+    pub group: String,
+    /// After how many minutes: one of [`FALLBACK_MINUTES`].
+    pub after_minutes: u8,
+}
 
 /// What a sender reports about an alert.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -145,7 +159,7 @@ impl AlertContent {
             lines.push(links.join(" · "));
         }
         if self.is_unpaged && !self.report.is_resolved() {
-            lines.push("**Nobody could be paged.**".into());
+            lines.push("**Nobody could be paged when it fired.**".into());
         }
         lines.join("\n")
     }

@@ -5,10 +5,9 @@
 
 use std::time::Duration;
 
-use chatty_derive::Fields;
+use chatty_derive::{Fields, New};
 use serde::{Deserialize, Serialize};
 
-use crate::features::account::ntfy::Ntfy;
 use crate::types::event::{Identity, first_eight};
 use crate::types::file::Attachment;
 use crate::types::secret::Secret;
@@ -45,6 +44,28 @@ pub struct Subscription {
     /// The browser's authentication secret.
     #[serde(with = "serde_bytes")]
     pub auth: Vec<u8>,
+}
+
+/// Where and how a user's pages are published to ntfy.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct Ntfy {
+    /// The topic's `https://` URL. Its host must be in the setting `push.extra_hosts`.
+    pub url: Secret,
+    /// The access token, or empty.
+    pub token: Secret,
+    /// Whether ntfy may get the text, if the setting `push.include_text` allows that too. Otherwise it gets only a link.
+    pub shows_text: bool,
+    /// The user's language, such as `de-CH`.
+    pub language: String,
+}
+
+impl Ntfy {
+    /// From what a user has pasted.
+    pub fn pasted(url: &str, token: &str, shows_text: bool, language: String) -> Self {
+        let url = url.trim().trim_end_matches('/');
+        Self::new(Secret::new(url), Secret::new(token.trim()), shows_text, language)
+    }
 }
 
 impl Subscription {

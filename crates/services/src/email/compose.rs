@@ -9,7 +9,7 @@ use lettre::{Address, Message};
 
 use super::page::{self, Block, one_line};
 use super::smtp::SmtpError;
-use super::texts::Texts;
+use crate::texts::Texts;
 
 fn header(name: &'static str, value: String) -> HeaderValue {
     HeaderValue::new(HeaderName::new_from_ascii_str(name), value)

@@ -9,7 +9,6 @@ mod compose;
 mod encrypted;
 mod page;
 pub(crate) mod smtp;
-pub(crate) mod texts;
 
 use std::time::{Duration, Instant};
 

@@ -9,7 +9,7 @@ use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HOST};
 use serde_json::{Value, json};
 
 use super::http::PushRequest;
-use crate::email::texts::Texts;
+use crate::texts::Texts;
 
 /// Only this one can ring until it is dismissed.
 const HIGHEST_PRIORITY: u8 = 5;

@@ -15,6 +15,7 @@ const REACH_TEXTS: Record<Reach, string> = {
   failing: "paging-reach-failing",
   silenced: "paging-reach-silenced",
   not_in_room: "paging-reach-not-in-room",
+  ntfy_ended: "paging-reach-ntfy-ended",
 };
 
 const PROBLEM_TEXTS: Record<PagingProblem, string> = {
@@ -23,6 +24,7 @@ const PROBLEM_TEXTS: Record<PagingProblem, string> = {
   room_gone: "paging-problem-room",
   group_gone: "paging-problem-group",
   old_keys: "paging-problem-keys",
+  revoked: "paging-problem-revoked",
 };
 
 interface GroupChoiceProps {

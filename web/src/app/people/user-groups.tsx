@@ -113,7 +113,7 @@ function PagingWebhooks({ paging, canRevoke }: { paging: PagingState; canRevoke:
               </bdi>
               <WebhookReach webhook={webhook} />
             </div>
-            {canRevoke && (
+            {canRevoke && webhook.problem !== "revoked" && (
               <ConfirmButton
                 label={t("app-revoke")}
                 title={t("credentials-webhook-revoke-question", { name: webhook.name || webhook.id })}

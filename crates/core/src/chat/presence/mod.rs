@@ -24,6 +24,10 @@ use index::PresenceIndex;
 /// An account that is attached (`None`), or has a room open.
 pub(super) type PresenceKey = (AccountId, Option<RoomId>);
 
+/// In place of a room: the account has a session that gets notifications, unlike those of IRC or of a script. No session can open
+/// this room, so earlier releases show the entry nowhere.
+pub(crate) const NOTIFIED: Option<RoomId> = Some(RoomId::cluster());
+
 /// The maximum number of entries per frame. Longer updates are split.
 const ENTRIES_PER_FRAME_MAX: usize = 16_384;
 /// The maximum number of entries stored per remote server. Further ones are not shown.
@@ -206,6 +210,11 @@ impl Presence {
     /// Whether an account is attached to any server, or was within the grace period.
     pub fn is_attached(&self, account: AccountId) -> bool {
         self.index.has((account, None))
+    }
+
+    /// Whether one of its sessions on any server gets notifications.
+    pub(crate) fn is_notified(&self, account: AccountId) -> bool {
+        self.index.has((account, NOTIFIED))
     }
 
     /// Since when an account has been offline, in Unix milliseconds, if known.

@@ -3,24 +3,10 @@
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
-use crate::types::secret::Secret;
+pub use crate::types::push::Ntfy;
 
 /// The most bytes of an access token.
 pub const TOKEN_BYTES_MAX: usize = 256;
-
-/// Where and how a user's pages are published.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
-#[non_exhaustive]
-pub struct Ntfy {
-    /// The topic's `https://` URL. Its host must be in the setting `push.extra_hosts`.
-    pub url: Secret,
-    /// The access token, or empty.
-    pub token: Secret,
-    /// Whether ntfy may get the text, if the setting `push.include_text` allows that too. Otherwise it gets only a link.
-    pub shows_text: bool,
-    /// The user's language, such as `de-CH`.
-    pub language: String,
-}
 
 /// Sets or removes the account's ntfy subscription. It ends with the requesting device's login.
 ///

@@ -6,25 +6,13 @@ use serde::{Deserialize, Serialize};
 use super::webhooks::CreateWebhook;
 use crate::features::account::ntfy::NtfyStatus;
 use crate::types::alert::Report;
+pub use crate::types::alert::{FALLBACK_MINUTES, Fallback};
 use crate::types::id::RoomId;
 use crate::types::secret::Secret;
 use crate::types::time::Key;
 
 /// The most alerts in one [`PostAlerts`].
 pub const ALERTS_PER_REQUEST_MAX: usize = 64;
-/// The delays that a [`Fallback`] can have, in minutes.
-pub const FALLBACK_MINUTES: [u8; 6] = [5, 10, 15, 20, 25, 30];
-
-/// The group that is also paged if nobody acknowledges an alert.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
-#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
-#[non_exhaustive]
-pub struct Fallback {
-    /// Its name.
-    pub group: String,
-    /// After how many minutes: one of [`FALLBACK_MINUTES`].
-    pub after_minutes: u8,
-}
 
 /// Creates a webhook that pages a user group. It needs format 7 on every server.
 ///
@@ -118,7 +106,7 @@ pub struct PagingStatus {
     pub ntfy: NtfyStatus,
 }
 
-/// A paging webhook that has not been revoked.
+/// A paging webhook. A revoked one is listed while it has open alerts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Fields)]
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
 #[non_exhaustive]
@@ -141,7 +129,7 @@ pub struct PagingWebhook {
     pub fallback_members: Vec<OnCall>,
     /// How many of its alerts are open.
     pub open_alerts: u32,
-    /// Why it pages nobody.
+    /// What is wrong with it.
     pub problem: Option<PagingProblem>,
 }
 
@@ -166,9 +154,9 @@ pub enum Reach {
     Ntfy,
     /// By a browser's push notification.
     Push,
-    /// Only while they stay connected.
+    /// Only while their web app or terminal stays connected.
     Session,
-    /// They have no subscription and are not connected.
+    /// They have no subscription, and neither the web app nor the terminal is connected.
     Nothing,
     /// Sending to their subscriptions keeps failing.
     Failing,
@@ -176,6 +164,8 @@ pub enum Reach {
     Silenced,
     /// They are not a member of the room, or their account is not active.
     NotInRoom,
+    /// Their ntfy subscription has ended with its login, or its server is no longer allowed.
+    NtfyEnded,
 }
 
 impl Reach {
@@ -185,7 +175,7 @@ impl Reach {
     }
 }
 
-/// Why a paging webhook pages nobody.
+/// What is wrong with a paging webhook.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "ts", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
@@ -201,4 +191,6 @@ pub enum PagingProblem {
     GroupGone,
     /// It is from before the cluster's keys were replaced.
     OldKeys,
+    /// It was revoked, but its open alerts go on paging.
+    Revoked,
 }

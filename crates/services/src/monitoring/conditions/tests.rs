@@ -6,6 +6,7 @@ use std::time::UNIX_EPOCH;
 
 use chatty_core::kit::{self, WALL_MS};
 use chatty_core::store::LoadedState;
+use chatty_core::types::problem::Problem;
 use chatty_core::types::roster::Roster;
 
 use super::*;
@@ -180,22 +181,39 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
     (|_, host| host.search_index_lag = Some(UNINDEXED_MAX + 1), "search_index_behind", "s1", 1800),
 ];
 
+/// These concern the whole chat, so they name no server.
+const PAGING_FAULTS: [(Fault, &str, u64); 3] = [
+    (|_, host| host.paging.reaches_nobody = true, "nobody_on_call", 10),
+    (|_, host| host.paging.has_broken_webhook = true, "paging_broken", 0),
+    (|_, host| host.paging.has_unacknowledged = true, "alert_unacknowledged", 0),
+];
+
+/// The only problem that a fault causes, which must appear exactly after its grace period.
+fn problem_after(fault: Fault, code: &str, grace: u64) -> Problem {
+    let (mut server, mut host) = healthy();
+    fault(&mut server, &mut host);
+    let mut tracker = Tracker::default();
+    let mut at = |seconds| tracker.update(Duration::from_secs(seconds), find(&server, &host));
+    if grace > 0 {
+        assert_eq!([at(0), at(grace - 1)], [vec![], vec![]], "{code}");
+    }
+    let problems = at(grace);
+    let [problem] = &problems[..] else { panic!("{code}: {problems:?}") };
+    assert!(problem.code == code && problem.action.ends_with('.'), "{problem:?}");
+    problem.clone()
+}
+
 #[test]
 fn each_fault_is_one_problem_after_its_grace_period() {
     for (fault, code, name, grace) in FAULTS {
-        let (mut server, mut host) = healthy();
-        fault(&mut server, &mut host);
-        let mut tracker = Tracker::default();
-        let mut at = |seconds| tracker.update(Duration::from_secs(seconds), find(&server, &host));
-        if *grace > 0 {
-            assert_eq!([at(0), at(grace - 1)], [vec![], vec![]], "{code}");
-        }
-        let problems = at(*grace);
-        let [problem] = &problems[..] else { panic!("{code}: {problems:?}") };
-        assert_eq!((problem.code.as_str(), problem.server.as_str()), (*code, *name));
-        assert!(problem.summary.contains(name) && problem.action.ends_with('.'), "{problem:?}");
+        let problem = problem_after(*fault, code, *grace);
+        assert!(problem.server.as_str() == *name && problem.summary.contains(name), "{problem:?}");
     }
-    let tested: BTreeSet<&str> = FAULTS.iter().map(|(_, code, ..)| *code).collect();
+    for (fault, code, grace) in PAGING_FAULTS {
+        assert_eq!(problem_after(fault, code, grace).server.as_str(), "s1");
+    }
+    let mut tested: BTreeSet<&str> = FAULTS.iter().map(|(_, code, ..)| *code).collect();
+    tested.extend(PAGING_FAULTS.map(|(_, code, _)| code));
     assert_eq!(tested, Code::ALL.iter().map(|code| code.as_str()).collect());
 }
 

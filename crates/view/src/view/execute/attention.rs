@@ -327,7 +327,7 @@ impl View {
                 (self.activity_action(&arguments)?, String::new())
             }
             AttentionCommand::Acknowledge { words }
-                if words == "all" && chosen("", &|_, entry| entry.is_open_alert()).is_ok() =>
+                if words == "all" && chosen("", &|_, entry| entry.alert.is_some()).is_ok() =>
             {
                 self.paging.act(
                     PagingAction::AcknowledgeAll,

@@ -80,6 +80,7 @@ pub async fn run(context: &CommandContext, command: &ModerationCommand) -> Resul
         }
         ModerationCommand::Quiet(InRoom { room, whom: nick }) => {
             let room = &require_room(chat, room).await?;
+            super::paging::warn_before_pausing(chat, nick, Some(room)).await;
             chat.quiet(room, nick, Switch::On).await?;
             out.print(&done("quiet", room, nick), |_| {
                 describe_action("", nick, "is now read-only in", room)

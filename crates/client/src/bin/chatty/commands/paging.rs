@@ -57,10 +57,12 @@ pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<()
         PagingCommand::Acknowledge { room } => {
             let chat = context.connect(Answers::Anywhere).await?;
             chat.acknowledge_alerts(&require_room(chat, room).await?).await?;
-            done("acknowledged", "No alert of that room is open now.")
+            done("acknowledged", "Acknowledged every open alert of that room.")
         }
         PagingCommand::Ntfy { url: None, .. } => {
-            context.connect(Answers::Anywhere).await?.set_ntfy(None).await?;
+            let chat = context.connect(Answers::Anywhere).await?;
+            chat.set_ntfy(None).await?;
+            warn_if_unreachable(chat).await;
             done("ntfy-off", "Nothing is sent to ntfy any more.")
         }
         PagingCommand::Ntfy { url: Some(url), token_file, with_text, .. } => {
@@ -68,8 +70,7 @@ pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<()
                 Some(file) => PasswordSource::new(Some(file))?.next("the access token")?,
                 None => Secret::default(),
             };
-            let [url, token] = [url.as_str(), token.reveal()].map(|text| Secret::new(text.trim()));
-            let ntfy = Ntfy::new(url, token, *with_text, "en".into());
+            let ntfy = Ntfy::pasted(url, token.reveal(), *with_text, "en".into());
             context.connect(Answers::Anywhere).await?.set_ntfy(Some(ntfy)).await?;
             done("ntfy-on", "Your pages go to that topic. Try it: chatty paging test")
         }
@@ -78,7 +79,9 @@ pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<()
             done("test-page", "ntfy has accepted a test page. Check that your phone rings.")
         }
         PagingCommand::Revoke { id } => {
-            context.connect(Answers::Anywhere).await?.revoke_paging_webhook(id).await?;
+            let chat = context.connect(Answers::Anywhere).await?;
+            chat.revoke_paging_webhook(id).await?;
+            warn_of_open_alerts(chat, id).await;
             done("webhook-revoked", "Webhook revoked. Its messages stay.")
         }
     }
@@ -100,7 +103,9 @@ async fn status(context: &CommandContext) -> Result<(), Trouble> {
     let object = json!({ "type": "ntfy", "host": host, "text": shows_text, "ended": has_ended });
     context.out.print(&object, |_| {
         one_line(&match has_ended {
-            true => format!("Your pages no longer go to {host}. Run `chatty paging ntfy` again."),
+            true => format!(
+                "Your pages no longer go to {host}: the login that set that up has ended, or the operator has removed it from push.extra_hosts. Run `chatty paging ntfy` again."
+            ),
             false => format!("Your pages go to {host}."),
         })
     })
@@ -115,6 +120,9 @@ const fn explain(problem: PagingProblem) -> &'static str {
         PagingProblem::RoomGone => "its room was deleted or archived",
         PagingProblem::GroupGone => "its group was removed",
         PagingProblem::OldKeys => "it is from before the keys were replaced",
+        PagingProblem::Revoked => {
+            "it was revoked, but its open alerts page until `chatty paging acknowledge` ends them"
+        }
         _ => "it pages nobody",
     }
 }
@@ -128,7 +136,10 @@ fn members(all: &[OnCall]) -> String {
             Reach::Failing => "unreachable: sending to their phone fails",
             Reach::Silenced => "unreachable: has silenced it",
             Reach::NotInRoom => "unreachable: not in the room, or not active",
-            _ => "unreachable: no ntfy topic or notifications, and not connected",
+            Reach::NtfyEnded => {
+                "unreachable: their ntfy topic has ended with its login, or is no longer allowed"
+            }
+            _ => "unreachable: no ntfy topic, notifications, web app or terminal",
         };
         format!("{} ({reach})", member.nick)
     };
@@ -181,30 +192,76 @@ pub async fn warn_about_group(chat: &Chat, group: &str) {
     }
 }
 
+fn is_named(nick: &str, typed: &str) -> bool {
+    nick.to_lowercase() == typed.trim_start_matches('@').to_lowercase()
+}
+
+fn member<'a>(webhook: &'a PagingWebhook, nick: &str) -> Option<&'a OnCall> {
+    let mut everyone = webhook.members.iter().chain(&webhook.fallback_members);
+    everyone.find(|member| is_named(&member.nick, nick))
+}
+
+/// Those of a room, or without one all.
+async fn webhooks_in(chat: &Chat, room: Option<&str>) -> Vec<PagingWebhook> {
+    let mut all = webhooks(chat).await;
+    all.retain(|webhook| room.is_none() || webhook.room.as_deref() == room);
+    all
+}
+
+fn warn(text: &str) {
+    printer::note(&one_line(&format!("Warning: {text}")));
+}
+
+/// Warns before a user loses the right to post in a room, or without one in the chat, if that pauses a paging webhook.
+pub async fn warn_before_pausing(chat: &Chat, nick: &str, room: Option<&str>) {
+    for PagingWebhook { id, group, creator, .. } in webhooks_in(chat, room).await {
+        if is_named(&creator, nick) {
+            warn(&format!(
+                "this pauses the webhook {id}, which {nick} created and which pages @{group}. Create a new one."
+            ));
+        }
+    }
+}
+
+/// Warns before a user leaves a room, or without one the chat, if they are on call there.
+pub async fn warn_before_leaving(chat: &Chat, nick: &str, room: Option<&str>) {
+    for webhook in webhooks_in(chat, room).await {
+        if member(&webhook, nick).is_some() {
+            warn(&format!(
+                "the webhook {} pages {nick}, and will no longer reach them. Check `chatty paging status`.",
+                webhook.id
+            ));
+        }
+    }
+}
+
 /// Warns before a user is removed from a room, or without one from the chat, if paging depends on them.
 pub async fn warn_before_removing(chat: &Chat, nick: &str, room: Option<&str>) {
-    let is_them = |other: &str| other.to_lowercase() == nick.trim_start_matches('@').to_lowercase();
-    for webhook in webhooks(chat).await {
-        if room.is_some_and(|room| webhook.room.as_deref() != Some(room)) {
-            continue;
-        }
-        let PagingWebhook { id, group, .. } = &webhook;
-        let warning = if is_them(&webhook.creator) {
-            format!(
-                "Warning: this pauses the webhook {id}, which {nick} created and which pages @{group}. Create a new one."
-            )
-        } else if webhook
-            .members
-            .iter()
-            .chain(&webhook.fallback_members)
-            .any(|member| is_them(&member.nick))
-        {
-            format!(
-                "Warning: the webhook {id} pages {nick}, and will no longer reach them. Check `chatty paging status`."
-            )
-        } else {
-            continue;
-        };
-        printer::note(&one_line(&warning));
+    warn_before_pausing(chat, nick, room).await;
+    warn_before_leaving(chat, nick, room).await;
+}
+
+/// Warns if the user is on call, and no page would reach their phone.
+pub async fn warn_if_unreachable(chat: &Chat) {
+    let me = chat.state().nick;
+    let misses_phone = |me: &OnCall| !matches!(me.reach, Reach::Ntfy | Reach::Push);
+    let all = webhooks(chat).await;
+    if all.iter().any(|webhook| member(webhook, &me).is_some_and(misses_phone)) {
+        warn("you are on call, and no page reaches your phone. Run `chatty paging ntfy URL`.");
+    }
+}
+
+/// Warns if a webhook that was just revoked has open alerts.
+pub async fn warn_of_open_alerts(chat: &Chat, id: &str) {
+    let all = webhooks(chat).await;
+    if all.iter().any(|webhook| webhook.id.eq_ignore_ascii_case(id) && webhook.open_alerts > 0) {
+        warn("its open alerts go on paging. `chatty paging acknowledge ROOM` ends them.");
+    }
+}
+
+/// Warns if a room's messages now expire so soon that an alert may stop paging.
+pub async fn warn_about_retention(chat: &Chat, room: &str) {
+    if !webhooks_in(chat, Some(room)).await.is_empty() {
+        warn("that room has a paging webhook, and an alert that has expired no longer pages.");
     }
 }

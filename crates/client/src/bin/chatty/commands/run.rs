@@ -174,6 +174,7 @@ pub async fn leave(context: &CommandContext, room: &str) -> Result<(), Trouble> 
             return Err(Trouble::Say("you are still a member".into()));
         }
     }
+    super::paging::warn_before_leaving(chat, &chat.state().nick, Some(room)).await;
     chat.leave(room).await?;
     let object = DoneObject { kind: "left", room: Some(room), ..Default::default() };
     context.out.print(&object, |_| format!("left {}", sanitize::one_line(room)))
@@ -358,6 +359,9 @@ pub async fn keep(
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     chat.keep(room, retention).await?;
+    if retention.messages > 0 || days.is_some_and(|days| (1..=2).contains(&days)) {
+        super::paging::warn_about_retention(chat, room).await;
+    }
     let object = DoneObject {
         kind: "keep",
         room: Some(room),

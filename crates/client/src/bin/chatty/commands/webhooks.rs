@@ -161,6 +161,7 @@ async fn revoke(context: &CommandContext, room: &str, id: &str) -> Result<(), Tr
     let chat = context.connect(Answers::Anywhere).await?;
     let room = require_room(chat, room).await?;
     chat.revoke_webhook(&room, id).await?;
+    super::paging::warn_of_open_alerts(chat, id).await;
     let object = RevokedObject { id, room: &room };
     context.out.print(&object, |_| "Webhook revoked. Its messages stay.".into())
 }

@@ -295,6 +295,10 @@ impl TerminalApp {
             0 => format!("Urgent: {title}"),
             _ => format!("Urgent, not acknowledged: {title}"),
         };
+        // Someone who has taken over a duty is paged for messages that left no mark in their sidebar.
+        if notification.is_urgent && active != Some(notification.conversation) {
+            self.view.show_info(format!("{title}: {}", notification.text));
+        }
         let notification = platform::notifications::Alert {
             is_urgent: notification.is_urgent,
             conv: notification.conversation,

@@ -8,6 +8,7 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::values::StoredSubscription;
+use crate::chat::rooms::Rooms;
 use crate::chat::sessions::messages::format::require_format_7;
 use crate::chat::{Chat, registers};
 use crate::text;
@@ -15,8 +16,8 @@ use crate::types::id::AccountId;
 use crate::types::push::{Authority, ENDPOINT_BYTES_MAX, Endpoint, Subscription};
 use crate::wire::session::Why;
 
-/// Its subkey among the account's subscriptions. The others are hashes.
-pub(super) const SUBKEY: u128 = 0;
+/// Its subkey among the account's subscriptions. The others are hashes. It is only written once every server has format 7.
+pub(super) const SUBKEY: u8 = 0;
 /// ntfy's limit.
 const TOPIC_BYTES_MAX: usize = 64;
 
@@ -34,9 +35,14 @@ fn active(chat: &Chat, account: AccountId) -> Option<Subscription> {
     all.find(|subscription| subscription.is_ntfy() && chat.pushes.allows(subscription))
 }
 
+/// Whether the account has a subscription, even one that has ended.
+pub(crate) fn is_set_up(rooms: &Rooms, account: AccountId) -> bool {
+    rooms.get(registers::push_subscription(account, SUBKEY.into())).flatten().is_some()
+}
+
 /// `None` if the account has never had a subscription.
 pub(crate) fn status(chat: &Chat, account: AccountId) -> Option<NtfyStatus> {
-    let stored = chat.rooms.get(registers::push_subscription(account, SUBKEY))?;
+    let stored = chat.rooms.get(registers::push_subscription(account, SUBKEY.into()))?;
     let Some(ntfy) = stored.and_then(|stored| stored.subscription.ntfy()) else {
         return Some(NtfyStatus::default());
     };
@@ -46,7 +52,7 @@ pub(crate) fn status(chat: &Chat, account: AccountId) -> Option<NtfyStatus> {
 
 /// Lets the user's devices know if that has ended their subscription.
 pub(super) fn on_login_changed(context: &mut CommitContext<'_>) {
-    if context.rooms().has(registers::push_subscription(context.event.actor, SUBKEY)) {
+    if context.rooms().has(registers::push_subscription(context.event.actor, SUBKEY.into())) {
         context.changed_for_own_devices();
     }
 }
@@ -56,7 +62,7 @@ fn check(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
     let Some((host, _)) = split(ntfy.url.reveal()) else {
         let reason = text!(
             "ntfy-url-invalid",
-            "give a topic's address, such as https://ntfy.example.org/my-topic; a topic has up to 64 letters, digits, - and _"
+            "give a topic's HTTPS address, such as https://ntfy.example.org/my-topic; a topic has up to 64 letters, digits, - and _"
         );
         return Err((Why::Invalid, reason));
     };
@@ -103,7 +109,7 @@ impl FeatureHandler for SetNtfy {
             subscription: Subscription::of_ntfy(ntfy),
             login: context.login(),
         });
-        context.change(registers::push_subscription(context.account(), SUBKEY), &stored)?;
+        context.change(registers::push_subscription(context.account(), SUBKEY.into()), &stored)?;
         context.done();
         Ok(())
     }

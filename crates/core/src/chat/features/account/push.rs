@@ -92,15 +92,15 @@ fn free_subkey(rooms: &Rooms, account: AccountId, endpoint: &str) -> u128 {
         return fresh;
     }
     let browsers = stored_subscriptions(rooms, account);
-    let reused = browsers.filter(|(subkey, _)| *subkey != super::ntfy::SUBKEY).min_by_key(
-        |(subkey, stored)| {
+    let reused = browsers
+        .filter(|(subkey, _)| *subkey != u128::from(super::ntfy::SUBKEY))
+        .min_by_key(|(subkey, stored)| {
             let register = registers::push_subscription(account, *subkey).raw();
             (
                 stored.as_ref().is_some_and(|it| it.is_active(rooms, account)),
                 rooms.winner(&register),
             )
-        },
-    );
+        });
     reused.map_or(fresh, |(subkey, _)| subkey)
 }
 

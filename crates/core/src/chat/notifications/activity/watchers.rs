@@ -15,6 +15,7 @@ use crate::chat::features::RequestContext;
 use crate::chat::features::timeline::activity::{
     ActivityUpdate, ITEMS_MAX, MarkedUnread, RoomActivity, UnreadItem,
 };
+use crate::chat::presence::NOTIFIED;
 use crate::chat::registers as kinds;
 use crate::io::{Output, Severity};
 use crate::node::Node;
@@ -75,6 +76,13 @@ impl Activity {
     /// The sessions of an account that watch it.
     pub(crate) fn watchers_of(&self, account: AccountId) -> Vec<SessionId> {
         self.watchers.get(&account).into_iter().flat_map(|it| &it.sessions).copied().collect()
+    }
+
+    /// All such sessions, each with its account.
+    pub(crate) fn watching_sessions(&self) -> impl Iterator<Item = (AccountId, SessionId)> + '_ {
+        self.watchers
+            .iter()
+            .flat_map(|(account, watcher)| watcher.sessions.iter().map(|id| (*account, *id)))
     }
 
     /// The accounts that have such sessions.
@@ -173,7 +181,9 @@ pub(crate) fn watch(context: &mut RequestContext<'_>) {
     // Until it succeeds, items follow the read markers.
     _ = begin_using(chat, node, *now);
     let watcher = chat.activity.watchers.entry(account).or_default();
-    watcher.sessions.insert(*id);
+    if watcher.sessions.insert(*id) && !chat.sessions.is_api(*id) {
+        chat.presence.enter(account, NOTIFIED);
+    }
     // Its front end waits for this before it opens a conversation, so it goes ahead of the round.
     if watcher.new.insert(*id) {
         chat.activity.due.push_front((account, None));

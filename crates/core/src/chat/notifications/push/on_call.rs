@@ -4,6 +4,7 @@ use super::Pushes;
 use crate::chat::Chat;
 use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::account::notifications::preferences_of;
+use crate::chat::features::account::ntfy;
 use crate::chat::features::account::push::subscriptions;
 use crate::chat::features::account::settings::{Setting, settings_of};
 use crate::chat::features::room::paging::{Fallback, Reach};
@@ -71,10 +72,12 @@ impl Rule<'_> {
             Reach::Ntfy
         } else if !live.is_empty() {
             Reach::Push
-        } else if self.presence.is_attached(account) {
+        } else if self.presence.is_notified(account) {
             Reach::Session
         } else if has_subscription {
             Reach::Failing
+        } else if ntfy::is_set_up(rooms, account) {
+            Reach::NtfyEnded
         } else {
             Reach::Nothing
         }

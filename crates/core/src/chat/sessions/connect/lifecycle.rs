@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::chat::Chat;
+use crate::chat::presence::NOTIFIED;
 use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
 use crate::chat::sessions::{OpenRoom, Phase, Session};
@@ -102,7 +103,11 @@ impl Chat {
         self.sessions.unfollow(id);
         self.calls.forget(id);
         self.sessions.subscriptions.people.forget(id);
-        self.activity.forget(self.sessions.account(id), id);
+        let account = self.sessions.account(id);
+        if self.activity.is_watching(account, id) && !self.sessions.is_api(id) {
+            self.presence.leave(account, NOTIFIED, linger);
+        }
+        self.activity.forget(account, id);
         self.sessions.schedule.blocked.remove(&id);
         self.sessions.forget_read(id);
         self.sessions.acks.forget(id);

@@ -34,7 +34,9 @@ fn problem(
     group: &str,
 ) -> Option<PagingProblem> {
     let rooms = &chat.rooms;
-    if rooms.predates_keys(registers::webhook(webhook.account)) {
+    if webhook.was_revoked(rooms) {
+        Some(PagingProblem::Revoked)
+    } else if rooms.predates_keys(registers::webhook(webhook.account)) {
         Some(PagingProblem::OldKeys)
     } else if rooms.is_deleted(webhook.room) || is_archived(rooms, webhook.room) {
         Some(PagingProblem::RoomGone)
@@ -90,8 +92,13 @@ impl FeatureHandler for GetPaging {
         let mut status = PagingStatus::default();
         status.ntfy = ntfy::status(chat, user).unwrap_or_default();
         // Like the list of groups, the rest is not for external members.
-        let webhooks = StoredWebhook::paging(&chat.rooms).filter(|_| rank >= ChatRank::Member);
+        let webhooks = StoredWebhook::ever_paging(&chat.rooms).filter(|_| rank >= ChatRank::Member);
         for (webhook, group) in webhooks {
+            let open = chat.pushes.open_alerts.in_room(webhook.room);
+            let open = open.filter(|(message, _)| message.account == webhook.account).count();
+            if open == 0 && webhook.was_revoked(&chat.rooms) {
+                continue;
+            }
             let team = OnCallTeam::of(chat, now_ms, webhook.room, webhook.account, group);
             let can_read = context.authorize(webhook.room, Permission::Read).is_ok();
             let is_concerned = team.everyone().any(|member| member.account == user)
@@ -105,8 +112,6 @@ impl FeatureHandler for GetPaging {
                     .map(|member| OnCall::new(chat.nick_of(member.account), member.reach))
                     .collect()
             });
-            let open = chat.pushes.open_alerts.in_room(webhook.room);
-            let open = open.filter(|(message, _)| message.account == webhook.account).count();
             let described = PagingWebhookFields {
                 id: webhook.id(),
                 name: if can_read { webhook.name.clone() } else { String::new() },

@@ -71,10 +71,14 @@ impl StoredWebhook {
 
     /// The paging webhooks that nobody has revoked, each with its group. This includes those that new keys have ended.
     pub(crate) fn paging(rooms: &Rooms) -> impl Iterator<Item = (Self, &str)> {
+        Self::ever_paging(rooms).filter(|(webhook, _)| !webhook.was_revoked(rooms))
+    }
+
+    /// The same, with those that were revoked.
+    pub(crate) fn ever_paging(rooms: &Rooms) -> impl Iterator<Item = (Self, &str)> {
         let accounts = rooms.subjects(PAGED_GROUP, RoomId::cluster()).map(AccountId::new);
         accounts.filter_map(|account| {
-            let webhook = Self::find(rooms, account).filter(|found| !found.was_revoked(rooms))?;
-            Some((webhook, rooms.get(registers::paged_group(account))?))
+            Some((Self::find(rooms, account)?, rooms.get(registers::paged_group(account))?))
         })
     }
 
@@ -138,7 +142,7 @@ impl StoredWebhook {
     }
 
     /// Whether someone has ended it on purpose.
-    pub(super) fn was_revoked(&self, rooms: &Rooms) -> bool {
+    pub(crate) fn was_revoked(&self, rooms: &Rooms) -> bool {
         rooms.has(registers::webhook_revocation(self.account))
             || rooms.is_account_deleted(self.account)
     }

@@ -5,8 +5,8 @@ use chatty_core::types::translatable::Text;
 macro_rules! catalogs {
     ($($language:literal),*) => {
         [$(($language, concat!(
-            include_str!(concat!("../../../../web/locales/", $language, "/mail.ftl")),
-            include_str!(concat!("../../../../web/locales/", $language, "/summary.ftl")),
+            include_str!(concat!("../../../web/locales/", $language, "/mail.ftl")),
+            include_str!(concat!("../../../web/locales/", $language, "/summary.ftl")),
         ))),*]
     };
 }
