@@ -5,7 +5,7 @@ use std::fs;
 use chatty_tests::{IrcClient, TestCluster, TestUser, http_request, system};
 use serde_json::{Value, json};
 
-fn set_guests(cluster: &TestCluster, value: &str) -> Result<String, String> {
+pub(super) fn set_guests(cluster: &TestCluster, value: &str) -> Result<String, String> {
     system::output(&mut cluster.server("s1").command(&["config", "set", "guests", value]))
 }
 

@@ -131,6 +131,8 @@ fn alert_changes_in_place_and_health_says_when_nobody_can_be_paged() {
         );
     }
 
+    assert_eq!(team.post(0, r#"{"status":"resolved","alerts":[]}"#).status, 400);
+
     let forbidden = team.bob.refused(&["user-group", "set", "on-call", "--no-fallback"]);
     assert!(forbidden.contains("only the owner"), "{forbidden}");
     for command in [&["user-group", "remove", "team-leads"][..], &["delete", "alerts"]] {
@@ -188,6 +190,19 @@ fn terminal_counts_as_reachable_and_acknowledges_a_storm_that_it_has_not_loaded(
     terminal.wait_for_text("Flooding");
     terminal.send("/quit");
     wait_for_status("/members/0/reach", json!("nothing"));
+}
+
+#[test]
+fn external_member_on_call_sees_only_their_own_reach() {
+    let team = Team::new(1);
+    super::external::set_guests(&team.cluster, "no").unwrap();
+    let invitation = team.ann.ok(&["invite", "alerts", "--external"]).remove(0);
+    let xan = team.cluster.user("xan");
+    xan.ok(&["accept", invitation["links"][0].as_str().unwrap()]);
+    team.ann.ok(&["user-group", "set", "on-call", "bob", "xan"]);
+    let status = xan.ok(&["paging", "status"]).remove(0);
+    assert_eq!(status["members"], json!([{ "nick": "xan", "reach": "nothing" }]));
+    assert_eq!([&status["fallback_members"], &status["creator"]], [&json!([]), &json!("")]);
 }
 
 /// The steps are in `tests/browser/paging.js`.

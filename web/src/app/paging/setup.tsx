@@ -1,11 +1,15 @@
 // The parts of other dialogs that set up paging: a group's fallback, a webhook's group, and who would be reached.
 
 import type { ComponentChildren } from "preact";
+import { useLayoutEffect } from "preact/hooks";
 import { t } from "../../i18n";
 import type { Fallback, OnCall, PagingProblem, PagingWebhook, Reach } from "../../types";
+import { useNavigation } from "../navigation";
 import { formatDuration } from "../util/time-format";
 
 const FALLBACK_MINUTES = [5, 10, 15, 20, 25, 30];
+
+const REFRESH_MS = 5000;
 
 const REACH_TEXTS: Record<Reach, string> = {
   ntfy: "paging-reach-ntfy",
@@ -26,6 +30,16 @@ const PROBLEM_TEXTS: Record<PagingProblem, string> = {
   old_keys: "paging-problem-keys",
   revoked: "paging-problem-revoked",
 };
+
+/** Keeps the status of paging current. Servers don't report its changes, and people set up their phones while it is shown. */
+export function usePagingRefresh(isWanted: boolean): void {
+  const { act } = useNavigation();
+  useLayoutEffect(() => {
+    if (!isWanted) return undefined;
+    const timer = setInterval(() => act({ paging: "load" }), REFRESH_MS);
+    return () => clearInterval(timer);
+  }, [isWanted]);
+}
 
 interface GroupChoiceProps {
   label: string;

@@ -17,7 +17,7 @@ import { ConfirmButton } from "../components/confirm";
 import { Dialog } from "../components/dialog";
 import { Field } from "../components/request-form";
 import { useNavigation } from "../navigation";
-import { FallbackFields, WebhookReach, describeFallback } from "../paging/setup";
+import { FallbackFields, WebhookReach, describeFallback, usePagingRefresh } from "../paging/setup";
 import { PeoplePicker } from "./people-picker";
 import { usePeople } from "./use-people";
 
@@ -46,6 +46,7 @@ export function UserGroups({ snapshot }: { snapshot: Snapshot }): JSX.Element {
     act({ user_groups: "load" });
     act({ paging: "load" });
   }, [isConnected, edited, JSON.stringify(names)]);
+  usePagingRefresh(isConnected && !edited && webhooks.length > 0);
   const edit = (group: UserGroupSummary | null) => {
     // The button is about to disappear.
     root.current?.focus();

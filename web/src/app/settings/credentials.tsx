@@ -8,7 +8,7 @@ import { ConfirmButton } from "../components/confirm";
 import { Dialog } from "../components/dialog";
 import { Field, RequestForm } from "../components/request-form";
 import { CopyLink } from "../dialogs/invite";
-import { GroupChoice, WebhookReach } from "../paging/setup";
+import { GroupChoice, WebhookReach, usePagingRefresh } from "../paging/setup";
 import { formatShortDay } from "../util/time-format";
 
 interface Props {
@@ -55,6 +55,7 @@ export function WebhooksDialog({
   const { session } = props;
   const count = session.accountState().credentials?.items.length;
   useLayoutEffect(() => session.act({ paging: "load" }), [session, count]);
+  usePagingRefresh(snapshot.connection === "connected" && snapshot.paging.webhooks.length > 0);
   return (
     <CredentialsDialog
       {...props}

@@ -54,6 +54,7 @@ pub async fn register(
     let nick = chat.state().nick;
     let name = name.unwrap_or(&nick);
     chat.register(name, password).await?;
+    super::paging::warn_if_unreachable(chat).await;
     let object = DoneObject { kind: "registered", nick: Some(name), ..Default::default() };
     context.out.print(&object, |_| {
         let name = sanitize::one_line(name);

@@ -56,8 +56,18 @@ pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<()
         PagingCommand::Status => status(context).await,
         PagingCommand::Acknowledge { room } => {
             let chat = context.connect(Answers::Anywhere).await?;
-            chat.acknowledge_alerts(&require_room(chat, room).await?).await?;
-            done("acknowledged", "Acknowledged every open alert of that room.")
+            let room = require_room(chat, room).await?;
+            let known = webhooks_in(chat, Some(&room)).await;
+            chat.acknowledge_alerts(&room).await?;
+            let open = known.iter().map(|webhook| u64::from(webhook.open_alerts)).sum();
+            let text = match open {
+                _ if known.is_empty() => {
+                    "No paging webhook of that room concerns you. Any open alerts there are now acknowledged.".into()
+                }
+                0 => "That room had no open alerts.".into(),
+                _ => format!("Acknowledged {}.", printer::count(open, "alert", "alerts")),
+            };
+            done("acknowledged", &text)
         }
         PagingCommand::Ntfy { url: None, .. } => {
             let chat = context.connect(Answers::Anywhere).await?;

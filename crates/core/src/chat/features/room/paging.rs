@@ -242,13 +242,6 @@ impl FeatureHandler for AcknowledgeAlerts {
     /// It runs again until none are left.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let open = &context.chat.pushes.open_alerts;
-        if open.is_loading() || !context.is_caught_up() {
-            let reason = text!(
-                "syncing-messages",
-                "this server is still syncing recent messages; try again"
-            );
-            return Err((Why::Busy, reason));
-        }
         let mut messages = Vec::new();
         let mut rejection = None;
         for (message, alert) in
@@ -264,6 +257,16 @@ impl FeatureHandler for AcknowledgeAlerts {
         }
         if messages.is_empty() {
             rejection.map_or(Ok(()), Err)?;
+            // After a restore, what the user saw earlier never arrives.
+            let may_lack_some = !context.is_caught_up()
+                && !context.chat.has_all_replicated(context.node, context.now);
+            if open.is_loading() || may_lack_some {
+                let reason = text!(
+                    "syncing-messages",
+                    "this server is still syncing recent messages; try again"
+                );
+                return Err((Why::Busy, reason));
+            }
             context.done();
             return Ok(());
         }

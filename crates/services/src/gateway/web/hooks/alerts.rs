@@ -27,7 +27,9 @@ pub(super) fn reports(body: &[u8], request_key: &[u8]) -> Result<Vec<Report>, Ho
     let payload = payload::parse(&String::from_utf8_lossy(body))?;
     let alerts = payload["alerts"].as_array().map_or(&[][..], Vec::as_slice);
     let is_alertmanagers = alerts.iter().any(|alert| alert["labels"].is_object())
-        || (payload["receiver"].is_string() && payload.get("alerts").is_some());
+        || (payload["receiver"].is_string() && payload.get("alerts").is_some())
+        || (payload["alerts"].as_array().is_some_and(Vec::is_empty)
+            && TEXT_KEYS.iter().chain(&["text"]).all(|key| payload.get(key).is_none()));
     if !is_alertmanagers {
         return Ok(vec![other(&payload, request_key)?]);
     }

@@ -91,9 +91,9 @@ impl FeatureHandler for GetPaging {
         let rank = context.chat_rank();
         let mut status = PagingStatus::default();
         status.ntfy = ntfy::status(chat, user).unwrap_or_default();
-        // Like the list of groups, the rest is not for external members.
-        let webhooks = StoredWebhook::ever_paging(&chat.rooms).filter(|_| rank >= ChatRank::Member);
-        for (webhook, group) in webhooks {
+        // Like the list of groups, other people are not shown to external members.
+        let is_full_member = rank >= ChatRank::Member;
+        for (webhook, group) in StoredWebhook::ever_paging(&chat.rooms) {
             let open = chat.pushes.open_alerts.in_room(webhook.room);
             let open = open.filter(|(message, _)| message.account == webhook.account).count();
             if open == 0 && webhook.was_revoked(&chat.rooms) {
@@ -102,12 +102,15 @@ impl FeatureHandler for GetPaging {
             let team = OnCallTeam::of(chat, now_ms, webhook.room, webhook.account, group);
             let can_read = context.authorize(webhook.room, Permission::Read).is_ok();
             let is_concerned = team.everyone().any(|member| member.account == user)
-                || context.authorize(webhook.room, Permission::ManageWebhooks).is_ok();
+                || (is_full_member
+                    && context.authorize(webhook.room, Permission::ManageWebhooks).is_ok());
             if !(can_read && is_concerned) && rank < ChatRank::Administrator {
                 continue;
             }
             let [members, fallback_members] = [&team.members, &team.fallback_members].map(|all| {
-                let shown = all.iter().filter(|_| can_read);
+                let shown = all
+                    .iter()
+                    .filter(|member| can_read && (is_full_member || member.account == user));
                 shown
                     .map(|member| OnCall::new(chat.nick_of(member.account), member.reach))
                     .collect()
@@ -115,7 +118,7 @@ impl FeatureHandler for GetPaging {
             let described = PagingWebhookFields {
                 id: webhook.id(),
                 name: if can_read { webhook.name.clone() } else { String::new() },
-                creator: chat.nick_of(webhook.creator),
+                creator: if is_full_member { chat.nick_of(webhook.creator) } else { String::new() },
                 room: chat.rooms.name(webhook.room).filter(|_| can_read).map(str::to_owned),
                 group: group.to_owned(),
                 fallback: team.fallback,
@@ -126,7 +129,7 @@ impl FeatureHandler for GetPaging {
             };
             status.webhooks.push(described.build());
         }
-        let groups = chat.rooms.user_group_names().filter(|_| rank >= ChatRank::Member);
+        let groups = chat.rooms.user_group_names().filter(|_| is_full_member);
         for group in groups.into_iter().flatten() {
             status.fallbacks.extend(chat.rooms.fallback(group).map(|to| (group.to_owned(), to)));
         }
