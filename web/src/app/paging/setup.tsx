@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import { t } from "../../i18n";
-import type { Fallback, OnCall, PagingProblem, PagingWebhook, Reach } from "../../types";
+import type { Fallback, OnCall, PagingProblem, PagingWebhook, Reach, Snapshot } from "../../types";
 import { useNavigation } from "../navigation";
 import { formatDuration } from "../util/time-format";
 
@@ -32,8 +32,11 @@ const PROBLEM_TEXTS: Record<PagingProblem, string> = {
 };
 
 /** Keeps the status of paging current. Servers don't report its changes, and people set up their phones while it is shown. */
-export function usePagingRefresh(isWanted: boolean): void {
+export function usePagingRefresh({ connection, paging }: Snapshot, isShown = true): void {
   const { act } = useNavigation();
+  // Loading clears the outcome of the last change.
+  const hasOutcome = paging.status === "pending" || typeof paging.status === "object";
+  const isWanted = isShown && connection === "connected" && paging.webhooks.length > 0 && !hasOutcome;
   useLayoutEffect(() => {
     if (!isWanted) return undefined;
     const timer = setInterval(() => act({ paging: "load" }), REFRESH_MS);

@@ -46,7 +46,7 @@ export function UserGroups({ snapshot }: { snapshot: Snapshot }): JSX.Element {
     act({ user_groups: "load" });
     act({ paging: "load" });
   }, [isConnected, edited, JSON.stringify(names)]);
-  usePagingRefresh(isConnected && !edited && webhooks.length > 0);
+  usePagingRefresh(snapshot, !edited);
   const edit = (group: UserGroupSummary | null) => {
     // The button is about to disappear.
     root.current?.focus();

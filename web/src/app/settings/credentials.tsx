@@ -55,7 +55,7 @@ export function WebhooksDialog({
   const { session } = props;
   const count = session.accountState().credentials?.items.length;
   useLayoutEffect(() => session.act({ paging: "load" }), [session, count]);
-  usePagingRefresh(snapshot.connection === "connected" && snapshot.paging.webhooks.length > 0);
+  usePagingRefresh(snapshot);
   return (
     <CredentialsDialog
       {...props}
