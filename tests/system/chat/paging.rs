@@ -205,6 +205,20 @@ fn external_member_on_call_sees_only_their_own_reach() {
     assert_eq!([&status["fallback_members"], &status["creator"]], [&json!([]), &json!("")]);
 }
 
+#[test]
+fn banned_user_on_call_cannot_acknowledge() {
+    let team = Team::new(1);
+    let terminal = Terminal::start(&team.bob);
+    terminal.wait_for_text("Message alerts");
+    assert_eq!(team.post(0, r#"{"msg":"The site is down"}"#).status, 200);
+    team.wait_for_states(&["firing"]);
+    let mid = team.messages()[0]["mid"].as_str().unwrap().to_owned();
+    team.ann.ok(&["ban", "alerts", "bob"]);
+    team.bob.refused(&["paging", "acknowledge", "alerts"]);
+    team.bob.refused(&["react", "alerts", &mid, "✅"]);
+    team.wait_for_states(&["firing"]);
+}
+
 /// The steps are in `tests/browser/paging.js`.
 fn page_in_the_web_app(width: &str) {
     if !Browser::is_available() {

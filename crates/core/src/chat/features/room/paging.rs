@@ -78,7 +78,8 @@ pub(crate) fn authorize_acknowledgement(
     let user = context.account();
     let fallback = rooms.fallback(group);
     let mut groups = [group].into_iter().chain(fallback.as_ref().map(|to| to.group.as_str()));
-    let is_paged = groups.any(|group| rooms.user_group_members(group).contains(&user));
+    let is_paged = rooms.is_member(room, user)
+        && groups.any(|group| rooms.user_group_members(group).contains(&user));
     let is_full_member = !rooms.is_external(user) && !rooms.is_visitor(user);
     let can_post = context.authorize(room, Permission::Say).is_ok();
     if !user.is_bot() && (is_paged || (is_full_member && can_post)) {

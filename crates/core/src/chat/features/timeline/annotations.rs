@@ -199,8 +199,10 @@ impl FeatureHandler for React {
         }
         let alert = details.extensions.alert().filter(|_| is_check_mark && !account.is_bot());
         if let Some(alert) = alert {
-            // Whoever was paged first can still answer after a handover.
-            if self.add && !details.attention.is_urgent_for(account) {
+            // A member who was paged first can still acknowledge after a handover.
+            let was_paged = details.attention.is_urgent_for(account)
+                && context.rooms().is_member(room, account);
+            if self.add && !was_paged {
                 paging::authorize_acknowledgement(context, room, &alert.group)?;
             }
             let reaction =
