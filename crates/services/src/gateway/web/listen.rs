@@ -61,15 +61,18 @@ pub(crate) fn bind(address: SocketAddr, all: &[SocketAddr]) -> io::Result<StdLis
 /// and fail over by themselves.
 pub(super) async fn run(gateway: WebGateway, address: SocketAddr, bound: io::Result<StdListener>) {
     let mut listener = listen(&gateway, address, bound).await;
+    // It outlives each accept, because the connection's task may give the signal before this one waits again.
+    let mut suspended = std::pin::pin!(gateway.0.suspend.notified());
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
-            () = gateway.0.suspend.notified() => {
+            () = &mut suspended => {
                 drop(listener);
                 tracing::info!("stopped listening on {address} (TCP), so that browsers use the other servers");
                 while gateway.accepts_clients().await.is_err() {
                     tokio::time::sleep(RETRY_DELAY).await;
                 }
+                suspended.set(gateway.0.suspend.notified());
                 let bound = bind(address, &gateway.0.web.listen);
                 listener = listen(&gateway, address, bound).await;
                 continue;
