@@ -147,15 +147,15 @@ async fn sample_team_is_the_same_through_every_way_out() {
     team.post().await.unwrap();
 
     let findings = Findings::default();
-    findings.wait("each notification is pushed", || {
-        push.requests_to("/accept/bob").len() == NOTIFICATIONS
-    });
+    // An alert is also paged if the machine takes a second to acknowledge it. The tests of paging check those pushes.
+    let notifications = || {
+        let pushes = push.requests_to("/accept/bob").into_iter();
+        let payloads = pushes.map(|mut request| request["payload"].take());
+        Vec::from_iter(payloads.filter(|payload| payload["title"] != "pager (bot) in kinds"))
+    };
+    findings.wait("each notification is pushed", || notifications().len() == NOTIFICATIONS);
     findings.for_people("push", &["(bot)", "(app)", "(external)"], || {
-        let pushes = push
-            .requests_to("/accept/bob")
-            .into_iter()
-            .map(|mut request| request["payload"].take());
-        let mut lines = Vec::from_iter(pushes.map(|push| {
+        let mut lines = Vec::from_iter(notifications().iter().map(|push| {
             format!("{} {} {}\n", push["title"], push["body"], push["body_text"]["code"])
         }));
         lines.sort();
