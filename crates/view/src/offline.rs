@@ -41,5 +41,8 @@ pub enum CacheWrite {
         days: u32,
     },
     /// Delete all records except those with these keys. Without any, delete the whole cache.
+    ///
+    /// It also precedes every write that drops something from a record. So what a front end has derived from the
+    /// records, and stored under a key of its own, never outlasts its source.
     Retain(Vec<String>),
 }

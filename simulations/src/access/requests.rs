@@ -29,6 +29,7 @@ use chatty_core::chat::features::room::{
 use chatty_core::chat::features::timeline::{
     activity::*,
     annotations::*,
+    compare::*,
     conversations::*,
     file_list::*,
     files::*,
@@ -660,6 +661,7 @@ generators! { d;
     };
     Chat Nothing ReadDirectHistory => Self::new(d.user, Selection::After { key: Key::MIN, limit: 20 });
     Chat Nothing ReadLatest => Self;
+    Chat Nothing CompareMessages => Self::new(vec![MessageRange::new(d.room, Key::MIN, None, true, digest([]))]);
     Api Nothing Search => Self::new("hello".into());
     ChatOrApp Nothing ListPins => Self { room: d.room };
     Chat Nothing ListFiles => Self::new(d.room, None);

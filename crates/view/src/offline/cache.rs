@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use chatty_protocol::client::{ClientEvent, Failure, Ticket};
+use chatty_protocol::client::{Answer, ClientEvent, Failure, Ticket};
 use chatty_protocol::features::Tell;
 use chatty_protocol::features::account::favourites::Favourites;
 use chatty_protocol::features::account::push::NotifyAllRooms;
@@ -20,6 +20,7 @@ use chatty_protocol::features::members::member_list::MembersUpdate;
 use chatty_protocol::features::profiles::ProfileList;
 use chatty_protocol::features::timeline::activity::ActivityUpdate;
 use chatty_protocol::features::timeline::annotations::MessagesStale;
+use chatty_protocol::features::timeline::compare::ChangedRanges;
 use chatty_protocol::features::timeline::conversations::ConversationsUpdate;
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::{ACTIVITY_SINCE, Code, Fact, Line};
@@ -58,6 +59,22 @@ const STORED_UPDATES: [u16; 6] = [
     ExternalStatus::NUMBER,
 ];
 
+/// What has happened to the cache's content.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Change {
+    /// It has more messages or other unread counts, or it is confirmed.
+    Addition,
+    /// Something in it has a newer version, such as an edited message.
+    Replacement,
+    Removal,
+}
+
+impl Change {
+    const fn removal_if(is_removal: bool, otherwise: Self) -> Self {
+        if is_removal { Self::Removal } else { otherwise }
+    }
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cache {
     pages: Pages,
@@ -72,6 +89,8 @@ pub(crate) struct Cache {
     /// See [`OfflinePolicy::days`].
     days: u32,
     save_at: Option<Time>,
+    /// The conversations of the last [`CacheWrite::Retain`], or `None` if the next save must send one in any case.
+    retained: Option<BTreeSet<ConversationId>>,
     /// Whether the current server has sent the list and the policy.
     is_ready: bool,
     /// The writes of the latest input, until the front end takes them.
@@ -98,8 +117,12 @@ impl Cache {
         }
         for record in others {
             match record {
-                Record::Page(conv, lines, has_older) => {
-                    cache.pages.all.insert(conv.into(), CachedPage::stored(lines, has_older));
+                Record::Page { conv, lines, has_older, extent } => {
+                    let page = CachedPage::stored(lines, has_older, extent);
+                    cache.pages.all.insert(conv.into(), page);
+                }
+                Record::EarlierPage(conv, lines, has_older) => {
+                    cache.pages.all.insert(conv.into(), CachedPage::stored(lines, has_older, None));
                 }
                 Record::Room(conv, details) => {
                     if let Some(conversation) = conversations.get_mut(&conv.into()) {
@@ -129,6 +152,7 @@ impl Cache {
     /// Forgets everything, here and in storage.
     pub(crate) fn clear(&mut self) {
         (self.pages, self.unsaved_rooms, self.names) = Default::default();
+        self.retained = None;
         self.writes = [CacheWrite::Retain(Vec::new())].into();
     }
 
@@ -140,16 +164,23 @@ impl Cache {
     /// Removes a conversation's messages, here and in storage.
     pub(crate) fn discard(&mut self, conv: ConversationId, session: &Session) {
         self.pages.discard(conv);
-        self.save_within(Duration::ZERO, session);
+        self.on_change(Change::Removal, session);
     }
 
-    fn save_within(&mut self, delay: Duration, session: &Session) {
+    fn on_change(&mut self, change: Change, session: &Session) {
+        if change != Change::Addition {
+            self.retained = None;
+        }
+        let delay = match change {
+            Change::Addition | Change::Replacement => SAVE_DELAY,
+            Change::Removal => Duration::ZERO,
+        };
         let at = session.now() + delay;
         self.save_at = Some(self.save_at.map_or(at, |before| before.min(at)));
     }
 
     pub(crate) fn on_event(&mut self, event: &ClientEvent, session: &mut Session) {
-        let is_removal = match event {
+        let change = match event {
             ClientEvent::Attached(_) => {
                 // An older server can't say whether the cluster allows a cache.
                 let knows_policy = session.server_minor() >= Some(ACTIVITY_SINCE);
@@ -157,35 +188,43 @@ impl Cache {
                 self.updates.clear();
                 self.room_updates.clear();
                 self.pages.on_attached(session.now());
-                true
+                Change::Removal
             }
             ClientEvent::Line { line, .. } | ClientEvent::Direct { line, .. } => {
                 let Some(conv) = session.conversation_of(line) else { return };
                 if line.identity().is_some() {
                     self.pages.on_message(conv, line);
+                    Change::Addition
                 } else {
                     self.unsaved_rooms.insert(conv);
+                    Change::Replacement
                 }
-                false
             }
-            ClientEvent::Answered { ticket, answer }
-                if self.pages.on_response(*ticket, Ok(answer), session) =>
-            {
-                true
+            ClientEvent::Answered { ticket, answer } => {
+                return self.on_response(*ticket, Ok(answer), session);
             }
-            ClientEvent::Failed { ticket, failure }
-                if self.pages.on_response(*ticket, Err(failure), session) =>
-            {
-                true
+            ClientEvent::Failed { ticket, failure } => {
+                return self.on_response(*ticket, Err(failure), session);
             }
-            ClientEvent::RoomClosed(_) => true,
+            ClientEvent::RoomClosed(_) => Change::Removal,
             // The device was logged out, or the account was suspended or deleted.
             ClientEvent::Ended(Some(Failure::Refused(Code::BadToken | Code::Forbidden, _))) => {
                 return self.clear();
             }
             _ => return,
         };
-        self.save_within(if is_removal { Duration::ZERO } else { SAVE_DELAY }, session);
+        self.on_change(change, session);
+    }
+
+    fn on_response(
+        &mut self,
+        ticket: Ticket,
+        response: Result<&Answer, &Failure>,
+        session: &mut Session,
+    ) {
+        if let Some(change) = self.pages.on_response(ticket, response, session) {
+            self.on_change(change, session);
+        }
     }
 
     pub(crate) fn on_update(
@@ -194,32 +233,35 @@ impl Cache {
         conversations: &Conversations,
         session: &Session,
     ) {
-        let is_removal = if STORED_UPDATES.contains(&update.number) {
+        let change = if STORED_UPDATES.contains(&update.number) {
             self.updates.insert(update.number, update.clone());
-            update.number == ExternalStatus::NUMBER
+            Change::removal_if(update.number == ExternalStatus::NUMBER, Change::Replacement)
         } else if let Some(room) = described_by(update) {
             self.room_updates.insert((room, update.number), update.clone());
-            false
+            Change::Replacement
         } else if let Some(policy) = OfflinePolicy::read(update) {
             if std::mem::replace(&mut self.days, policy.days) != policy.days && self.is_ready {
                 // Everything is stored again with the new expiry.
                 self.clear();
             }
-            true
+            Change::Removal
         } else if let Some(list) = ConversationsUpdate::read(update) {
             self.room_updates.retain(|(room, _), _| !list.gone.contains(room));
-            !list.gone.is_empty()
+            Change::removal_if(!list.gone.is_empty(), Change::Addition)
+        } else if let Some(result) = ChangedRanges::read(update) {
+            return self.pages.on_compared(result);
         } else if update.number == ActivityUpdate::NUMBER {
-            false
+            Change::Addition
         } else if let Some(list) = ProfileList::read(update) {
-            list.profiles.iter().any(|profile| profile.is_deleted)
+            let is_deleted = list.profiles.iter().any(|profile| profile.is_deleted);
+            Change::removal_if(is_deleted, Change::Replacement)
         } else if let Some(members) = MembersUpdate::read(update) {
             self.unsaved_rooms.insert(ConversationId::Room(members.room));
-            false
+            Change::Addition
         } else if let Some(changed) = MessageUpdate::read(update) {
             let Some(conv) = conversations.in_room(changed.message.room, session) else { return };
             self.pages.on_update(conv, &changed);
-            changed.annotations.is_deleted
+            Change::removal_if(changed.annotations.is_deleted, Change::Replacement)
         } else if let Some(MessagesStale { room, erased, .. }) = MessagesStale::read(update) {
             let affected = match room {
                 Some(room) => Vec::from_iter(conversations.in_room(room, session)),
@@ -227,11 +269,11 @@ impl Cache {
             };
             affected.into_iter().for_each(|conv| self.pages.mark_outdated(conv));
             erased.into_iter().for_each(|account| self.pages.erase(account));
-            true
+            Change::Removal
         } else {
             return;
         };
-        self.save_within(if is_removal { Duration::ZERO } else { SAVE_DELAY }, session);
+        self.on_change(change, session);
     }
 
     /// Stores what has changed and requests the next page, as far as those are due.
@@ -250,7 +292,7 @@ impl Cache {
         if self.save_at.take_if(|at| *at <= session.now()).is_some() {
             self.save(items, profiles, conversations, session);
         }
-        self.pages.fetch_next(conversations, session);
+        self.pages.request_next(conversations, session);
     }
 
     fn save(
@@ -275,10 +317,14 @@ impl Cache {
         let cached = Vec::from_iter(shown.take(PAGES_MAX).map(|(conv, _)| **conv));
         self.pages.track(&cached, conversations);
 
-        let keys = cached.iter().flat_map(|conv| [page_key(*conv), details_key(*conv)]);
         let names = profiles.stored_names();
-        let keys = keys.chain(names.first().map(|_| NAMES_KEY.to_owned()));
-        self.writes.push_back(CacheWrite::Retain(keys.chain([LIST_KEY.to_owned()]).collect()));
+        let cached = BTreeSet::from_iter(cached);
+        if self.retained.as_ref() != Some(&cached) || names.is_empty() != self.names.is_empty() {
+            let keys = cached.iter().flat_map(|conv| [page_key(*conv), details_key(*conv)]);
+            let keys = keys.chain(names.first().map(|_| NAMES_KEY.to_owned()));
+            self.writes.push_back(CacheWrite::Retain(keys.chain([LIST_KEY.to_owned()]).collect()));
+            self.retained = Some(cached.clone());
+        }
         let of_rooms = self.room_updates.iter().filter_map(|((room, _), update)| {
             conversations.get(&ConversationId::Room(*room)).is_some_and(is_member).then_some(update)
         });
@@ -296,7 +342,12 @@ impl Cache {
         self.names = names;
         for (conv, page) in &mut self.pages.all {
             if std::mem::take(&mut page.is_unsaved) {
-                records.push(Record::Page((*conv).into(), page.lines.clone(), page.has_older));
+                records.push(Record::Page {
+                    conv: (*conv).into(),
+                    lines: page.lines.clone(),
+                    has_older: page.has_older,
+                    extent: page.extent,
+                });
             }
         }
         for conv in std::mem::take(&mut self.unsaved_rooms) {

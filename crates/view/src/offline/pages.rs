@@ -1,22 +1,30 @@
 //! The latest page of each conversation, and the background requests that keep them current.
 //!
-//! Every page is fetched again after each connection, because nothing else reveals what was deleted or has expired in a
-//! room that isn't open. One request is sent at a time, and only while the user waits for nothing.
+//! Every page is checked after each connection, because nothing else reveals what was deleted or has expired in a room
+//! that isn't open. The server compares digests of the pages, and only those that differ are fetched. One request is
+//! sent at a time, and only while the user waits for nothing.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use chatty_protocol::client::{Answer, Ask, Failure, Ticket};
+use chatty_protocol::features::timeline::compare::{
+    COMPARE_SINCE, ChangedRanges, CompareMessages, MessageRange, RANGES_MAX, digest,
+};
 use chatty_protocol::features::timeline::read_messages::Selection;
-use chatty_protocol::id::AccountId;
+use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::{Line, Target};
 use chatty_protocol::time::{Key, Time};
 use chatty_protocol::types::message::MessageUpdate;
 
 use crate::conversations::Conversations;
+use crate::conversations::state::{Conversation, room_of};
 use crate::messages::refresh::is_temporary;
 use crate::model::ConversationId;
+use crate::offline::cache::Change;
+use crate::offline::records::Extent;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
 use crate::view::PAGE;
@@ -32,9 +40,9 @@ const SLOW: Duration = Duration::from_secs(3);
 const PAUSE_FACTOR: u32 = 4;
 const PAUSE_MIN: Duration = Duration::from_millis(200);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// How soon a page that has changed is fetched again.
+/// How soon a page that has changed is checked again.
 const REFETCH_MIN: Duration = Duration::from_secs(10);
-/// How soon any page is fetched again.
+/// How soon any page is checked again.
 const REFETCH_MAX: Duration = Duration::from_secs(3600);
 
 /// The latest messages of a conversation.
@@ -43,7 +51,9 @@ pub(super) struct CachedPage {
     /// Oldest first.
     pub(super) lines: Vec<Line>,
     pub(super) has_older: bool,
-    /// Whether the stored copy differs.
+    /// `None` if the page can't be compared or is known to differ, so that it must be fetched.
+    pub(super) extent: Option<Extent>,
+    /// Whether the stored copy differs, or is due to be stored with a new expiry.
     pub(super) is_unsaved: bool,
     /// When it was last requested on this connection.
     requested_at: Option<Time>,
@@ -54,8 +64,30 @@ pub(super) struct CachedPage {
 }
 
 impl CachedPage {
-    pub(super) fn stored(lines: Vec<Line>, has_older: bool) -> Self {
-        Self { lines, has_older, ..Self::default() }
+    pub(super) fn stored(lines: Vec<Line>, has_older: bool, extent: Option<Extent>) -> Self {
+        Self { lines, has_older, extent, ..Self::default() }
+    }
+
+    fn unfetched() -> Self {
+        Self::stored(Vec::new(), true, None)
+    }
+
+    /// The ranges to compare: the part with every message, and any older messages of the room that were added to it.
+    fn ranges(&self, room: RoomId) -> Vec<MessageRange> {
+        let Some(Extent { whole_from, .. }) = self.extent else { return Vec::new() };
+        let count = self.lines.partition_point(|line| line.key() < whole_from);
+        let (older, whole) = self.lines.split_at(count);
+        let top_up = older.first().map(|first| {
+            MessageRange::new(room, first.key(), Some(whole_from), false, digest(older))
+        });
+        let whole = MessageRange::new(room, whole_from, None, true, digest(whole));
+        [whole].into_iter().chain(top_up).collect()
+    }
+
+    fn on_requested(&mut self, now: Time, last: Option<Key>) {
+        self.requested_at = Some(now);
+        self.upto = last;
+        self.is_outdated = false;
     }
 
     fn due_at(&self) -> Time {
@@ -78,7 +110,35 @@ impl CachedPage {
         let excess = self.lines.len() - newest.count();
         self.lines.drain(..excess);
         self.has_older |= excess > 0;
+        if excess > 0
+            && let Some((extent, first)) = self.extent.as_mut().zip(self.lines.first())
+        {
+            extent.whole_from = extent.whole_from.max(first.key());
+        }
         self.is_unsaved = true;
+    }
+
+    /// Replaces the messages with the response to a request for this many.
+    fn on_fetched(&mut self, response: Result<&Answer, &Failure>, limit: u32) -> Option<Change> {
+        if response.is_err_and(|failure| is_temporary(failure) || !failure.is_certain()) {
+            self.is_outdated = true;
+            return None;
+        }
+        let before = std::mem::take(&mut self.lines);
+        self.extent = None;
+        self.is_unsaved = true;
+        // Otherwise the user can't read it any longer.
+        if let Ok(Answer::Page(fetched)) = response {
+            let first = fetched.lines.first().filter(|_| fetched.more);
+            self.extent = Some(Extent {
+                whole_from: first.map_or(Key::MIN, Line::key),
+                is_short: fetched.more && limit < PAGE,
+            });
+            self.has_older = fetched.more;
+            self.add(&fetched.lines);
+        }
+        let has_all = before.iter().all(|line| self.lines.contains(line));
+        Some(if has_all { Change::Addition } else { Change::Removal })
     }
 
     fn remove(&mut self, is_gone: impl Fn(&Line) -> bool) {
@@ -89,19 +149,39 @@ impl CachedPage {
 }
 
 /// The request that is under way.
-#[derive(Clone, Copy, Debug)]
-struct Fetch {
+#[derive(Clone, Debug)]
+struct Request {
     ticket: Ticket,
-    conv: ConversationId,
     sent_at: Time,
-    /// Whether it adds older messages to a page that threads have taken up.
-    is_top_up: bool,
+    kind: RequestKind,
+}
+
+#[derive(Clone, Debug)]
+enum RequestKind {
+    Compare {
+        /// The conversation of each range.
+        conversations: Vec<ConversationId>,
+        /// The server's result for each range, once it has arrived.
+        is_changed: Vec<bool>,
+    },
+    Fetch {
+        conv: ConversationId,
+        limit: u32,
+    },
+    /// Adds older messages to a page that threads have taken up.
+    TopUp(ConversationId),
+}
+
+impl Request {
+    fn fetches(&self, wanted: ConversationId) -> bool {
+        matches!(self.kind, RequestKind::Fetch { conv, .. } | RequestKind::TopUp(conv) if conv == wanted)
+    }
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pages {
     pub(super) all: BTreeMap<ConversationId, CachedPage>,
-    fetch: Option<Fetch>,
+    request: Option<Request>,
     /// No request is sent before this time.
     paused_until: Time,
     /// When the next request is due, if nothing else holds it back.
@@ -125,8 +205,7 @@ impl Pages {
     pub(super) fn track(&mut self, wanted: &[ConversationId], conversations: &Conversations) {
         let mut before = std::mem::take(&mut self.all);
         for conv in wanted {
-            let unfetched = || CachedPage::stored(Vec::new(), true);
-            let mut page = before.remove(conv).unwrap_or_else(unfetched);
+            let mut page = before.remove(conv).unwrap_or_else(CachedPage::unfetched);
             page.is_outdated |= conversations.get(conv).is_some_and(|it| it.last > page.upto);
             self.all.insert(*conv, page);
         }
@@ -141,7 +220,7 @@ impl Pages {
     /// The page to which a live event applies. A response that is under way may lack that event.
     fn live(&mut self, conv: ConversationId) -> Option<&mut CachedPage> {
         let page = self.all.get_mut(&conv)?;
-        page.is_outdated |= self.fetch.is_some_and(|fetch| fetch.conv == conv);
+        page.is_outdated |= self.request.as_ref().is_some_and(|request| request.fetches(conv));
         Some(page)
     }
 
@@ -168,9 +247,9 @@ impl Pages {
 
     /// Empties a page, and has it fetched again.
     pub(super) fn discard(&mut self, conv: ConversationId) {
-        self.fetch.take_if(|fetch| fetch.conv == conv);
+        self.request.take_if(|request| request.fetches(conv));
         if let Some(page) = self.all.get_mut(&conv) {
-            *page = CachedPage { is_unsaved: true, ..CachedPage::stored(Vec::new(), true) };
+            *page = CachedPage { is_unsaved: true, ..CachedPage::unfetched() };
         }
     }
 
@@ -178,17 +257,17 @@ impl Pages {
         self.all.values_mut().for_each(|page| page.remove(|line| line.event.actor == account));
     }
 
-    /// Holds back requests until [`Self::fetch_next`] is called again.
+    /// Holds back requests until [`Self::request_next`] is called again.
     pub(super) const fn suspend(&mut self) {
         self.wake_at = None;
     }
 
-    /// Requests the most important page that is due: the active conversation's, then those that hold text, and among
+    /// Checks the most important pages that are due: the active conversation's, then those that hold text, and among
     /// them the most recent.
-    pub(super) fn fetch_next(&mut self, conversations: &Conversations, session: &mut Session) {
+    pub(super) fn request_next(&mut self, conversations: &Conversations, session: &mut Session) {
         let now = session.now();
         self.wake_at = None;
-        if self.fetch.is_some() || session.pending().next().is_some() {
+        if self.request.is_some() || session.pending().next().is_some() {
             return;
         }
         if let Some(at) = self.attached_at.take() {
@@ -199,79 +278,151 @@ impl Pages {
         if self.wake_at.is_some() {
             return;
         }
-        let due = self.all.iter_mut().filter(|(_, page)| page.due_at() <= now);
-        let next = due.max_by_key(|(conv, page)| {
+        self.all.retain(|conv, _| conversations.get(conv).is_some());
+        let mut due = Vec::from_iter(self.all.iter().filter(|(_, page)| page.due_at() <= now));
+        due.sort_by_cached_key(|(conv, page)| {
             let is_active = conversations.active_id() == Some(**conv);
-            let last = conversations.get(conv).and_then(|it| it.last);
-            (std::cmp::Reverse(page.requested_at), is_active, !page.lines.is_empty(), last)
+            let last = conversations.get(conv).and_then(|conversation| conversation.last);
+            (page.requested_at, Reverse((is_active, !page.lines.is_empty(), last)))
         });
-        let Some((&conv, page)) = next else { return };
-        let Some(conversation) = conversations.get(&conv) else {
-            self.all.remove(&conv);
-            self.wake_at = Some(now + PAUSE_MIN);
-            return;
+        let can_compare = |page: &CachedPage| {
+            let is_full = |extent: Extent| self.is_slow || !extent.is_short;
+            session.server_minor() >= Some(COMPARE_SINCE) && page.extent.is_some_and(is_full)
         };
-        (page.requested_at, page.upto, page.is_outdated) = (Some(now), conversation.last, false);
+        let kind = match due.first() {
+            None => {
+                self.wake_at = first_due.map(|_| now + PAUSE_MIN);
+                return;
+            }
+            Some((_, page)) if can_compare(page) => {
+                let comparable = due.iter().filter(|(_, page)| can_compare(page));
+                let comparable = Vec::from_iter(comparable.map(|(conv, _)| **conv));
+                self.compare(&comparable, conversations, session)
+            }
+            Some(&(&conv, _)) => {
+                let Some(conversation) = conversations.get(&conv) else { return };
+                self.fetch(conv, conversation, session)
+            }
+        };
+        self.request = Some(Request { ticket: session.last_ticket(), sent_at: now, kind });
+    }
+
+    /// Sends the digests of as many of these pages as fit into a request.
+    fn compare(
+        &mut self,
+        due: &[ConversationId],
+        conversations: &Conversations,
+        session: &mut Session,
+    ) -> RequestKind {
+        let mut ranges = Vec::new();
+        let mut compared = Vec::new();
+        for conv in due {
+            let Some(page) = self.all.get_mut(conv) else { continue };
+            let of_page = page.ranges(room_of(*conv, session.me()));
+            if ranges.len() + of_page.len() > RANGES_MAX {
+                break;
+            }
+            ranges.extend(of_page);
+            compared.resize(ranges.len(), *conv);
+            let last = conversations.get(conv).and_then(|conversation| conversation.last);
+            page.on_requested(session.now(), last);
+        }
+        session.request_feature(due[0], RequestPurpose::Background, &CompareMessages::new(ranges));
+        RequestKind::Compare { conversations: compared, is_changed: Vec::new() }
+    }
+
+    fn fetch(
+        &mut self,
+        conv: ConversationId,
+        conversation: &Conversation,
+        session: &mut Session,
+    ) -> RequestKind {
+        if let Some(page) = self.all.get_mut(&conv) {
+            page.on_requested(session.now(), conversation.last);
+        }
         let of = match conv {
             ConversationId::Room(room) => Target::Room(conversation.room_reference(room)),
             ConversationId::Person(account) => Target::Account(account),
         };
-        let (purpose, limit) = (RequestPurpose::Background, self.page_size());
+        let limit = self.page_size();
+        let purpose = RequestPurpose::Background;
         if session.imported.has_history(conv) {
             session.read(conv, purpose, Selection::Before { key: Key::MAX, limit });
         } else {
             session.request(conv, purpose, Ask::History { of, before: None, limit });
         }
-        self.fetch =
-            Some(Fetch { ticket: session.last_ticket(), conv, sent_at: now, is_top_up: false });
+        RequestKind::Fetch { conv, limit }
     }
 
     const fn page_size(&self) -> u32 {
         if self.is_slow { SLOW_PAGE } else { PAGE }
     }
 
-    /// Handles the response to any request, and returns whether it was for a page.
+    pub(super) fn on_compared(&mut self, result: ChangedRanges) {
+        if let Some(Request { kind: RequestKind::Compare { is_changed, .. }, .. }) =
+            &mut self.request
+        {
+            *is_changed = result.is_changed;
+        }
+    }
+
+    /// Handles the response to any request. Returns `None` if it has changed no page.
     pub(super) fn on_response(
         &mut self,
         ticket: Ticket,
         response: Result<&Answer, &Failure>,
         session: &mut Session,
-    ) -> bool {
-        let Some(fetch) = self.fetch.take_if(|fetch| fetch.ticket == ticket) else { return false };
-        let took = session.now().since(fetch.sent_at);
+    ) -> Option<Change> {
+        let request = self.request.take_if(|request| request.ticket == ticket)?;
+        let took = session.now().since(request.sent_at);
         self.is_slow = took > SLOW;
         self.paused_until = session.now() + (took * PAUSE_FACTOR).clamp(PAUSE_MIN, PAUSE_MAX);
-        let page_size = self.page_size();
-        let Some(page) = self.all.get_mut(&fetch.conv) else { return false };
-        match response {
-            Ok(Answer::Page(fetched)) => {
-                if !fetch.is_top_up {
-                    page.lines.clear();
+        match request.kind {
+            RequestKind::Compare { conversations, is_changed } => {
+                for (position, conv) in conversations.iter().enumerate() {
+                    let Some(page) = self.all.get_mut(conv) else { continue };
+                    // After a failure there are no results, and fetching decides.
+                    if is_changed.get(position) == Some(&false) {
+                        page.is_unsaved = true;
+                    } else {
+                        page.extent = None;
+                        page.requested_at = None;
+                    }
                 }
+                Some(Change::Addition)
+            }
+            RequestKind::Fetch { conv, limit } => {
+                let change = self.all.get_mut(&conv)?.on_fetched(response, limit)?;
+                if self.top_up(conv, session) {
+                    let kind = RequestKind::TopUp(conv);
+                    self.request = Some(Request { ticket: session.last_ticket(), kind, ..request });
+                }
+                Some(change)
+            }
+            RequestKind::TopUp(conv) => {
+                let page = self.all.get_mut(&conv)?;
+                let Ok(Answer::Page(fetched)) = response else {
+                    page.extent = None;
+                    page.is_outdated = true;
+                    return None;
+                };
                 page.has_older = fetched.more;
                 page.add(&fetched.lines);
+                Some(Change::Addition)
             }
-            Err(failure) if fetch.is_top_up || is_temporary(failure) || !failure.is_certain() => {
-                page.is_outdated = true;
-                return false;
-            }
-            // The user can't read it any longer.
-            _ => (page.lines, page.is_unsaved) = (Vec::new(), true),
         }
+    }
+
+    /// Requests as many older messages of the room as the page has replies that stay in their threads. Returns whether
+    /// there are any.
+    fn top_up(&self, conv: ConversationId, session: &mut Session) -> bool {
+        let Some(page) = self.all.get(&conv).filter(|page| page.has_older) else { return false };
         let in_threads = page.lines.iter().filter(|line| is_thread_only(line)).count();
-        let limit = u32::try_from(in_threads).unwrap_or(PAGE).min(page_size);
-        if let Some(key) = page.lines.first().map(Line::key)
-            && limit > 0
-            && page.has_older
-            && !fetch.is_top_up
-        {
-            session.read(
-                fetch.conv,
-                RequestPurpose::Background,
-                Selection::RoomBefore { key, limit },
-            );
-            self.fetch = Some(Fetch { ticket: session.last_ticket(), is_top_up: true, ..fetch });
-        }
+        let limit = u32::try_from(in_threads).unwrap_or(PAGE).min(self.page_size());
+        let Some(key) = page.lines.first().map(Line::key).filter(|_| limit > 0) else {
+            return false;
+        };
+        session.read(conv, RequestPurpose::Background, Selection::RoomBefore { key, limit });
         true
     }
 }

@@ -26,12 +26,28 @@ pub(super) const NAMES_KEY: &str = "names";
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Record {
     List(List),
-    /// A conversation's latest messages, oldest first, and whether there are older ones.
-    Page(SavedConversationId, Vec<Line>, bool),
+    /// A page as it was stored before pages were compared. It is read, and fetched again.
+    EarlierPage(SavedConversationId, Vec<Line>, bool),
     Room(SavedConversationId, RoomDetails),
     /// Names as they were stored before there were external members. They are ignored.
     EarlierNames,
     Names(Vec<StoredName>),
+    /// A conversation's latest messages, oldest first.
+    Page {
+        conv: SavedConversationId,
+        lines: Vec<Line>,
+        has_older: bool,
+        extent: Option<Extent>,
+    },
+}
+
+/// Which of a conversation's messages a page holds.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct Extent {
+    /// From here on it has every message. Before that, it lacks the replies that stay in their threads.
+    pub(super) whole_from: Key,
+    /// Whether it has fewer than usual, because the link was slow.
+    pub(super) is_short: bool,
 }
 
 /// The account and its conversations.
@@ -80,7 +96,7 @@ impl Record {
         match self {
             Self::List(_) => LIST_KEY.to_owned(),
             Self::Names(_) | Self::EarlierNames => NAMES_KEY.to_owned(),
-            Self::Page(conv, ..) => page_key(conv.clone().into()),
+            Self::Page { conv, .. } | Self::EarlierPage(conv, ..) => page_key(conv.clone().into()),
             Self::Room(conv, _) => details_key(conv.clone().into()),
         }
     }

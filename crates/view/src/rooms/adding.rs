@@ -10,6 +10,7 @@ use chatty_protocol::id::RoomId;
 use chatty_protocol::session::{ACTIVITY_SINCE, Fact};
 
 use crate::conversations::Conversations;
+use crate::conversations::state::Conversation;
 use crate::model::{Author, ConversationId, RequestStatus};
 use crate::requests::RequestPurpose;
 use crate::rooms::{RoomRequest, Rooms, other_user};
@@ -76,11 +77,8 @@ impl Rooms {
         conversations: &Conversations,
         session: &Session,
     ) -> bool {
-        let has_rank = conversations.get(&conv).is_some_and(|room| {
-            let least = if room.join_policy == Door::Open { Rank::Member } else { Rank::Op };
-            room.listed_at.is_some() && room.rank >= Some(least)
-        });
-        has_rank && !self.is_archived(conv) && session.external.is_none()
+        conversations.get(&conv).is_some_and(|room| room.lets_user_add_people(session))
+            && !self.is_archived(conv)
     }
 
     pub(crate) fn add_people(&mut self, room: RoomId, nicks: Vec<String>, session: &mut Session) {
@@ -134,4 +132,12 @@ pub(crate) fn admit(active: ConversationId, room: RoomId, nick: String, session:
     let text = tr!("view-user-admitted", "{nick} can now join, and is notified if online.", nick);
     let request = AdmitUser { room, whom: UserRef::Nick(nick) };
     session.request_feature(active, RequestPurpose::Done(text), &request);
+}
+
+impl Conversation {
+    /// Whether the user may add people, unless it is archived.
+    pub(crate) fn lets_user_add_people(&self, session: &Session) -> bool {
+        let least = if self.join_policy == Door::Open { Rank::Member } else { Rank::Op };
+        self.listed_at.is_some() && self.rank >= Some(least) && session.external.is_none()
+    }
 }

@@ -108,6 +108,8 @@ impl View {
             self.choose_conversation();
             self.show_cached_page();
             self.show_cached_thread();
+        } else if self.has_page_to_preview() {
+            self.show_cached_page();
         }
         self.drop_cached_entries();
     }
@@ -154,6 +156,13 @@ impl View {
             ))
         });
         Some((entries.collect(), has_older))
+    }
+
+    /// Whether the active conversation's cached messages are worth showing until the server has sent its page.
+    fn has_page_to_preview(&self) -> bool {
+        let cached = self.conversations.active_id().zip(self.cache.as_ref());
+        let page = cached.and_then(|(conv, cache)| cache.page(conv));
+        page.is_some_and(|(lines, _)| !lines.is_empty()) && !self.navigation.is_jumping()
     }
 
     fn show_cached_page(&mut self) {

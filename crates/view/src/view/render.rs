@@ -28,6 +28,11 @@ use crate::view::View;
 impl View {
     /// Everything that a front end draws.
     pub fn snapshot(&self, viewport: &Viewport) -> Snapshot {
+        Snapshot { conversations: self.conversation_list(), ..self.snapshot_without_list(viewport) }
+    }
+
+    /// The snapshot without [`Self::conversation_list`], whose cost grows with the number of rooms.
+    pub fn snapshot_without_list(&self, viewport: &Viewport) -> Snapshot {
         Snapshot {
             me: self.session.client().called().to_owned(),
             chat: ChatSummary {
@@ -41,7 +46,7 @@ impl View {
             servers: self.session.server_statuses(),
             sites_away: self.session.sites_away(),
             problems: self.account.state().problems.clone(),
-            conversations: self.conversation_list(),
+            conversations: Vec::new(),
             active: self
                 .conversations
                 .active_id()
@@ -100,7 +105,7 @@ impl View {
     }
 
     /// Rooms by name, then direct conversations, most recent first.
-    fn conversation_list(&self) -> Vec<ConversationSummary> {
+    pub fn conversation_list(&self) -> Vec<ConversationSummary> {
         let mut all: Vec<(&ConversationId, &Conversation)> = self.conversations.iter().collect();
         let imported = &self.session.imported;
         all.retain(|(conv, _)| imported.shown_in(**conv).is_none());
@@ -164,11 +169,7 @@ impl View {
                     }
                     ConversationId::Room(_) => None,
                 },
-                can_add_people: self.rooms.can_add_people(
-                    *conv,
-                    &self.conversations,
-                    &self.session,
-                ),
+                can_add_people: !is_archived && c.lets_user_add_people(&self.session),
                 section: self.rooms.section(*conv),
                 external_members: self.rooms.external_members(*conv),
                 is_imported,

@@ -38,6 +38,7 @@ use chatty_protocol::features::room::group::CreateGroup;
 use chatty_protocol::features::room::imported_direct::ReadDirectHistory;
 use chatty_protocol::features::room::naming::DeleteRoom;
 use chatty_protocol::features::room::policy::Door;
+use chatty_protocol::features::timeline::compare::CompareMessages;
 use chatty_protocol::features::timeline::conversations::{
     Conversation as Listing, ConversationKind, ConversationsUpdate, FollowAccount, LastMessage,
 };
@@ -300,7 +301,8 @@ impl TestFrontEnd {
                 refused_for(sent.request, Why::Full)
             }
             Request::Feature(sent)
-                if [ListAccounts::NUMBER, ReadAuditLog::NUMBER].contains(&sent.number) =>
+                if [ListAccounts::NUMBER, ReadAuditLog::NUMBER, CompareMessages::NUMBER]
+                    .contains(&sent.number) =>
             {
                 self.reads.push(sent.request);
                 self.requested.push((sent.number, sent.what));

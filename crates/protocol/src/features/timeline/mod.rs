@@ -2,6 +2,7 @@
 
 pub mod activity;
 pub mod annotations;
+pub mod compare;
 pub mod conversations;
 pub mod history;
 pub mod latest;

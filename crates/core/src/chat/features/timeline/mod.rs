@@ -3,6 +3,7 @@
 
 pub mod activity;
 pub mod annotations;
+pub mod compare;
 pub mod conversations;
 pub(crate) mod history;
 pub mod latest;

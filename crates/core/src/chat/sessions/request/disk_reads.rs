@@ -12,6 +12,7 @@ use crate::chat::Chat;
 use crate::chat::features::admin::audit::{self, ReadAuditLog};
 use crate::chat::features::admin::cluster_settings::ErasureWarning;
 use crate::chat::features::profiles::read_image;
+use crate::chat::features::timeline::compare::Comparison;
 use crate::chat::features::{Open, Tell as _, feature};
 use crate::chat::notifications::activity::requests::PendingActivity;
 use crate::chat::sessions::Sessions;
@@ -44,6 +45,8 @@ pub(crate) enum ReadPurpose {
     },
     /// The latest message of each conversation.
     Latest(RequestId),
+    /// To compare a client's cached messages.
+    Compare(Box<Comparison>),
     /// To count what a shorter retention would erase.
     Expiring(RequestId),
     /// A page of the audit log.
@@ -233,6 +236,10 @@ impl Chat {
                     !cut.is_empty(),
                 );
             }
+            (ReadPurpose::Compare(comparison), Rows::Page(timeline_entries, more)) => {
+                let page = is_current.then_some((timeline_entries, more));
+                comparison.on_read(self, node, now, id, page);
+            }
             (ReadPurpose::Search(search), Rows::Searched(found)) if is_current => {
                 search.finish(self, node, now, id, found);
             }
@@ -337,6 +344,7 @@ impl Chat {
             | ReadPurpose::Audit(request, _)
             | ReadPurpose::Image(request, _)
             | ReadPurpose::Latest(request) => *request,
+            ReadPurpose::Compare(comparison) => comparison.request,
             ReadPurpose::Search(search) => search.request,
             ReadPurpose::Activity(pending) => pending.request,
             ReadPurpose::Message(send, _) => send.request,

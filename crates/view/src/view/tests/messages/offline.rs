@@ -1,5 +1,6 @@
 //! The offline cache, and the queue of changes.
 
+mod compare;
 mod imported;
 
 use std::collections::BTreeMap;
@@ -46,6 +47,8 @@ impl Device {
         device.connect(deck);
         device.serve(deck);
         device.serve(&[in_galley("soup")]);
+        // Additions are stored together.
+        device.app.pass(1000);
         device
     }
 
@@ -246,6 +249,7 @@ fn thread_only_replies_are_shown_in_their_thread_and_do_not_displace_the_room() 
     device.app.deliver_page(vec![only_in_thread(2, "pea", &root)]);
     let top_up = device.app.reads_back(std::slice::from_ref(&root), false);
     assert!(matches!(top_up, Selection::RoomBefore { limit: 1, .. }), "{top_up:?}");
+    device.app.pass(1000);
 
     let mut device = device.restart();
     device.app.view = device.app.view.with_activity();

@@ -1,5 +1,7 @@
 //! Edits, deletions, reactions, replies and typing on one server, checked by what clients receive.
 
+mod compare;
+
 use std::sync::Arc;
 
 use crate::chat::features::timeline::annotations::{

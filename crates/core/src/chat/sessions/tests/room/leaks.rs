@@ -95,6 +95,7 @@ use crate::chat::features::timeline::activity::{
 };
 use crate::chat::features::timeline::annotations::ClearReaction;
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
+use crate::chat::features::timeline::compare::{CompareMessages, MessageRange, digest};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::timeline::file_list::ListFiles;
 use crate::chat::features::timeline::files::{CheckUpload, GetFileTickets, SendFile};
@@ -480,6 +481,16 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &ReadTime::List),
         numbered_request(n, &ReadTime::Advance(room, WALL_MS)),
         numbered_request(n, &ReadLatest),
+        numbered_request(
+            n,
+            &CompareMessages::new(vec![MessageRange::new(
+                room,
+                crate::types::time::Key::MIN,
+                None,
+                true,
+                digest([]),
+            )]),
+        ),
         numbered_request(n, &WatchActivity::default()),
         numbered_request(n, &ListActivity::new(1, ActivityFilter::All, None, 50)),
         numbered_request(n, &GetThreads::new(room, vec![secret])),
