@@ -111,8 +111,8 @@ const english = (prefix) =>
     .join("");
 
 /**
- * Builds one HTML page with its scripts and style sheet. Returns the paths of the chunks for syntax colouring, and of
- * those that the chat needs besides the page's own.
+ * Builds one HTML page with its scripts and style sheet. Returns the paths of its script, of all chunks that the chat
+ * needs, and of those for syntax colouring, and the tags that load the scripts.
  */
 async function build_page(name, constants) {
   const main = `src/${name === "index" ? "app" : name}/main.tsx`;
@@ -145,24 +145,49 @@ async function build_page(name, constants) {
   const tags = [
     `<script type="module" src="/${script}"></script>`,
     ...chunks.map((path) => `<link rel="modulepreload" href="/${path}" />`),
-    `<link rel="stylesheet" href="/${cssBundle}" />`,
   ];
   // The login screen depends on it, and so does a session.
   if (name === "index") tags.push(`<link rel="preload" href="/cluster.json" as="fetch" crossorigin />`);
+  const app_tags = tags.join("\n    ");
   const html = readFileSync(join(here, `static/${name}.html`), "utf8");
-  write(`${name}.html`, html.replace("<!-- files -->", tags.join("\n    ")));
+  write(
+    `${name}.html`,
+    html.replace("<!-- files -->", `${app_tags}\n    <link rel="stylesheet" href="/${cssBundle}" />`),
+  );
   const colouring = outputs
     .filter(([, { inputs }]) => Object.keys(inputs).some((path) => path.includes("/highlight.js/")))
     .map(([file]) => `/${file}`);
-  const chat = scripts_of("src/app/app.tsx").filter((file) => !chunks.includes(file));
-  return { colouring, chat };
+  const chat = [...new Set([...chunks, ...scripts_of("src/app/app.tsx")])].map((file) => `/${file}`);
+  return { script: `/${script}`, chat, colouring, app_tags };
+}
+
+/** The boot script imports a few functions from modules whose other functions translate texts. */
+const without_translations = {
+  name: "without translations",
+  setup: (plugin) =>
+    plugin.onResolve({ filter: /\/i18n(\/index\.js)?$/ }, () => ({
+      path: join(here, "src/i18n/index.ts"),
+      sideEffects: false,
+    })),
+};
+
+/** Builds the script that shows a returning user's first screen, and returns its path. */
+async function build_boot({ script, chat }, wasm_path) {
+  const { outputFiles } = await build({
+    ...common,
+    entryPoints: ["src/app/first-screen/boot.ts"],
+    format: "iife",
+    define: defined({ SCRIPT: script, CHUNKS: chat, MACHINE: wasm_path }),
+    plugins: [without_translations],
+  });
+  return write_hashed("boot.js", outputFiles[0].contents);
 }
 
 /**
  * Builds the service worker with its cache lists: the app's files except pictures, the files of `/live`, and
  * those that are only downloaded on demand.
  */
-async function build_worker(on_demand, chat) {
+async function build_worker(on_demand, constants) {
   const files = readdirSync(to)
     .filter((file) => !file.endsWith(".png"))
     .sort();
@@ -183,8 +208,8 @@ async function build_worker(on_demand, chat) {
       FILES: paths.filter((path) => !is_of_live(path) && !on_demand.includes(path)),
       LIVE: paths.filter(is_of_live),
       ON_DEMAND: Object.fromEntries(on_demand.map((path) => [path, integrity(path)])),
-      PRELOADS: chat.map((file) => `</${file}>; rel=modulepreload`).join(", "),
       ENGLISH: english("push-"),
+      ...constants,
     }),
   });
   write("worker.js", outputFiles[0].contents);
@@ -224,7 +249,7 @@ for (const code of languages()) {
   emoji[code] = write_hashed(`emoji-${code}.json`, emojiData(code));
   if (code !== "en") translations[code] = write_hashed(`locale-${code}.txt`, messages(code));
 }
-const { colouring, chat } = await build_page("index", {
+const app = await build_page("index", {
   MACHINE: name,
   EMOJI: emoji,
   ENGLISH: messages("en"),
@@ -235,8 +260,9 @@ await build_page("live", { ENGLISH: english("time-") });
 const pictures = readdirSync(to)
   .filter((file) => file.startsWith("guide-"))
   .map((file) => `/${file}`);
-await build_worker(
-  [...pictures, ...Object.values(emoji), ...Object.values(translations), ...colouring],
-  chat,
-);
+await build_worker([...pictures, ...Object.values(emoji), ...Object.values(translations), ...app.colouring], {
+  APP_TAGS: app.app_tags,
+  SCRIPT: app.script,
+  BOOT: await build_boot(app, name),
+});
 compress();

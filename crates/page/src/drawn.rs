@@ -27,22 +27,29 @@ pub(crate) struct Drawn {
 impl Drawn {
     /// Whether the view would be drawn the same again. The web app follows the clock by itself.
     pub(crate) fn is_current(&self, view: &View) -> bool {
-        let mut snapshot = view.snapshot(&self.viewport);
+        let mut snapshot = view.snapshot_without_list(&self.viewport);
         snapshot.clock_ms = self.snapshot.clock_ms;
-        let conversations = std::mem::take(&mut snapshot.conversations);
         snapshot == self.snapshot
-            && conversations == self.conversations
             && *view.account() == self.account
+            && view.conversation_list() == self.conversations
     }
 
-    /// Returns a JSON array of the snapshot without its conversations, and a [`Row`] for each of those.
+    /// Returns a JSON array of the snapshot without its conversations, and a [`Row`] for each of those. The rows
+    /// are null if the list is the same.
     pub(crate) fn replace(
         &mut self,
         view: &View,
         viewport: Viewport,
     ) -> serde_json::Result<String> {
-        let mut snapshot = view.snapshot(&viewport);
-        let conversations = std::mem::take(&mut snapshot.conversations);
+        let snapshot = view.snapshot_without_list(&viewport);
+        let conversations = view.conversation_list();
+        let rows = (conversations != self.conversations).then(|| self.rows(&conversations));
+        let json = serde_json::to_string(&(&snapshot, rows))?;
+        *self = Self { viewport, snapshot, conversations, account: view.account().clone() };
+        Ok(json)
+    }
+
+    fn rows<'a>(&self, conversations: &'a [ConversationSummary]) -> Vec<Row<'a>> {
         let positions = BTreeMap::from_iter(
             self.conversations.iter().enumerate().map(|(at, before)| (before.id, at)),
         );
@@ -50,8 +57,6 @@ impl Drawn {
             Some(&at) if self.conversations[at] == *summary => Row::Unchanged(at),
             _ => Row::Changed(summary),
         });
-        let json = serde_json::to_string(&(&snapshot, Vec::from_iter(rows)))?;
-        *self = Self { viewport, snapshot, conversations, account: view.account().clone() };
-        Ok(json)
+        rows.collect()
     }
 }

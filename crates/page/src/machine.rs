@@ -258,6 +258,7 @@ impl Machine {
 
     /// Like [`Self::show`], for a snapshot that is going to be drawn. It returns an array of the snapshot, without its
     /// conversations, and their list. There, a number is the position of an unchanged one in the previous list.
+    /// Null stands for the whole previous list.
     ///
     /// # Errors
     /// The JSON is not a valid viewport.

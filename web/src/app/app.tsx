@@ -61,6 +61,8 @@ import { FileLayer } from "./files/file-layer";
 import { Files, FilesContext } from "./files/files";
 import { type ChatSession, conversationKey } from "./chat-session";
 
+export { renderFirstScreen } from "./first-screen/render";
+
 interface Props {
   session: ChatSession;
   /** Logs out and deletes the account's data from this browser. */
@@ -89,6 +91,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const { active: conversation, me, connection: connectionState, activity, prompts } = snapshot;
   const mentions = waitingCount(snapshot);
   const files = useMemo(() => new Files(session), [session]);
+  useLayoutEffect(() => files.uploads.start(), [files]);
   const outageMs = useOutage(connectionState);
   useTick(connectionState === "connected" ? 60_000 : 1000, draw);
 

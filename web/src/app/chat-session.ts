@@ -14,7 +14,7 @@ import type {
 export interface ChatSession {
   act(act: Action): void;
   show(viewport: Viewport): Snapshot;
-  /** The snapshot that the root component renders. A conversation is the same object for as long as it doesn't change. */
+  /** The snapshot that the root component renders. A conversation, and their list, is the same object until it changes. */
   draw(viewport: Viewport): Snapshot;
   /** Whether nothing has changed since the last `draw`, except for the clock and `people`. */
   isDrawn(): boolean;

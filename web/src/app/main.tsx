@@ -3,10 +3,10 @@
 import "./app.css";
 import { t } from "../i18n";
 import { register_service_worker } from "../service-worker/register";
-import { load_machine, prepare_connection } from "../session/browser-env";
-import { type LoginReason, type OnEarly, Session, type SignIn } from "../session/session";
-import type { ConversationId } from "../types";
-import type { App } from "./app";
+import { adopt_head_start, load_machine, prepare_connection } from "../session/browser-env";
+import { type LoginReason, Session, type SignIn } from "../session/session";
+import type * as Chat from "./app";
+import { takeOver } from "./first-screen/take-over";
 import { EmailLinkScreen, emailLinkOf } from "./email/email-screens";
 import { guardComposition } from "./input/ime-guard";
 import { LoginScreen } from "./auth/login-screen";
@@ -15,12 +15,12 @@ import { startLanguage } from "./language";
 import { redraw, showScreen } from "./screen";
 import { type GuestPolicy, loadGuestPolicy } from "./auth/guest-policy";
 import { InvitationScreen } from "./auth/invitation-screen";
-import { deepEqual } from "./util/deep-equal";
 import { type Link, isInvitation, linkOf } from "./util/links";
 import { localTimeZone } from "./util/time-zone";
 import { onLogout, localSettings } from "./local-settings";
 import { parseRoute } from "./routing/route";
 import { router } from "./routing/router";
+import { HAS_SIDEBAR, IS_WIDE } from "./routing/widths";
 import { endPush } from "./push";
 import { requestPersistentStorage } from "./auth/password-reminder";
 import { type ResetLink, ResetScreen, resetLinkOf } from "./auth/password-reset";
@@ -64,7 +64,7 @@ interface State {
 /** What is fetched once, when a screen first needs it. */
 interface Loaded {
   /** The chat's components. The login screens don't wait for them. */
-  chat?: { App: typeof App };
+  chat?: typeof Chat;
   provider: ProviderInfo | null;
   /** Until the server has responded, guests may try to join. */
   policy: GuestPolicy;
@@ -80,10 +80,12 @@ const loaded: Loaded = {
 
 const isAt = (...kinds: Stage["kind"][]): boolean => kinds.includes(state.stage.kind);
 
-async function loadChat(): Promise<void> {
-  loaded.chat = await import("./app");
+async function loadChat(): Promise<typeof Chat> {
+  const chat = await import("./app");
+  loaded.chat = chat;
   // The first use of `Intl` is slow, and the session is still waiting for storage or the network.
   localTimeZone();
+  return chat;
 }
 
 /** Downloads what the chat needs. The service worker then finds it in the HTTP cache, instead of competing for it. */
@@ -91,7 +93,7 @@ function download(): void {
   register_service_worker(Promise.all([loadChat(), load_machine()]));
 }
 
-async function begin(signInOptions: SignIn, onEarly?: OnEarly): Promise<Session> {
+async function begin(signInOptions: SignIn): Promise<Session> {
   const options = {
     ...signInOptions,
     device: localSettings.device,
@@ -104,7 +106,7 @@ async function begin(signInOptions: SignIn, onEarly?: OnEarly): Promise<Session>
     await state.session.signIn(options);
     return state.session;
   }
-  state.session = await Session.open(options, undefined, onEarly);
+  state.session = await Session.open(options);
   localSettings.servers = state.session.origins();
   if (isAt("step")) redraw();
   state.session.onLoginRequired((reason, code) => {
@@ -131,20 +133,16 @@ async function begin(signInOptions: SignIn, onEarly?: OnEarly): Promise<Session>
 
 /** Resumes the session of a returning user. */
 async function open(): Promise<void> {
-  const early = { isShown: false };
-  const session = await begin({ name: localSettings.name }, async (session) => {
-    state.session = session;
-    await loadChat();
-    early.isShown = leadsTo(session.show({ count: 0, last: null }).active?.id);
-    if (early.isShown) show(session);
-  });
-  if (!early.isShown) show(session);
-}
-
-/** Whether the address leads to this conversation, or names none. */
-function leadsTo(conversation: ConversationId | undefined): boolean {
-  const named = parseRoute(location.hash)?.conversation;
-  return named ? deepEqual(named, conversation) : linkOf(location.hash) === null;
+  const session = await begin({ name: localSettings.name });
+  const screen = window.chattyBoot?.screen;
+  if (screen) {
+    await Promise.all([loadChat(), session.firstFrame()]);
+    await screen.settle();
+  }
+  // The user may have to log in by now. What they have typed stays stored.
+  if (!isAt("starting")) return;
+  if (screen) takeOver(screen, session, () => show(session));
+  else show(session);
 }
 
 /** Joins as a guest, or logs in if there is a password. */
@@ -277,6 +275,7 @@ function show(session: Session): void {
   state.stage = { kind: "chat" };
   const link = linkOf(location.hash);
   renderApp(session, link);
+  loadChat().then((chat) => session.keepScreen(chat.renderFirstScreen.bind(null, session)), fail);
   // The session redeems invitations itself, because it may need one to connect. The link stays in the address bar until
   // it has connected, since the user may have to log in first.
   if (isInvitation(link)) void until(session, () => connectionOf(session) === "connected").then(takeLink);
@@ -389,6 +388,7 @@ function fail(error: unknown): void {
 }
 
 guardComposition();
+if (window.chattyBoot) adopt_head_start(window.chattyBoot.headStart, window.chattyBoot.machine);
 const isReturning = localSettings.name !== "";
 if (isReturning) download();
 void startLanguage((isChosen) => {
@@ -413,6 +413,9 @@ void startLanguage((isChosen) => {
 addEventListener("input", () => {
   if (!state.session) prepare_connection();
 });
+// The first screen is stored for one layout.
+for (const query of [HAS_SIDEBAR, IS_WIDE])
+  matchMedia(query).addEventListener("change", () => state.session?.refreshScreen());
 onLogout(() => {
   if (state.session && !isAt("login")) void leave(state.session);
 });

@@ -22,7 +22,7 @@ const BODY_LENGTH_MAX = 200;
 
 /** Shows the number of unread mentions in the tab's title and favicon. */
 export function showMentionCount(mentions: number, where: string, chat: string | null): void {
-  document.title = `${mentions ? `(${formatCount(mentions)}) ` : ""}${where ? `${where} · ` : ""}${chat ?? "chatty"}`;
+  document.title = titleOf(mentions, where, chat);
   const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
   const wanted = mentions ? "/icon-calls.svg" : "/icon.svg";
   if (icon && icon.getAttribute("href") !== wanted) icon.setAttribute("href", wanted);
@@ -142,3 +142,7 @@ export function playSound(notes = [587, 880]): void {
     tone.stop(at + 0.25);
   }
 }
+
+/** The tab's title. */
+export const titleOf = (mentions: number, where: string, chat: string | null): string =>
+  `${mentions ? `(${formatCount(mentions)}) ` : ""}${where ? `${where} · ` : ""}${chat ?? "chatty"}`;

@@ -5,14 +5,15 @@ import { type ComponentChild, render } from "preact";
 /** Matches work in progress that a reload would lose. */
 export const UNSTORED = ".edit-bar, .voice-recorder, dialog.compose[data-has-input], dialog.app-form";
 
-let current: () => ComponentChild = () => null;
+let current: (() => ComponentChild) | undefined;
 
 export function showScreen(screen: () => ComponentChild): void {
+  window.chattyBoot?.screen.remove();
   current = screen;
   redraw();
 }
 
 /** Renders the screen again, as in another language. It keeps its state. */
 export function redraw(): void {
-  render(current(), document.body);
+  if (current) render(current(), document.body);
 }

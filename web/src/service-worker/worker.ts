@@ -6,6 +6,7 @@
  * run it.
  */
 
+import { find_first_screen, with_first_screen } from "./first-screen.js";
 import type { NotificationData } from "./notification-data.js";
 import { fetch_anywhere } from "./other-servers.js";
 import { open_target, renew_subscription, show_push } from "./push.js";
@@ -17,8 +18,6 @@ declare const FILES: string[];
 declare const LIVE: string[];
 /** Emoji data, languages and syntax colouring, which are also cached on first use, with their integrity hashes. */
 declare const ON_DEMAND: Record<string, string>;
-/** A `Link` header for the scripts that the login screen does without. */
-declare const PRELOADS: string;
 declare const self: ServiceWorkerGlobalScope;
 
 const NAME = "page ";
@@ -72,13 +71,20 @@ self.addEventListener("fetch", (event) => {
   const { origin, pathname, search } = new URL(request.url);
   if (request.method !== "GET" || origin !== self.location.origin) return;
   const page = PAGES[pathname];
-  if (request.mode === "navigate" && page !== undefined) event.respondWith(serve_page(event, page));
+  if (request.mode === "navigate" && pathname === "/") event.respondWith(serve_app(event));
+  else if (request.mode === "navigate" && page !== undefined) event.respondWith(serve_page(event, page));
   // This is all that the server does, and it may have failed while the user was at the single sign-on provider.
   else if (request.mode === "navigate" && pathname === "/sso/callback")
     event.respondWith(Response.redirect(`${origin}/?sso=done#${search.slice(1)}`));
   else if (pathname in ON_DEMAND) event.respondWith(serve_on_demand(event, pathname));
   else if (FILES.includes(pathname) || pathname.match(HASHED)) event.respondWith(serve_file(request));
 });
+
+async function serve_app(event: FetchEvent): Promise<Response> {
+  const screen = find_first_screen();
+  const page = await serve_page(event, "/index.html");
+  return page.ok ? with_first_screen(page, screen) : page;
+}
 
 /**
  * Serves a page from the cache, which saves three round trips. The browser installs a new build meanwhile, for the next
@@ -103,10 +109,7 @@ async function serve_page(event: FetchEvent, page: string): Promise<Response> {
         (await self.clients.get(event.resultingClientId))?.postMessage("redirected");
     };
     event.waitUntil(fetching.then(report_redirect).catch(() => undefined));
-    // They are cached too, so they compete for no bandwidth.
-    const headers = new Headers(cached.headers);
-    headers.append("link", PRELOADS);
-    return new Response(cached.body, { headers });
+    return cached;
   }
   const timeout = new Promise<Response>((resolve) => {
     setTimeout(resolve, TIMEOUT_MS, cached);

@@ -5,7 +5,7 @@ import { UNSTORED } from "../app/screen.js";
 import { type CodedText, translate } from "../i18n/index.js";
 import { allow_in_cache } from "../service-worker/cached-policy.js";
 import type { Network } from "./connections.js";
-import { FRESH_MS, with_head_start } from "./head-start.js";
+import { FRESH_MS, type HeadStart, begin_head_start } from "./head-start.js";
 import type { StorageEnv } from "./storage.js";
 import { emoji_named } from "./shortcodes";
 
@@ -31,7 +31,7 @@ export interface PageListener {
 export interface BrowserEnv extends Network, StorageEnv {
   /** The app's origin, such as `https://chat.example.org`. */
   origin: string;
-  /** Identifies the wasm module's build. */
+  /** Identifies the web app's build. */
   build: string;
   /** Resolves when the wasm module can be used. */
   load_machine(): Promise<void>;
@@ -59,26 +59,18 @@ const NO_FRAME_MS = 100;
 /** The wasm file's path, defined by `build.js`. */
 declare const MACHINE: string;
 
-const NETWORK: Network = {
-  fetch: (url, options) => fetch(url, options),
-  socket: (url, protocol) => new WebSocket(url, protocol),
-  offline(signal) {
-    if (navigator.onLine) return undefined;
-    return new Promise((resolve) => {
-      const callback = () => {
-        resolve();
-      };
-      addEventListener("online", callback, { once: true, signal });
-    });
-  },
-};
+let prepared: HeadStart | undefined;
+let machine_file: Promise<Response> | undefined;
 
-let prepared: { network: Network; at: number } | undefined;
+/** Uses the connection and the download that the boot script has started. */
+export function adopt_head_start(head_start: HeadStart, machine: Promise<Response>): void {
+  prepared = head_start;
+  machine_file = machine;
+}
 
 /** Starts connecting for a session that is about to open, unless that has just been done. */
 export function prepare_connection(): Network {
-  if (prepared === undefined || performance.now() - prepared.at > FRESH_MS)
-    prepared = { network: with_head_start(NETWORK, location.origin), at: performance.now() };
+  if (prepared === undefined || performance.now() - prepared.at > FRESH_MS) prepared = begin_head_start();
   return prepared.network;
 }
 
@@ -86,7 +78,7 @@ let loading: Promise<void> | undefined;
 
 /** Downloads and compiles the wasm module, once. After a failure, the next call tries again. */
 export function load_machine(): Promise<void> {
-  loading ??= init({ module_or_path: MACHINE }).then(
+  loading ??= init({ module_or_path: machine_file ?? MACHINE }).then(
     () => {
       setShortcodes(emoji_named);
       setTranslator((code, args) =>
@@ -95,6 +87,7 @@ export function load_machine(): Promise<void> {
     },
     (error: unknown) => {
       loading = undefined;
+      machine_file = undefined;
       throw error;
     },
   );
@@ -113,7 +106,8 @@ export async function browser(): Promise<BrowserEnv> {
   const drafts = new BroadcastChannel("chatty drafts");
   return {
     origin: location.origin,
-    build: MACHINE,
+    // The script's name has a hash of all the code.
+    build: document.querySelector("script[type=module]")?.getAttribute("src") ?? "",
     load_machine,
     // A getter, because the access throws if storage is blocked. The app then runs without storage.
     get database() {

@@ -5,74 +5,69 @@
  * because a new version of it would not open in a cached copy of an older app. Tabs take turns under one lock, so that
  * none can write after another has logged out.
  *
- * One more record holds the snapshot of `snapshot.ts`. Each write computes it again in the same transaction, and it
- * expires with the first of its sources. An older app's write deletes it, like any key that it doesn't know.
+ * One more record holds the first screen. A write that removes anything renders it again in the same transaction, and it
+ * expires with the first of its sources. An older app's write deletes it.
  */
 
+import {
+  CACHE_PREFIX,
+  type CacheRecord,
+  DAY_MS,
+  SCREEN_KEY,
+  type StoredScreen,
+  cache_name,
+  is_current,
+  type read_screen_inputs,
+} from "./cache-format.js";
 import { Database } from "./database.js";
 import type { StorageEnv } from "./storage.js";
 
 type Bytes = Uint8Array<ArrayBuffer>;
+type ReadInputs = () => ReturnType<typeof read_screen_inputs>;
 
-interface CacheRecord {
-  bytes: Bytes;
-  /** When it was written and when it expires, by this device's clock. */
-  written_ms: number;
-  expires_ms: number;
-}
-
-/** Computes the snapshot. */
-export interface SnapshotSource {
-  /** Selects the records that it is computed from. */
+/** Renders the first screen. */
+export interface ScreenSource {
+  build: string;
+  /** Selects the records that it is rendered from. */
   keys(all: string[]): string[];
-  compute(records: Bytes[]): Bytes | undefined;
+  render(records: Bytes[]): string | undefined;
 }
 
-const SNAPSHOT_KEY = "snapshot";
-const PREFIX = "chatty cache ";
 const LOCK = "chatty cache";
-const DAY_MS = 86_400_000;
-
-/** The name of a token's database. A token starts with the IDs of its cluster and account. */
-const name_of = (token: Bytes) =>
-  PREFIX + Array.from(token.subarray(0, 32), (byte) => byte.toString(16).padStart(2, "0")).join("");
-
-/** Setting the clock back doesn't extend a record's life by more than a day. */
-const is_current = ({ written_ms, expires_ms }: CacheRecord, now = Date.now()) =>
-  written_ms - DAY_MS < now && now < expires_ms;
 
 export class OfflineCache {
-  snapshot_source: SnapshotSource | undefined;
+  screen_source: ScreenSource | undefined;
   readonly #env: StorageEnv;
-  readonly #stored_token: () => Promise<Bytes | undefined>;
+  readonly #read_inputs: ReadInputs;
   /** The database that the waiting changes are for. */
   #name = "";
   /** The newest unwritten record of each key. */
   #puts = new Map<string, CacheRecord>();
   /** The only keys that may stay, if others have yet to be deleted. */
   #retained: Set<string> | undefined;
+  /** Whether the next write renders the first screen even if it removes nothing. */
+  #is_screen_due = false;
   #is_scheduled = false;
 
-  /** `stored_token` reads the token that all tabs share. */
-  constructor(env: StorageEnv, stored_token: () => Promise<Bytes | undefined>) {
+  constructor(env: StorageEnv, read_inputs: ReadInputs) {
     this.#env = env;
-    this.#stored_token = stored_token;
+    this.#read_inputs = read_inputs;
   }
 
   /** Returns an account's records. Deletes the expired ones, and the caches of all other accounts. */
   async read(token: Bytes): Promise<Bytes[]> {
     const records: Bytes[] = [];
     await this.#exclusively(async () => {
-      if (!(await this.#delete_all_but(name_of(token)))) return;
-      await this.#transact(name_of(token), (store) => {
+      if (!(await this.#delete_all_but(cache_name(token)))) return;
+      await this.#transact(cache_name(token), (store) => {
         const keys = store.getAllKeys();
         const values = store.getAll() as IDBRequest<CacheRecord[]>;
         values.onsuccess = () => {
           const now = Date.now();
           keys.result.forEach((key, nth) => {
             const record = values.result[nth];
-            if (record && is_current(record, now)) records.push(record.bytes);
-            else store.delete(key);
+            if (!record || !is_current(record, now)) store.delete(key);
+            else if (key !== SCREEN_KEY) records.push(record.bytes);
           });
         };
       });
@@ -94,9 +89,11 @@ export class OfflineCache {
     this.#retained = new Set(keys.filter((key) => this.#retained?.has(key) ?? true));
   }
 
-  /** Computes the snapshot again, because something else that it depends on has changed. */
-  refresh_snapshot(token: Bytes): void {
-    if (token.length > 0) this.#schedule(token);
+  /** Renders the first screen again, because it lacks new messages or one of its inputs has changed. */
+  refresh_screen(token: Bytes): void {
+    if (token.length === 0) return;
+    this.#schedule(token);
+    this.#is_screen_due = true;
   }
 
   /** Deletes the caches of all accounts. */
@@ -112,28 +109,33 @@ export class OfflineCache {
   }
 
   #schedule(token: Bytes): void {
-    if (this.#name !== name_of(token)) this.#take_changes();
-    this.#name = name_of(token);
+    if (this.#name !== cache_name(token)) this.#take_changes();
+    this.#name = cache_name(token);
     if (this.#is_scheduled) return;
     this.#is_scheduled = true;
     void this.#exclusively(() => this.#write());
   }
 
   async #write(): Promise<void> {
-    const token = await this.#stored_token().catch(() => undefined);
-    this.#is_scheduled = false;
+    const { token, inputs = "" } = (await this.#read_inputs().catch(() => undefined)) ?? {};
     const { name, puts, retained } = this.#take_changes();
-    // The snapshot alone must not create a database.
+    const is_screen_due = this.#is_screen_due || retained !== undefined;
+    this.#is_screen_due = false;
+    this.#is_scheduled = false;
+    // The first screen alone must not create a database.
     if (puts.size === 0 && retained === undefined && !(await this.#names()).includes(name)) return;
     const is_emptied = puts.size === 0 && retained?.size === 0;
-    if (is_emptied || token === undefined || name_of(token) !== name) return this.#delete(name);
+    if (is_emptied || token === undefined || cache_name(token) !== name) return this.#delete(name);
     try {
       await this.#transact(name, (store) => {
-        const listing = store.getAllKeys();
+        for (const [key, record] of puts) store.put(record, key);
+        if (!is_screen_due) return;
+        store.delete(SCREEN_KEY);
+        const listing = store.getAllKeys() as unknown as IDBRequest<string[]>;
         listing.onsuccess = () => {
-          for (const key of listing.result) if (retained?.has(key as string) === false) store.delete(key);
-          for (const [key, record] of puts) store.put(record, key);
-          this.#replace_snapshot(store);
+          const is_kept = (key: string) => puts.has(key) || (retained?.has(key) ?? true);
+          for (const key of listing.result) if (!is_kept(key)) store.delete(key);
+          this.#put_screen(store, listing.result.filter(is_kept), inputs);
         };
       });
     } catch {
@@ -142,32 +144,26 @@ export class OfflineCache {
     }
   }
 
-  #replace_snapshot(store: IDBObjectStore): void {
-    store.delete(SNAPSHOT_KEY);
-    const source = this.snapshot_source;
+  #put_screen(store: IDBObjectStore, keys: string[], inputs: string): void {
+    const source = this.screen_source;
     if (source === undefined) return;
-    const listing = store.getAllKeys();
-    listing.onsuccess = () => {
-      const reads = source.keys(listing.result as string[]).map((key) => store.get(key));
-      reads.at(-1)?.addEventListener("success", () => {
-        const records = reads.map(({ result }) => result as CacheRecord).filter((it) => is_current(it));
-        const bytes = records.length > 0 && source.compute(records.map((record) => record.bytes));
-        if (!bytes) return;
-        const written_ms = Math.max(...records.map((record) => record.written_ms));
-        const expires_ms = Math.min(...records.map((record) => record.expires_ms));
-        store.put({ bytes, written_ms, expires_ms } satisfies CacheRecord, SNAPSHOT_KEY);
-      });
-    };
+    const reads = source.keys(keys).map((key) => store.get(key));
+    reads.at(-1)?.addEventListener("success", () => {
+      const records = reads.map(({ result }) => result as CacheRecord).filter((record) => is_current(record));
+      const html = records.length > 0 && source.render(records.map((record) => record.bytes));
+      if (!html) return;
+      const screen: StoredScreen = { build: source.build, inputs, html };
+      const record: CacheRecord = {
+        bytes: new TextEncoder().encode(JSON.stringify(screen)),
+        written_ms: Math.max(...records.map(({ written_ms }) => written_ms)),
+        expires_ms: Math.min(...records.map(({ expires_ms }) => expires_ms)),
+      };
+      store.put(record, SCREEN_KEY);
+    });
   }
 
-  /** Runs a transaction on a connection of its own, because an open one would block the database's deletion. */
-  async #transact(name: string, work: (store: IDBObjectStore) => void): Promise<void> {
-    const database = await Database.open(this.#env.database, name);
-    try {
-      await database.transact("readwrite", work);
-    } finally {
-      database.close();
-    }
+  #transact(name: string, work: (store: IDBObjectStore) => void): Promise<void> {
+    return Database.with(this.#env.database, name, (database) => database.transact("readwrite", work));
   }
 
   async #names(): Promise<string[]> {
@@ -177,7 +173,7 @@ export class OfflineCache {
   /** Returns whether the cache to keep exists. */
   async #delete_all_but(kept: string | undefined): Promise<boolean> {
     const names = await this.#names();
-    for (const name of names) if (name.startsWith(PREFIX) && name !== kept) await this.#delete(name);
+    for (const name of names) if (name.startsWith(CACHE_PREFIX) && name !== kept) await this.#delete(name);
     return kept !== undefined && names.includes(kept);
   }
 

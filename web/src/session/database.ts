@@ -21,6 +21,20 @@ export class Database {
     return new Database(factory, name, await connect(factory, name));
   }
 
+  /** Runs `work` on a connection of its own, because one that stays open would block the database's deletion. */
+  static async with<T>(
+    factory: IDBFactory,
+    name: string | undefined,
+    work: (database: Database) => Promise<T>,
+  ): Promise<T> {
+    const database = await Database.open(factory, name);
+    try {
+      return await work(database);
+    } finally {
+      database.close();
+    }
+  }
+
   close(): void {
     this.#connection.close();
   }

@@ -8,6 +8,32 @@ import { type Network, PROTOCOL, socket_url } from "./connections.js";
 /** How long the results wait for the session. A server closes a WebSocket that stays silent for nine seconds. */
 export const FRESH_MS = 5000;
 
+const NETWORK: Network = {
+  fetch: (url, options) => fetch(url, options),
+  socket: (url, protocol) => new WebSocket(url, protocol),
+  offline(signal) {
+    if (navigator.onLine) return undefined;
+    return new Promise((resolve) => {
+      const callback = () => {
+        resolve();
+      };
+      addEventListener("online", callback, { once: true, signal });
+    });
+  },
+};
+
+export interface HeadStart {
+  network: Network;
+  /** When it began. */
+  at: number;
+}
+
+/** Begins with this tab's own server. */
+export const begin_head_start = (): HeadStart => ({
+  network: with_head_start(NETWORK, location.origin),
+  at: performance.now(),
+});
+
 /** Returns a network that hands out each result once, and is like `network` otherwise. */
 export function with_head_start(network: Network, origin: string): Network {
   const requests = new Map(

@@ -5,13 +5,12 @@
  */
 
 import { Machine, type Step, hash_file, hash_piece } from "../../machine/chatty_page.js";
-import { locale } from "../i18n/index.js";
 import { browser, type BrowserEnv } from "./browser-env.js";
 import { Connections } from "./connections.js";
 import { Database, UPLOADS_DATABASE } from "./database.js";
-import { find_snapshot, is_needed, take_snapshot } from "./snapshot.js";
-import { StandIn, replay } from "./stand-in.js";
+import { type ScreenContent, content_of, is_needed } from "./screen-content.js";
 import { account_of, SessionStore } from "./storage.js";
+import { type Typed, replay } from "./typed.js";
 import type {
   AccountAction,
   Action,
@@ -39,8 +38,8 @@ export interface SignIn extends Partial<Visitor> {
   servers?: string[];
 }
 
-/** Renders a session that shows its stored snapshot. The state machine starts after that. */
-export type OnEarly = (session: Session) => Promise<void>;
+/** Renders the first screen of the next start as HTML. `account` identifies whose it is. */
+export type RenderScreen = (content: ScreenContent, account: string) => string;
 
 /**
  * Why the user has to log in: their token was revoked, their account was deleted, they can't be a guest, or the name that
@@ -62,8 +61,12 @@ const RELOAD_MS = 5000;
 const STORAGE_MS = 10_000;
 /** How long the start waits for the offline cache. Another tab may have been frozen while it was writing. */
 const CACHE_MS = 3000;
-/** How long after a change to the drafts or the outbox the stored snapshot is computed again. */
-const SNAPSHOT_MS = 1000;
+/** How long the drafts and the outbox must stay the same before the first screen is rendered again. */
+const SCREEN_QUIET_MS = 1000;
+/** How long the first screen may lack new messages while the tab is visible. */
+const SCREEN_STALE_MS = 60_000;
+/** How long `firstFrame` waits for a connection that is almost open. */
+const FIRST_FRAME_MS = 50;
 /** How long one server has to deliver a file that is loaded on demand. */
 const FILE_MS = 15_000;
 
@@ -89,9 +92,9 @@ export class Session {
   readonly #pick_listeners = new Set<() => void>();
   #store: SessionStore | undefined;
   #machine!: Machine;
-  /** Takes the state machine's place until that has started. */
-  #stand_in: StandIn | undefined;
-  #snapshot_timer: ReturnType<typeof setTimeout> | undefined;
+  #screen_timer: ReturnType<typeof setTimeout> | undefined;
+  #on_sent: (() => void) | undefined;
+  readonly #sent = new Promise<void>((resolve) => (this.#on_sent = resolve));
   #people!: PeopleState;
   /** The list that `draw` has returned last. */
   #drawn_conversations: ConversationSummary[] = [];
@@ -156,11 +159,47 @@ export class Session {
   }
 
   /** Resumes the stored account, or else signs in with `options`. Stored data is available without a server. */
-  static async open(options: SignIn = {}, tab?: BrowserEnv, on_early?: OnEarly): Promise<Session> {
+  static async open(options: SignIn = {}, tab?: BrowserEnv): Promise<Session> {
     const session = new Session(tab ?? (await browser()));
     session.#sign_in = options;
-    await session.#start(on_early);
+    await session.#start();
     return session;
+  }
+
+  /** Resolves once the first frame is on its way, so that a long render can overlap with its round trip. */
+  firstFrame(): Promise<void> {
+    return Promise.race([this.#sent, new Promise<void>((resolve) => setTimeout(resolve, FIRST_FRAME_MS))]);
+  }
+
+  /** Enters what the user wrote on this tab's first screen. Returns whether that deletes its copy, which has this key. */
+  enterTyped(typed: Typed[], key: string): boolean {
+    if (this.#store) this.#store.enter_typed(key, () => this.#enter(typed));
+    else this.#enter(typed);
+    return this.#store !== undefined;
+  }
+
+  /** Keeps the first screen of the next start current from now on. */
+  keepScreen(render: RenderScreen): void {
+    if (!this.#store?.is_first_slot) return;
+    this.#store.cache.screen_source = {
+      build: this.#env.build,
+      keys: (all) => {
+        const { active } = this.show({ count: 0, last: null });
+        return all.filter((key) => is_needed(key, active?.id));
+      },
+      render: (records) => {
+        const content = content_of(this.#new_machine(records));
+        return content && render(content, account_of(this.#token));
+      },
+    };
+    // The app may be a new build.
+    this.refreshScreen();
+  }
+
+  /** Renders the first screen again, once things have been quiet for a moment. */
+  refreshScreen(): void {
+    clearTimeout(this.#screen_timer);
+    this.#screen_timer = setTimeout(() => this.#refresh_screen_now(), SCREEN_QUIET_MS);
   }
 
   /** Signs in again after the session has ended. */
@@ -213,36 +252,36 @@ export class Session {
   /** Performs a user action. */
   act(act: Action): void {
     this.#needs_drawing ||= !reports_screen(act);
-    this.#stand_in?.act(act);
     this.#drive((machine, now) => {
       machine.act(now, to_json(act));
     });
   }
 
-  /** Returns the snapshot to render. A conversation is the same object for as long as it doesn't change. */
+  /** Returns the snapshot to render. A conversation, and their list, is the same object until it changes. */
   draw(viewport: Viewport): Snapshot {
-    if (this.#stand_in) return this.#stand_in.show();
     const json = this.#machine.draw(to_json(viewport));
-    const [snapshot, rows] = JSON.parse(json) as [Snapshot, (ConversationSummary | number)[]];
+    const [snapshot, rows] = JSON.parse(json) as [Snapshot, (ConversationSummary | number)[] | null];
     const before = this.#drawn_conversations;
-    this.#drawn_conversations = rows.flatMap((row) => (typeof row === "number" ? (before[row] ?? []) : row));
+    if (rows)
+      this.#drawn_conversations = rows.flatMap((row) =>
+        typeof row === "number" ? (before[row] ?? []) : row,
+      );
     this.#needs_drawing = false;
     return { ...snapshot, conversations: this.#drawn_conversations };
   }
 
   /** Whether nothing has changed since the last `draw`, except for the clock and `people`. */
   isDrawn(): boolean {
-    return !this.#stand_in && !this.#needs_drawing && this.#machine.is_drawn();
+    return !this.#needs_drawing && this.#machine.is_drawn();
   }
 
   /** Returns a snapshot for any other purpose. */
   show(viewport: Viewport): Snapshot {
-    return this.#stand_in?.show() ?? (JSON.parse(this.#machine.show(to_json(viewport))) as Snapshot);
+    return JSON.parse(this.#machine.show(to_json(viewport))) as Snapshot;
   }
 
   /** Returns the results of account and admin requests. */
   accountState(): AccountState {
-    if (this.#stand_in) return this.#stand_in.stored.account;
     const json = this.#machine.affairs();
     // A component that renders by itself may now show a state that is over before the next frame.
     this.#needs_drawing ||= json !== this.#account_json;
@@ -252,7 +291,6 @@ export class Session {
 
   /** Returns the profiles on screen and the custom emoji: the same object for as long as they don't change. */
   people(): PeopleState {
-    if (this.#stand_in) return this.#stand_in.stored.people;
     const changed = this.#machine.people();
     if (changed !== undefined) this.#people = JSON.parse(changed) as PeopleState;
     return this.#people;
@@ -275,7 +313,7 @@ export class Session {
 
   /** Returns completions for the word before the cursor. */
   complete(before: string): string[] {
-    return this.#stand_in ? [] : this.#machine.complete(before);
+    return this.#machine.complete(before);
   }
 
   /** Whether one of this chat's servers has this web address. */
@@ -333,7 +371,7 @@ export class Session {
     return () => this.#login_listeners.delete(callback);
   }
 
-  async #start(on_early?: OnEarly): Promise<void> {
+  async #start(): Promise<void> {
     this.#store = await this.#open_storage();
     const fetched = this.#fetch_pages(this.#env.origin);
     const known = this.#store?.pages ?? [];
@@ -345,10 +383,8 @@ export class Session {
       new Promise<undefined>((resolve) => setTimeout(resolve, CACHE_MS)),
     ]);
     this.#pages = [this.#env.origin, ...others.filter((page) => page !== this.#env.origin)];
-    if (on_early && cached) await this.#show_snapshot(cached, on_early);
     await this.#env.load_machine();
     this.#start_machine(cached);
-    if (this.#store) this.#keep_snapshot(this.#store);
     void fetched.then((pages) => this.#note_new_pages(pages));
     this.#env.watch({
       drafts_changed: () => void this.#merge_drafts(),
@@ -368,7 +404,7 @@ export class Session {
           machine.hidden(now);
         });
         this.#save();
-        if (this.#snapshot_timer !== undefined) this.#refresh_snapshot();
+        this.#refresh_screen_now();
       },
       woke: () => {
         this.#drive((machine, now) => {
@@ -381,48 +417,16 @@ export class Session {
     });
   }
 
-  /** Lets the stored snapshot stand in for the state machine, and waits until it is painted. */
-  async #show_snapshot(cached: Uint8Array[], on_early: OnEarly): Promise<void> {
-    const stored = this.#store?.can_save_typed && find_snapshot(cached, this.#snapshot_inputs());
-    if (!stored) return;
-    this.#stand_in = new StandIn(stored, (typed) => this.#store?.save_typed(typed));
-    await on_early(this);
-    await new Promise((painted) => this.#env.next_frame(() => setTimeout(painted)));
+  #refresh_screen_now(): void {
+    clearTimeout(this.#screen_timer);
+    this.#screen_timer = undefined;
+    if (this.#store?.cache.screen_source) this.#store.cache.refresh_screen(this.#token);
   }
 
-  #keep_snapshot({ cache }: SessionStore): void {
-    cache.snapshot_source = {
-      keys: (all) => {
-        const { active } = this.show({ count: 0, last: null });
-        return all.filter((key) => is_needed(key, active?.id));
-      },
-      compute: (records) => take_snapshot(this.#new_machine(records), this.#snapshot_inputs()),
-    };
-    // The app may be a new build.
-    this.#refresh_snapshot_soon();
-  }
-
-  /** Everything besides the cache that decides what a new state machine shows. */
-  #snapshot_inputs(): string {
-    const { unsent = [], changes = [], shared_drafts = [] } = this.#store ?? {};
-    return [
-      this.#env.build,
-      locale(),
-      ...shared_drafts,
-      this.#store?.drafts_of(this.#token),
-      ...unsent,
-      ...changes,
-    ].join(" ");
-  }
-
-  #refresh_snapshot_soon(): void {
-    this.#snapshot_timer ??= setTimeout(() => this.#refresh_snapshot(), SNAPSHOT_MS);
-  }
-
-  #refresh_snapshot(): void {
-    clearTimeout(this.#snapshot_timer);
-    this.#snapshot_timer = undefined;
-    this.#store?.cache.refresh_snapshot(this.#token);
+  #enter(typed: Typed[]): void {
+    replay(typed, this);
+    // Its stored copy is about to be deleted.
+    this.#drive((machine) => machine.save_drafts());
   }
 
   #new_machine(cached: Uint8Array[]): Machine {
@@ -454,6 +458,7 @@ export class Session {
     }
     this.#drive((machine) => machine.merge_drafts(store.shared_drafts));
     this.#adopt_closed_tabs();
+    this.refreshScreen();
   }
 
   /** Sends what was still unsent in tabs that were closed after this one had started. */
@@ -482,8 +487,7 @@ export class Session {
     // The password is used only once. The link is kept until a server has accepted the user.
     this.#sign_in = { name, link, device, checks_name };
     this.#machine = this.#new_machine(cached);
-    const stand_in = this.#stand_in;
-    this.#stand_in = undefined;
+    this.#drawn_conversations = [];
     this.#drive((machine, now) => {
       if (this.#is_hidden) machine.hidden(now);
       if (password !== undefined) {
@@ -494,13 +498,8 @@ export class Session {
       if (login) machine.act(now, to_json({ account: { security: login } } satisfies Action));
       machine.timeout(now);
     });
-    const saved = this.#store?.take_typed();
-    const typed = stand_in?.typed ?? saved;
-    const is_draft_unchanged = replay(typed ?? [], this);
-    for (const action of stand_in?.actions ?? []) this.act(action);
+    this.#store?.take_typed((typed) => this.#enter(typed));
     this.#adopt_closed_tabs();
-    // Before the next frame, a keystroke would overwrite the new draft.
-    if (!is_draft_unchanged) this.#notify_change();
   }
 
   async #restart(): Promise<void> {
@@ -578,7 +577,6 @@ export class Session {
 
   /** Feeds an event to the state machine and executes its output. If the wasm code traps, the app is reloaded. */
   #drive(handle: (machine: Machine, now: number) => void): void {
-    if (this.#stand_in) return;
     try {
       this.#step(handle);
     } catch (error) {
@@ -612,20 +610,22 @@ export class Session {
         break;
       case "send":
         this.#connections.send(step[1], step[2]);
+        this.#on_sent?.();
         break;
       case "hang_up":
         this.#connections.hang_up(step[1]);
         break;
       case "keep_drafts":
         this.#store?.save_drafts(step[1], step[2]);
-        this.#refresh_snapshot_soon();
+        this.refreshScreen();
         break;
       case "keep_outbox":
         this.#store?.save_outbox(step[1], step[2], step[3]);
-        this.#refresh_snapshot_soon();
+        this.refreshScreen();
         break;
       case "cache_put":
         this.#store?.cache.put(this.#token, step[1], step[2], step[3]);
+        this.#screen_timer ??= setTimeout(() => this.#refresh_screen_now(), SCREEN_STALE_MS);
         break;
       case "cache_retain":
         this.#store?.cache.retain(this.#token, step[1]);

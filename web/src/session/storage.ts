@@ -9,14 +9,15 @@
  * An outbox has two keys, which are written together: `outbox N` for messages, and `changes N` for edits, deletions and
  * reactions. Version 0.2.0 knows only the first, and leaves the second for a newer app.
  *
- * `typed` is what the user wrote before the state machine had started. Only slot 0 has it, which the next tab takes first.
+ * `typed ID` is what the user wrote on a tab's first screen. If that tab closes before it has started, the next one takes it.
  */
 
 import { t } from "../i18n";
 import { OfflineCache } from "./cache.js";
+import { read_screen_inputs } from "./cache-format.js";
 import { Database } from "./database.js";
 import { acquire_lock } from "./locks.js";
-import type { Typed } from "./stand-in.js";
+import { type StoredTyped, TYPED_PREFIX, type Typed } from "./typed.js";
 
 /** The browser's storage APIs. */
 export interface StorageEnv {
@@ -36,7 +37,7 @@ export interface OutboxListener {
 }
 
 type Bytes = Uint8Array<ArrayBuffer>;
-type Value = Bytes | string[] | Drafts | [string, ...Typed[]];
+type Value = Bytes | string[] | Drafts | StoredTyped;
 /** The account that wrote the drafts, and the drafts. */
 type Drafts = [string, Bytes];
 
@@ -72,8 +73,10 @@ export class SessionStore {
   readonly #slot: number;
   /** The drafts that were last read or saved. */
   #drafts: Drafts = ["", NONE];
-  /** The account that typed before the state machine had started, and the text. */
-  #typed: [string, ...Typed[]] | undefined;
+  /** The text from the first screens of closed tabs, by its keys. */
+  readonly #typed = new Map<string, StoredTyped>();
+  /** The keys of the text that this tab has entered. */
+  readonly #entered: string[] = [];
   /** The newest token of this tab's account. */
   #token = NONE;
   /** The newest value of each key that this tab has set. `undefined` deletes. */
@@ -83,6 +86,8 @@ export class SessionStore {
   /** The batch number of the newest unwritten outbox. */
   #batch: number | undefined;
   #is_writing = false;
+  /** Whether changes are being collected for one transaction. */
+  #is_held = false;
   /** Slots to release once their messages have been written to this tab's outbox. */
   readonly #taken_over: { slot: string; release: () => void }[] = [];
   /** Releases the lock on which other tabs wait while this one creates the account. */
@@ -94,7 +99,7 @@ export class SessionStore {
     this.#env = env;
     this.cache = new OfflineCache(env, () => {
       this.write();
-      return this.#get<Bytes>("token");
+      return read_screen_inputs(database);
     });
     this.#listener = callbacks;
     this.#slot = slot;
@@ -104,9 +109,9 @@ export class SessionStore {
   static async open(env: StorageEnv, callbacks: OutboxListener): Promise<SessionStore> {
     const slot = await take_slot(env.locks, env.page);
     const stored = new SessionStore(await Database.open(env.database), env, callbacks, slot);
-    [stored.pages = [], stored.#typed] = await Promise.all([
+    [stored.pages = []] = await Promise.all([
       stored.#get<string[]>("pages"),
-      slot === 0 ? stored.#get<[string, ...Typed[]]>("typed") : undefined,
+      stored.#read_typed(),
       stored.read(),
       stored.read_shared_drafts(),
     ]);
@@ -266,26 +271,43 @@ export class SessionStore {
     this.#put(`outbox ${String(this.#slot)}`, outbox);
   }
 
-  /** Whether `save_typed` may be used. Text that an earlier start has left must be taken first. */
-  get can_save_typed(): boolean {
-    return this.#slot === 0 && this.#typed === undefined;
+  /** Whether a start without another tab would take this tab's slot. */
+  get is_first_slot(): boolean {
+    return this.#slot === 0;
   }
 
-  save_typed(typed: Typed[]): void {
-    this.#typed = [account_of(this.#token), ...typed];
-    this.#stage("typed", this.#typed);
-    this.write();
+  async #read_typed(): Promise<void> {
+    const keys = await this.#database.transact_or_retry("readonly", (store) => store.getAllKeys());
+    for (const key of keys.result) {
+      if (typeof key !== "string" || !key.startsWith(TYPED_PREFIX)) continue;
+      // The lock is kept, so that no other tab sends the text, too.
+      if ((await acquire_lock(this.#locks, key, { ifAvailable: true })) === undefined) continue;
+      const typed = await this.#get<StoredTyped>(key);
+      if (typed) this.#typed.set(key, typed);
+    }
   }
 
-  /** Returns this account's typed text. The write that puts its messages into the outbox deletes it. */
-  take_typed(): Typed[] | undefined {
-    if (this.#typed === undefined) return undefined;
-    const [who, ...typed] = this.#typed;
+  /** Passes on what this account has typed in closed tabs. See `enter_typed`. */
+  take_typed(enter: (typed: Typed[]) => void): void {
     // Its user may be about to log in again.
-    if (this.#token.length === 0) return undefined;
-    this.#typed = undefined;
-    this.#stage("typed", undefined);
-    return who === account_of(this.#token) ? typed : undefined;
+    if (this.#token.length === 0) return;
+    for (const [key, [who, ...typed]] of [...this.#typed]) {
+      this.#typed.delete(key);
+      this.enter_typed(key, () => who === account_of(this.#token) && enter(typed));
+    }
+  }
+
+  /** Deletes typed text in the transaction that stores what `enter` makes of it, so that it is sent exactly once. */
+  enter_typed(key: string, enter: () => unknown): void {
+    this.#entered.push(key);
+    this.#is_held = true;
+    try {
+      enter();
+      this.#stage(key, undefined);
+    } finally {
+      this.#is_held = false;
+      this.write();
+    }
   }
 
   save_pages(pages: string[]): void {
@@ -301,7 +323,7 @@ export class SessionStore {
 
   /** Starts writing all pending changes, even during another write, because the tab may be about to close. */
   write(is_retry = false): void {
-    if (this.#waiting.size === 0) return;
+    if (this.#waiting.size === 0 || this.#is_held) return;
     const keys = [...this.#waiting];
     const batch = this.#batch;
     const taken_over = batch === undefined ? [] : this.#taken_over.splice(0);
@@ -361,7 +383,7 @@ export class SessionStore {
     this.#database
       .transact("readwrite", (store) => {
         delete_outbox(store, String(this.#slot));
-        if (this.#slot === 0) store.delete("typed");
+        for (const key of this.#entered) store.delete(key);
       })
       // If this fails too, the database is closed and the old outbox remains.
       .catch(() => undefined);

@@ -99,6 +99,23 @@ fn works_in_flight_mode(browser: &Browser) {
     page.wait_for_selector(".sidebar .rooms li button.unread:has(bdi:text-is('deck'))");
 }
 
+/// The steps are in `tests/browser/first-screen.js`.
+#[test]
+fn returning_user_reads_and_writes_before_the_wasm_module_has_loaded() {
+    if !Browser::is_available() {
+        return;
+    }
+    let cluster = TestCluster::up(1);
+    let status = std::process::Command::new("node")
+        .arg(chatty_tests::repository().join("tests/browser/first-screen.js"))
+        .arg(cluster.web_address("s1"))
+        .status()
+        .expect("scripts/check installs node");
+    assert!(status.success(), "the output says what failed");
+    let history = cluster.user("bob").history(ROOM);
+    assert_eq!(history, ["We sail at nine", "Bring soup", "and bread"]);
+}
+
 mod long {
     use super::*;
 
@@ -212,24 +229,6 @@ mod long {
     fn in_flight_mode_a_user_reloads_reads_replies_edits_and_reacts_and_all_arrives_once() {
         let Some(browser) = Browser::start() else { return };
         works_in_flight_mode(&browser);
-    }
-
-    /// The steps are in `tests/browser/snapshot.js`.
-    #[test]
-    #[ignore = "long"]
-    fn returning_user_reads_and_writes_before_the_wasm_module_has_loaded() {
-        if !Browser::is_available() {
-            return;
-        }
-        let cluster = TestCluster::up(1);
-        let status = std::process::Command::new("node")
-            .arg(chatty_tests::repository().join("tests/browser/snapshot.js"))
-            .arg(cluster.web_address("s1"))
-            .status()
-            .expect("scripts/check installs node");
-        assert!(status.success(), "the output says what failed");
-        let history = cluster.user("bob").history(ROOM);
-        assert_eq!(history, ["We sail at nine", "Bring soup", "and bread"]);
     }
 
     #[test]

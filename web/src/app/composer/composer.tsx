@@ -3,7 +3,7 @@
 import { Component, type JSX, createRef } from "preact";
 import { t } from "../../i18n";
 import type { Action, ActiveConversation, EntryId } from "../../types";
-import { type PasswordIntent, passwordIntentOf } from "../dialogs/account";
+import { type PasswordIntent, passwordIntentOf } from "./password-intent";
 import { SHORTCUTS_COMMANDS } from "../input/shortcuts";
 import { editedEntry, threadEntries } from "../messages/message-actions";
 import { usePeople } from "../people/use-people";

@@ -15,7 +15,8 @@ import { type Format, type TextAndSelection, applyFormat } from "./formatting";
 import { NameSearch, type Suggestion, SuggestionLabel, emojiFor } from "./suggestions";
 import { store } from "../people/store";
 import { highlighted } from "./highlighting";
-import { isInCodeBlock, sendsOnEnter, withLineBreak, withPasted } from "./typing";
+import { isInCodeBlock } from "./code-block";
+import { sendsOnEnter, withLineBreak, withPasted } from "./typing";
 
 /** In a text longer than this, nothing is suggested. */
 const SUGGEST_LENGTH = 20_000;

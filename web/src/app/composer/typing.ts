@@ -1,6 +1,7 @@
 // What pasting and line breaks do to a draft, besides inserting text.
 
 import { localSettings } from "../local-settings";
+import { isInCodeBlock } from "./code-block";
 import type { TextAndSelection } from "./formatting";
 import { markdownLink, markdownOf, WEB_ADDRESS } from "./pasted-html";
 
@@ -12,10 +13,6 @@ const HTML_LENGTH_MAX = 500_000;
 function inserting({ text, at, end }: TextAndSelection, piece: string): TextAndSelection {
   return { text: text.slice(0, at) + piece + text.slice(end), at: at + piece.length, end: at + piece.length };
 }
-
-/** Whether the cursor is in a code block that has not ended before it. */
-export const isInCodeBlock = ({ text, at }: TextAndSelection): boolean =>
-  (text.slice(0, at).match(/`{3,}/g)?.length ?? 0) % 2 === 1;
 
 /** The draft after a paste that has formatting, or null if pasting the plain text is right. */
 export function withPasted(typed: TextAndSelection, plain: string, html: string): TextAndSelection | null {

@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { t, tx } from "../../i18n";
 import type { DeviceSummary, EmailState, LoginRefusal } from "../../types";
 import { ConfirmButton } from "../components/confirm";
+import type { PasswordIntent } from "../composer/password-intent";
 import { PasswordForm } from "../auth/password-form";
 import { ProviderButton } from "../auth/provider-button";
 import { type Send, refusalOf, senderFor } from "../auth/requests";
@@ -18,27 +19,6 @@ import { DeleteOwnAccount } from "./delete-account";
 import type { ChatSession } from "../chat-session";
 import { localSettings } from "../local-settings";
 import { formatDay, formatTime } from "../util/time-format";
-
-/** The password command that opened the dialog, with the arguments typed so far. */
-export interface PasswordIntent {
-  to: "register" | "log_in" | "change";
-  /** Empty if the command takes no name. */
-  name: string;
-  password: string;
-}
-
-/** Trailing spaces are part of a password, but a line break that was pasted with it is not. */
-const firstLine = (pasted: string) => pasted.replace(/[\r\n].*/s, "");
-
-/** Recognizes the start of a password command, such as `/login ann `, so that a masked field can take over. */
-export function passwordIntentOf(typed: string): PasswordIntent | null {
-  const present = /^\s*\/pass(?:word|wd)?\s+(.*)$/is.exec(typed)?.[1];
-  if (present !== undefined) return { to: "change", name: "", password: firstLine(present) };
-  const found = /^\s*\/(register|signup|login|signin)\s+@?(\S+)\s+(.*)$/is.exec(typed);
-  if (!found) return null;
-  const [, command = "", name = "", password = ""] = found;
-  return { to: /in$/i.test(command) ? "log_in" : "register", name, password: firstLine(password) };
-}
 
 interface Props {
   session: ChatSession;

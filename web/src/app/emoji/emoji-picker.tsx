@@ -22,6 +22,8 @@ import {
 
 /** The width of the grid. `emoji-picker.css` has the same number. */
 const COLUMNS = 8;
+/** How many emoji the first paint has, which is more than are visible. */
+const FIRST_EMOJI = 9 * COLUMNS;
 const SKIN_TONES = [
   "emoji-tone-default",
   "emoji-tone-light",
@@ -76,7 +78,9 @@ export function EmojiPicker({ session, beside, isStandardOnly = false, onPick, o
     [list, query, custom.map(({ name }) => name).join()],
   );
   const selected = groups[cursor.group]?.emoji[cursor.index];
+  const [isWhole, setWhole] = useState(false);
 
+  useEffect(() => setWhole(typeof list === "object"), [list]);
   useEffect(() => {
     if (list === undefined) loadEmoji(session).then(setList, () => setList("failed"));
   }, [list]);
@@ -158,7 +162,7 @@ export function EmojiPicker({ session, beside, isStandardOnly = false, onPick, o
           // The focus stays in the search field.
           onMouseDown={(event) => event.preventDefault()}
         >
-          {groups.map((group, at) => (
+          {(isWhole ? groups : firstOf(groups)).map((group, at) => (
             <Group
               key={group.name}
               {...{ group, at, skinTone, pick, setCursor }}
@@ -241,6 +245,16 @@ function Group({ group, at, selected, skinTone, pick, setCursor }: GroupProps) {
     ),
     [group, at, selected, skinTone],
   );
+}
+
+/** The groups as far as the first paint shows them. */
+function firstOf(groups: EmojiGroup[]): EmojiGroup[] {
+  let rest = FIRST_EMOJI;
+  return groups.flatMap((group) => {
+    const emoji = group.emoji.slice(0, rest);
+    rest -= emoji.length;
+    return emoji.length > 0 ? { ...group, emoji } : [];
+  });
 }
 
 const RECENT = "emoji-recent";

@@ -7,7 +7,7 @@ import type { ChatSession } from "../chat-session";
 import { Dialog } from "../components/dialog";
 import { IconButton } from "../components/icon";
 import { MessageField } from "../composer/message-field";
-import { passwordIntentOf } from "../dialogs/account";
+import { passwordIntentOf } from "../composer/password-intent";
 import { usePeople } from "../people/use-people";
 import { asSentence } from "../util/sentences";
 import { reasonOf } from "./failover";

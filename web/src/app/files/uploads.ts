@@ -30,7 +30,11 @@ export class Uploads {
 
   constructor(session: ChatSession) {
     this.#session = session;
-    session.onChange(() => {
+  }
+
+  /** Resumes unfinished uploads, and follows the session from now on. */
+  start(): void {
+    this.#session.onChange(() => {
       if (!this.#resumed || this.#held.size > 0 || this.#listed.length > 0) this.#sync();
     });
     this.#sync();

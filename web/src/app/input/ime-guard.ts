@@ -2,7 +2,7 @@
 // confirms a word sends no message and submits no form.
 
 /** Hides those keys from every handler. Call it once, at the start. */
-export function guardComposition(): void {
+export function guardComposition(signal?: AbortSignal): void {
   const guard = (event: KeyboardEvent) => {
     // Safari ends the composition before it sends the last key, and marks that key by its code alone.
     // eslint-disable-next-line @typescript-eslint/no-deprecated
@@ -10,5 +10,5 @@ export function guardComposition(): void {
     event.stopPropagation();
     if (!event.isComposing && (event.key === "Enter" || event.key === "Escape")) event.preventDefault();
   };
-  addEventListener("keydown", guard, { capture: true });
+  addEventListener("keydown", guard, { capture: true, ...(signal && { signal }) });
 }

@@ -1,7 +1,7 @@
 // The sidebar: its pages, the user's conversations, and their profile. It is a phone's home page.
 
 import type { ComponentChildren } from "preact";
-import { useEffect, useReducer, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import { locale, t } from "../../i18n";
 import { OwnCallBar, callIn } from "../calls/calls";
 import type { ConversationSummary, Snapshot } from "../../types";
@@ -14,6 +14,7 @@ import { describePause } from "../dialogs/notifications";
 import { ExternalNote } from "../external/external-note";
 import { useRovingFocus } from "../input/roving-focus";
 import { labelOf } from "../input/shortcuts";
+import { localSettings } from "../local-settings";
 import { useNavigation } from "../navigation";
 import { bareName } from "../people/names";
 import { Status } from "../people/status";
@@ -32,6 +33,16 @@ export function Sidebar({ snapshot, children }: { snapshot: Snapshot; children?:
   const { openDialog } = useNavigation();
   const { servers, chat, activity } = snapshot;
   const pause = activity && describePause(activity.notifications, snapshot.clock_ms);
+  // Rendering it costs more with every room, and most events change nothing in it.
+  const list = useMemo(
+    () => <Conversations snapshot={snapshot} />,
+    [
+      snapshot.conversations,
+      JSON.stringify([activity?.unread, chat, snapshot.calls, locale(), localSettings.collapsedSections]),
+      store.session?.allowsGuests(),
+      chat.external && snapshot.clock_ms,
+    ],
+  );
   const name = (
     <b>
       <bdi>{chat.name ?? "chatty"}</bdi>
@@ -67,7 +78,7 @@ export function Sidebar({ snapshot, children }: { snapshot: Snapshot; children?:
         {t("shell-jump")} <kbd>{labelOf("Ctrl K")}</kbd>
       </button>
       {children}
-      <Conversations snapshot={snapshot} />
+      {list}
       {pause && (
         <button class="paused" onClick={() => openDialog({ kind: "notifications" })} aria-haspopup="dialog">
           <Icon name="moon" />
@@ -105,6 +116,7 @@ function Conversations({
     scroller.current?.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" });
   }, [active && keyOf(active), active?.section, active?.is_favourite, conversations.length > 1]);
   const hasUnread = activity !== null && (activity.unread > 0 || conversations.some(isUnread));
+  const language = locale();
   const rows = (label: string, entries: ConversationSummary[]) => (
     <ul aria-label={label}>
       {entries.map((entry) => (
@@ -114,7 +126,7 @@ function Conversations({
           shortcut={numbered.indexOf(entry) + 1 || null}
           callMembers={callIn(calls, entry.id)?.members}
           row={roving.row(keyOf(entry))}
-          language={locale()}
+          language={language}
         />
       ))}
     </ul>

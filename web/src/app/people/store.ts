@@ -67,13 +67,30 @@ class PeopleStore {
   refresh(): void {
     const state = this.session?.people();
     if (!state || state === this.state) return;
+    this.#index(state);
+    for (const watcher of [...this.#watchers]) watcher.onChange();
+  }
+
+  /** Runs a render to a string with other people and conversations than the session's. */
+  borrow<T>(state: PeopleState, conversations: ConversationSummary[], render: () => T): T {
+    const before = { state: this.state, conversations: this.conversations };
+    this.#index(state);
+    this.conversations = conversations;
+    try {
+      return render();
+    } finally {
+      this.#index(before.state);
+      this.conversations = before.conversations;
+    }
+  }
+
+  #index(state: PeopleState | undefined): void {
     this.state = state;
-    const profiles = state.me ? [...state.profiles, state.me] : state.profiles;
+    const profiles = [...(state?.profiles ?? []), ...(state?.me ? [state.me] : [])];
     this.#byAccount = new Map(profiles.map((profile) => [profile.account, profile]));
     const users = profiles.filter((profile) => !profile.is_imported);
     this.#byNick = new Map(users.map((profile) => [profile.nick.toLowerCase(), profile]));
-    this.#emoji = new Map(state.emoji.map((emoji) => [emoji.name, emoji]));
-    for (const watcher of [...this.#watchers]) watcher.onChange();
+    this.#emoji = new Map(state?.emoji.map((emoji) => [emoji.name, emoji]));
   }
 
   /** Reports after the current render but before it is painted, so that cached names appear without flicker. */

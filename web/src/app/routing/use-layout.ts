@@ -11,6 +11,7 @@ import { isPage } from "./route";
 import { router } from "./router";
 import { type Panels, usePanels } from "./use-panels";
 import { useRouting } from "./use-routing";
+import { HAS_SIDEBAR, IS_WIDE } from "./widths";
 
 interface Options {
   session: ChatSession;
@@ -38,8 +39,8 @@ export interface Layout {
 
 export function useLayout({ session, snapshot, act, redraw, focusComposer, scrollToEnd }: Options): Layout {
   const afterRender = useAfterRender();
-  const hasSidebar = useMedia("(min-width: 641px)");
-  const isWide = useMedia("(min-width: 1001px)");
+  const hasSidebar = useMedia(HAS_SIDEBAR);
+  const isWide = useMedia(IS_WIDE);
   const panels = usePanels(snapshot, act);
   const [requestedDialog, setDialog] = useState<DialogState | null>(null);
   const [wantsHome, setHome] = useState(false);

@@ -1,6 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 
 import type { OfflineCache } from "../cache.js";
+import { read_screen } from "../cache-format.js";
 import { Database } from "../database.js";
 import { SessionStore } from "../storage.js";
 import { Browser } from "../../dev/fake-browser.js";
@@ -103,67 +104,89 @@ test("changes are stored apart from the outbox that version 0.2.0 reads, and a n
   expect(keys.result).toEqual(["changes 0", "outbox 0", "token"]);
 });
 
-/** Makes the snapshot a 9, followed by the first byte of each record except "unneeded". */
-function with_snapshot(cache: OfflineCache): void {
-  cache.snapshot_source = {
+/** Makes the first screen list the first byte of each record except "unneeded". */
+function with_screen(cache: OfflineCache): void {
+  cache.screen_source = {
+    build: "first",
     keys: (all) => all.filter((key) => key !== "unneeded"),
-    compute: (records) => new Uint8Array([9, ...records.map(([first = 0]) => first)]),
+    render: (records) => records.map(([first]) => first).join(),
   };
 }
 
-const snapshot_in = async (cache: OfflineCache, token = ANN) =>
-  (await cache.read(token)).filter(([first]) => first === 9).flatMap((record) => [...record.subarray(1)]);
+/** What the service worker finds, once the cache has been written. */
+async function screen_in(cache: OfflineCache, browser: Browser, build = "first") {
+  await cache.read(ANN);
+  return read_screen(browser.open(ORIGIN).database, build);
+}
 
-test("the snapshot loses a message or a room in the write in which the cache does", async () => {
-  const { cache } = await logged_in();
-  with_snapshot(cache);
-  for (const [key, byte] of Object.entries({ a: 1, b: 2, unneeded: 3 })) cache.put(ANN, key, bytes(byte), 1);
-  expect(await snapshot_in(cache)).toEqual([1, 2]);
-  cache.put(ANN, "b", bytes(4), 1);
-  expect(await snapshot_in(cache)).toEqual([1, 4]);
+/** A device whose first screen shows the record "a". */
+async function with_stored_screen() {
+  const device = await logged_in();
+  with_screen(device.cache);
+  device.cache.put(ANN, "a", bytes(1), 1);
+  device.cache.refresh_screen(ANN);
+  const screen = (build?: string) => screen_in(device.cache, device.browser, build);
+  expect(await screen()).toBe("1");
+  return { ...device, screen };
+}
+
+test("the first screen loses a message or a room in the write in which the cache does", async () => {
+  const { cache, screen } = await with_stored_screen();
+  for (const [key, byte] of Object.entries({ b: 2, unneeded: 3 })) cache.put(ANN, key, bytes(byte), 1);
+  expect(await screen()).toBe("1");
+  cache.retain(ANN, ["a", "b", "unneeded"]);
+  cache.put(ANN, "a", bytes(4), 1);
+  expect(await screen()).toBe("4,2");
   cache.retain(ANN, ["b"]);
-  expect(await snapshot_in(cache)).toEqual([4]);
+  expect(await screen()).toBe("2");
 });
 
-test("the snapshot expires with the first of its records, also if it is computed again", async () => {
-  const { cache } = await logged_in();
-  with_snapshot(cache);
+test("the first screen expires with the first of its records, also if it is rendered again", async () => {
+  const { cache, browser } = await logged_in();
+  with_screen(cache);
   cache.put(ANN, "a", bytes(1), 2);
   cache.put(ANN, "b", bytes(2), 4);
   await cache.read(ANN);
   const start = Date.now();
   const now = vi.spyOn(Date, "now").mockReturnValue(start + DAY_MS);
-  cache.refresh_snapshot(ANN);
-  expect(await snapshot_in(cache)).toEqual([1, 2]);
+  cache.refresh_screen(ANN);
+  expect(await screen_in(cache, browser)).toBe("1,2");
   now.mockReturnValue(start + 3 * DAY_MS);
+  expect(await read_screen(browser.open(ORIGIN).database, "first")).toBeUndefined();
   expect(await cache.read(ANN)).toEqual([bytes(2)]);
   now.mockReturnValue(start + 5 * DAY_MS);
-  cache.refresh_snapshot(ANN);
-  expect(await cache.read(ANN)).toEqual([]);
+  cache.refresh_screen(ANN);
+  expect([await screen_in(cache, browser), await cache.read(ANN)]).toEqual([undefined, []]);
 });
 
-test("a tab that knows no snapshot deletes it when it writes", async () => {
-  const { browser, cache } = await logged_in();
-  with_snapshot(cache);
-  cache.put(ANN, "a", bytes(1), 1);
-  expect(await snapshot_in(cache)).toEqual([1]);
+test("the first screen isn't shown by another build, or with other drafts or unsent messages", async () => {
+  const { store, cache, screen } = await with_stored_screen();
+  expect(await screen("second")).toBeUndefined();
+  for (const change of [() => store.save_drafts(bytes(7)), () => store.save_outbox(1, bytes(8))]) {
+    change();
+    expect(await screen()).toBeUndefined();
+    cache.refresh_screen(ANN);
+    expect(await screen()).toBe("1");
+  }
+});
+
+test("a tab that renders no first screen deletes it when it removes something", async () => {
+  const { browser, screen } = await with_stored_screen();
   const other = await SessionStore.open(browser.open(ORIGIN), callbacks);
   other.cache.retain(ANN, ["a"]);
-  expect(await cache.read(ANN)).toEqual([bytes(1)]);
+  expect(await screen()).toBeUndefined();
 });
 
 test.each<[string, (store: SessionStore) => unknown]>([
   ["a logout", (store) => store.forget()],
   ["a revocation, or the setting that forbids a cache", (store) => store.cache.retain(ANN, [])],
   ["a login to another account", (store) => store.save_token(BOB)],
-])("after %s there is no snapshot, and computing it again brings nothing back", async (_, end) => {
-  const { store, cache, databases } = await logged_in();
-  with_snapshot(cache);
-  cache.put(ANN, "a", bytes(1), 1);
-  expect(await snapshot_in(cache)).toEqual([1]);
+])("after %s there is no first screen, and rendering it again brings nothing back", async (_, end) => {
+  const { store, cache, databases, screen } = await with_stored_screen();
   await end(store);
+  expect(await screen()).toBeUndefined();
   for (let attempt = 0; attempt < 2; attempt++) {
-    cache.refresh_snapshot(ANN);
+    cache.refresh_screen(ANN);
     expect([await cache.read(ANN), await databases()]).toEqual([[], ["chatty"]]);
   }
 });

@@ -1,0 +1,166 @@
+/**
+ * A returning user reads and writes on the stored first screen, and the app then takes over.
+ *
+ *   node first-screen.js ADDRESS
+ */
+
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { WAIT_MS, launch_chromium } from "./launch.js";
+import { Checker } from "./team/checks.js";
+import { User } from "./team/user.js";
+
+const address = process.argv[2];
+const browser = await launch_chromium();
+const checker = new Checker("first-screen");
+const ann = new User("Ann Lee", await browser.newContext({ locale: "en-GB" }), checker, false);
+const texts = () => ann.page.locator(".log .message .text > bdi").allTextContents();
+const confirmed = (text) => ann.find(".log .message:not(:has(.state))", text);
+const MARKUP = '</template><img src="x" style="color: red"> $& \'';
+
+/** Runs in the page. Returns the stored screen's HTML, if it has the stored drafts and unsent messages. */
+async function usable_screen() {
+  const done = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+  const read = async (name) => {
+    const database = await done(indexedDB.open(name));
+    const store = database.transaction("kept").objectStore("kept");
+    const [keys, values] = await Promise.all([done(store.getAllKeys()), done(store.getAll())]);
+    database.close();
+    return new Map(keys.map((key, nth) => [key, values[nth]]));
+  };
+  // This saves the drafts.
+  window.dispatchEvent(new window.Event("pagehide"));
+  const cache = (await indexedDB.databases()).find(({ name }) => name.startsWith("chatty cache"));
+  const record = cache && (await read(cache.name)).get("snapshot");
+  if (!record || !navigator.serviceWorker.controller) return "";
+  const { inputs, html } = JSON.parse(new TextDecoder().decode(record.bytes));
+  const now = [...(await read("chatty"))].filter(([key]) => !["token", "pages"].includes(key));
+  return inputs === now.join(" ") ? html : "";
+}
+
+/** Waits until the next start has a first screen that fits. Saving takes more than one look. */
+async function wait_for_screen(fits) {
+  const deadline = Date.now() + WAIT_MS;
+  for (let looks = 0; looks < 3; await sleep(600)) {
+    looks = fits(await ann.page.evaluate(usable_screen)) ? looks + 1 : 0;
+    assert(Date.now() < deadline, `no first screen fits ${fits}`);
+  }
+}
+
+/** Runs in the page. */
+function hold_wasm() {
+  const { instantiateStreaming } = WebAssembly;
+  const released = new Promise((resolve) => (window.release_wasm = resolve));
+  WebAssembly.instantiateStreaming = (...args) => released.then(() => instantiateStreaming(...args));
+}
+
+/** Opens the app in a new tab, in which it doesn't start before `release`. */
+async function come_back(fits = (html) => html !== "") {
+  await wait_for_screen(fits);
+  await ann.page.close();
+  await ann.visit("about:blank");
+  await ann.page.addInitScript(hold_wasm);
+  await ann.page.goto(address);
+  await ann.find("[data-first-screen] textarea:focus");
+  return ann.page.keyboard;
+}
+
+async function release() {
+  await ann.page.evaluate(() => window.release_wasm());
+  await ann.lose("[data-first-screen]");
+}
+
+async function send_and_delete() {
+  await ann.visit(address);
+  await ann.fill("Your name", ann.name);
+  await ann.page.keyboard.press("Enter");
+  await ann.send("/join deck");
+  await ann.is_in("deck");
+  await ann.send(MARKUP);
+  await ann.open("lobby");
+  for (const text of ["We sail at nine", "Wrong room"]) await ann.send(text);
+  await wait_for_screen((html) => html.includes("Wrong room"));
+  await (await confirmed("Wrong room")).press("Enter");
+  await ann.click("Delete…");
+  await ann.submit("Delete");
+}
+
+async function write_before_the_start() {
+  const keyboard = await come_back(
+    (html) => html.includes("We sail at nine") && !html.includes("Wrong room"),
+  );
+  await ann.read("We sail at nine");
+  await keyboard.type("Bring soup\nand brad");
+  for (const key of ["ArrowLeft", "ArrowLeft"]) await keyboard.press(key);
+  await ann.find(".log .message:has(.sending)", "Bring soup");
+  await checker.save(ann.page, "before-the-start");
+  const layout = () =>
+    Promise.all(
+      [".rooms", ".conversation-header", ".composer"].map((part) => ann.page.locator(part).boundingBox()),
+    );
+  const before = await layout();
+
+  await release();
+  await confirmed("Bring soup");
+  assert.deepEqual(await layout(), before);
+  await checker.save(ann.page, "after-the-start");
+  await keyboard.type("e\n");
+  await confirmed("and bread");
+  assert.deepEqual(await texts(), ["We sail at nine", "Bring soup", "and bread"]);
+}
+
+async function choose_a_room_and_close_the_tab() {
+  const keyboard = await come_back();
+  await keyboard.type("for later");
+  await ann.open("deck");
+  await keyboard.type("All hands\n");
+  await ann.page.waitForFunction(async () =>
+    (await navigator.locks.query()).held.some(({ name }) => name.startsWith("typed")),
+  );
+  await ann.page.evaluate(usable_screen);
+  await ann.page.close();
+  await ann.visit(address);
+  await ann.is_in("deck");
+  await confirmed("All hands");
+  assert.deepEqual(await texts(), [MARKUP, "All hands"]);
+}
+
+async function use_a_shortcut() {
+  const keyboard = await come_back((html) => html.includes("All hands"));
+  assert.deepEqual(await texts(), [MARKUP, "All hands"]);
+  await keyboard.press("Control+k");
+  await keyboard.type("lobb\n");
+  await release();
+  await ann.page.waitForFunction(() => document.querySelector("dialog[open] input")?.value === "lobb");
+  await keyboard.press("Enter");
+  await ann.is_in("lobby");
+  assert.equal(await ann.composer.inputValue(), "for later");
+}
+
+async function type_a_password() {
+  const keyboard = await come_back();
+  assert.equal(await ann.composer.inputValue(), "for later");
+  await ann.composer.clear();
+  await keyboard.type("/register ann hunter");
+  assert.equal(await ann.composer.inputValue(), "/register ann ");
+  await release();
+  await ann.page.waitForFunction(
+    () => document.querySelector("dialog[open] [type=password]")?.value === "hunter",
+  );
+}
+
+try {
+  await send_and_delete();
+  await write_before_the_start();
+  await choose_a_room_and_close_the_tab();
+  await use_a_shortcut();
+  await type_a_password();
+} catch (error) {
+  checker.problems.push(error.stack);
+  await ann.print_screen();
+} finally {
+  await browser.close();
+}
+for (const problem of checker.problems) console.error(problem);
+process.exitCode = checker.problems.length > 0 ? 1 : 0;

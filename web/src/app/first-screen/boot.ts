@@ -1,0 +1,60 @@
+// The boot script. The service worker puts it in place of the app's scripts. It shows the stored first screen if that
+// fits, and loads the app only once the screen is painted.
+
+import { type HeadStart, begin_head_start } from "../../session/head-start";
+import { type Details, TEMPLATE_ID, conditions } from "./details";
+import { FirstScreen } from "./first-screen";
+
+/** The paths of the app's script, of the chunks that it needs, and of the wasm module. `build.js` defines them. */
+declare const SCRIPT: string;
+declare const CHUNKS: string[];
+declare const MACHINE: string;
+
+/** What the app takes over. */
+export interface Boot {
+  screen: FirstScreen;
+  headStart: HeadStart;
+  machine: Promise<Response>;
+}
+
+declare global {
+  interface Window {
+    chattyBoot?: Boot;
+  }
+}
+
+/** A tab that is hidden before its first frame paints nothing. */
+const PAINT_MS = 1000;
+
+function showFirstScreen(): FirstScreen | undefined {
+  const template = document.getElementById(TEMPLATE_ID);
+  if (!(template instanceof HTMLTemplateElement)) return undefined;
+  template.remove();
+  const details = JSON.parse(template.dataset.details ?? "") as Details;
+  const leadsThere = location.search === "" && ["", details.address].includes(location.hash);
+  const fits = leadsThere && !document.hidden && details.conditions === conditions();
+  return fits ? new FirstScreen(template.content, details) : undefined;
+}
+
+function loadApp(): void {
+  const create = (tag: string, properties: object) => Object.assign(document.createElement(tag), properties);
+  document.head.append(
+    create("script", { type: "module", src: SCRIPT }),
+    ...CHUNKS.map((href) => create("link", { rel: "modulepreload", href })),
+  );
+}
+
+async function boot(): Promise<void> {
+  const screen = showFirstScreen();
+  if (!screen) return;
+  await new Promise((resolve) => {
+    requestAnimationFrame(() => setTimeout(resolve));
+    setTimeout(resolve, PAINT_MS);
+  });
+  const machine = fetch(MACHINE);
+  // The app reports a failure.
+  machine.catch(() => undefined);
+  window.chattyBoot = { screen, headStart: begin_head_start(), machine };
+}
+
+void boot().finally(loadApp);

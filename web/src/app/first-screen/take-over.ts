@@ -1,0 +1,59 @@
+// Replaces the first screen with the app, which continues where the user is.
+
+import type { Session } from "../../session/session";
+import { router } from "../routing/router";
+import { type FirstScreen, type Postponed, signatureOf } from "./first-screen";
+
+/** `showApp` must render before it returns, so that no key or click falls between the two. */
+export function takeOver(screen: FirstScreen, session: Session, showApp: () => void): void {
+  const { field, log, postponed, typed, details } = screen;
+  const focused = document.activeElement;
+  const button = focused instanceof HTMLButtonElement ? signatureOf(focused) : undefined;
+  // Counted from the end, because an earlier draft may be put before the text.
+  const [start = 0, end = 0] = [field.selectionStart, field.selectionEnd].map(
+    (at) => field.value.length - at,
+  );
+  const belowPx = log.scrollHeight - log.scrollTop - log.clientHeight;
+
+  const isUntouched = typed.length === 1 && !typed[0]?.submitted.length && field.value === details.draft;
+  // Another tab may have changed the draft meanwhile.
+  const entered = isUntouched
+    ? [{ conversation: details.conversation, submitted: [], draft: "", is_addition: true }]
+    : typed;
+  if (!session.enterTyped(entered, screen.key)) screen.forget();
+  // The address would lead back from where the user has gone.
+  if (!isUntouched && location.hash === details.address) router.clearAddress();
+  screen.remove();
+  showApp();
+
+  const composer = document.querySelector<HTMLTextAreaElement>("main textarea");
+  if (composer && focused === field) {
+    composer.focus();
+    composer.setSelectionRange(composer.value.length - start, composer.value.length - end);
+  } else if (button) findButton(button)?.focus();
+  if (belowPx >= 1) document.querySelector(".log")?.scrollBy({ top: -belowPx });
+  // The app's effects come first.
+  if (postponed) queueMicrotask(() => repeat(postponed, composer));
+}
+
+function findButton(signature: string): HTMLElement | undefined {
+  const found = [...document.querySelectorAll("button")].filter(
+    (button) => signatureOf(button) === signature,
+  );
+  return found.length === 1 ? found[0] : undefined;
+}
+
+function repeat({ event, text }: Postponed, composer: HTMLTextAreaElement | null): void {
+  if (event === "input") {
+    if (composer) composer.value += text;
+    composer?.dispatchEvent(new Event("input"));
+    return;
+  }
+  if ("click" in event) findButton(event.click)?.click();
+  else
+    for (const type of ["keydown", "keyup"])
+      document.activeElement?.dispatchEvent(new KeyboardEvent(type, { ...event.key, bubbles: true }));
+  // By then, the field that it leads to has the focus.
+  // eslint-disable-next-line @typescript-eslint/no-deprecated
+  if (text) setTimeout(() => document.execCommand("insertText", false, text));
+}
