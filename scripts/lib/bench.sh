@@ -94,6 +94,13 @@ create_cluster() { # SERVERS
   "$server" init --dir "$cluster" --servers "$1" --base-port 7440 &>"$work/init.log" || die "$(cat "$work/init.log")"
 }
 
+# Creates $work/web.pem and $work/web.key for 127.0.0.1. The certificate signs itself.
+create_certificate() {
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=127.0.0.1 \
+    -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE \
+    -keyout "$work/web.key" -out "$work/web.pem" 2>/dev/null
+}
+
 set_limits() { # PATTERN VALUE
   sed -i -E "s/^# ($1) = .*/\1 = $2/" "$cluster"/servers/s?/server.toml
 }
@@ -130,6 +137,18 @@ start_chatty() { # SERVERS
   create_cluster "$1"
   lift_flood_limits
   start_servers
+}
+
+# Fills the running servers with the sample team. Each of Bob's public rooms also gets a page of messages by him.
+add_team() { # SIZE
+  local room
+  build_client chatty-team -p chatty-tools --bin chatty-team
+  "$bench_client" --dir "$cluster" --size "$1" >/dev/null
+  for room in bob ann; do chatty --nick "$room" login "$room" <<<'correct horse' &>/dev/null; done
+  chatty --nick bob rooms --json | jq -r '.room | select(test("-"))' | while read -r room; do
+    seq -f 'Message %g of this room, which is about as long as most of them are.' 50 |
+      chatty --nick bob send "$room" --stdin &>/dev/null || true
+  done
 }
 
 stop_servers() {

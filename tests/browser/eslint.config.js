@@ -14,7 +14,9 @@ export default [
   globals("apps.js", "document MutationObserver performance"),
   globals("forms.js", "document KeyboardEvent MutationObserver performance requestAnimationFrame"),
   globals("external.js", "indexedDB TextDecoder"),
-  globals("snapshot.js", "indexedDB TextDecoder WebAssembly window"),
+  globals("first-screen.js", "document indexedDB navigator TextDecoder WebAssembly window"),
+  globals("costs.js", "document performance requestAnimationFrame WebSocket window"),
+  globals("static-page.js", "document"),
   globals("bench-page.js", "MutationObserver document navigator performance requestAnimationFrame window"),
   // Parts of the driver run in a page or a service worker.
   globals("driver.js", "clearInterval clearTimeout crypto location navigator self setInterval setTimeout"),

@@ -2,7 +2,7 @@
 
 include "statistics";
 
-def systems: [["chatty", "chatty"], ["jetstream", "JetStream"], ["jetstream-sync", "JetStream, syncing"], ["core", "Core NATS"]];
+def systems: [["chatty", "chatty"], ["jetstream", "JetStream"], ["jetstream-sync", "JetStream, sync+TLS"], ["core", "Core NATS"]];
 
 # Each figure that was measured, with the runs of each system. The trial round is left out.
 def figures:

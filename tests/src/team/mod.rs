@@ -192,6 +192,8 @@ async fn add_crowd(site: &Site, size: usize, reader: &Chat) -> Outcome {
             // What follows is unread.
             if turn == nth % REMARKS.len() {
                 reader.join(&room, 0).await?;
+                // A session can't have as many rooms open as a large team has.
+                reader.close_room(&room).await?;
             }
         }
     }

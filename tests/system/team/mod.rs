@@ -1,6 +1,7 @@
 //! Sends the sample team through every way out, as Bob. `CHATTY_SNAPSHOTS=write` renews the snapshots, for review.
 
 mod copies;
+mod costs;
 mod offsite;
 mod programs;
 mod screens;

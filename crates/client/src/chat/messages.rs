@@ -66,6 +66,15 @@ impl Chat {
         }
     }
 
+    /// Stops receiving a room's messages in this session, and stays a member.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn close_room(&self, room: &str) -> Result<(), Failure> {
+        check_room_ref(room)?;
+        self.request(Ask::Close { room: room.to_owned(), mode: CloseMode::Keep }).await.map(drop)
+    }
+
     /// Leaves a room, which ends the membership.
     ///
     /// # Errors

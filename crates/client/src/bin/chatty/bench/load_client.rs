@@ -27,6 +27,8 @@ const DRAIN_POLL: Duration = Duration::from_millis(500);
 /// If an open-loop sender is later than this, latency counts from the scheduled send time. The
 /// runtime's timers are only accurate to a millisecond or two.
 const LATE: Duration = Duration::from_millis(5);
+/// An open-loop sender skips its turn while this many messages are unacknowledged. Its client holds only 1,024 requests.
+const UNACKNOWLEDGED_MAX: usize = 1000;
 const TIMEOUT: Duration = Duration::from_secs(60);
 const QUIET_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -48,6 +50,8 @@ pub struct ClientReport {
     /// Per room: how many messages the client sent, and which were never acknowledged.
     pub sent: BTreeMap<usize, u64>,
     pub unanswered: Vec<(usize, u64)>,
+    /// The messages that were due but not sent, because too many were unacknowledged.
+    pub skipped: u64,
     /// The message numbers received, by room and sender.
     pub received_numbers: BTreeMap<usize, BTreeMap<usize, SeenNumbers>>,
     pub repeated: u64,
@@ -236,7 +240,11 @@ impl LoadClient {
                     self.until(next).await?;
                     while next <= Instant::now() && next < end {
                         let late = next.elapsed();
-                        self.send_message(if late > LATE { late } else { Duration::ZERO });
+                        if self.pending.len() < UNACKNOWLEDGED_MAX {
+                            self.send_message(if late > LATE { late } else { Duration::ZERO });
+                        } else {
+                            self.report.skipped += 1;
+                        }
                         next += every;
                     }
                 }

@@ -47,6 +47,7 @@ struct BenchReport {
     body: usize,
     seconds: f64,
     said: u64,
+    skipped: u64,
     acknowledged_per_s: f64,
     delivered_per_s: f64,
     stored: Latency,
@@ -92,6 +93,7 @@ pub fn print(
         body: plan.body,
         seconds: plan.seconds.as_secs_f64(),
         said: sum(|report| report.sent.values().sum()),
+        skipped: sum(|report| report.skipped),
         acknowledged_per_s: per_s(sum(|report| report.acknowledged)),
         delivered_per_s: per_s(sum(|report| report.delivered)),
         stored: merged(|report| &report.stored),
@@ -187,6 +189,12 @@ fn format_report(paint: Paint, plan: &Plan, found: &BenchReport) -> String {
         "{} said, {} unanswered, {} lost, {} repeated, {} fail-overs",
         found.said, found.unanswered, found.lost, found.repeated, found.failovers
     );
+    if found.skipped > 0 {
+        text += &format!(
+            "\n{:>12} messages were skipped, because their senders were behind",
+            found.skipped
+        );
+    }
     if found.late > 0 {
         text += &format!("\n{:>12} deliveries were late", found.late);
     }
