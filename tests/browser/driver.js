@@ -14,7 +14,7 @@ import { createServer } from "node:http";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { WAIT_MS, launch_chromium, launch_firefox } from "./launch.js";
+import { WAIT_MS, launch_chromium, launch_firefox, load } from "./launch.js";
 
 /** How long an expression may take: some scroll back through thousands of messages. */
 const EVALUATE_MS = 60_000;
@@ -55,7 +55,7 @@ const commands = {
     await tab.addInitScript(() => {
       if (location.protocol.startsWith("http")) window.localStorage.setItem("chatty.members", "yes");
     });
-    await tab.goto(address);
+    await load(tab, address);
     return tabs.push(tab) - 1;
   },
   /** Goes to an address. If the browser saves a file instead of showing it, returns the file's name and size. */
@@ -79,7 +79,7 @@ const commands = {
     const [saved] = await Promise.all([tabs[tab].waitForEvent("download"), commands.clicks(tab, button)]);
     return saved.path();
   },
-  reloads: (tab) => tabs[tab].reload().then(() => null),
+  reloads: (tab) => load(tabs[tab]),
   closes: (tab) => tabs[tab].close().then(() => null),
   types: (tab, text) => tabs[tab].keyboard.type(text),
   /** Sends the draft. On a touch screen, Enter alone starts a new line. */

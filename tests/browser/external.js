@@ -131,7 +131,7 @@ async function find_nothing_else() {
   await send("/msg cid-moreau Hello");
   await bob.find(".log", /(no user|niemand).*cid-moreau/i);
   await bob.composer.clear();
-  await bob.page.reload();
+  await bob.reload();
   await bob.is_in("website");
 }
 

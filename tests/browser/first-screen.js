@@ -130,17 +130,15 @@ async function use_a_shortcut() {
   const keyboard = await come_back((html) => html.includes("All hands"));
   assert.deepEqual(await texts(), [MARKUP, "All hands"]);
   await keyboard.press("Control+k");
-  await keyboard.type("lobb\n");
+  await keyboard.type("lobb\n, too");
   await release();
-  await ann.page.waitForFunction(() => document.querySelector("dialog[open] input")?.value === "lobb");
-  await keyboard.press("Enter");
   await ann.is_in("lobby");
-  assert.equal(await ann.composer.inputValue(), "for later");
+  await ann.page.waitForFunction(() => document.querySelector("main textarea").value === "for later, too");
 }
 
 async function type_a_password() {
   const keyboard = await come_back();
-  assert.equal(await ann.composer.inputValue(), "for later");
+  assert.equal(await ann.composer.inputValue(), "for later, too");
   await ann.composer.clear();
   await keyboard.type("/register ann hunter");
   assert.equal(await ann.composer.inputValue(), "/register ann ");

@@ -51,3 +51,9 @@ export async function launch_firefox({ profile, is_touch = false }) {
   };
   return profile ? firefox.launchPersistentContext(profile, options) : firefox.launch(options);
 }
+
+/** Goes to an address, or without one reloads, and waits until the app has replaced any stored first screen. */
+export async function load(page, address) {
+  await (address === undefined ? page.reload() : page.goto(address));
+  await page.locator("[data-first-screen]").waitFor({ state: "detached" });
+}

@@ -72,7 +72,7 @@ async function use_the_sections() {
   await bob.find(".rooms button:focus .mention-count");
   await bob.find(".beyond.below");
   await bob.check("sections");
-  await bob.page.reload();
+  await bob.reload();
   await bob.find("[aria-expanded=false]", "Operations");
 }
 
@@ -116,7 +116,7 @@ async function work_offline() {
   await bob.submit(t("poll-close"));
   await bob.find(".failure", t("failed-poll"));
   await bob.check("offline");
-  await bob.page.reload();
+  await bob.reload();
   await bob.context.setOffline(false);
   await bob.find(".poll-option[aria-pressed=true]:has(.avatar)", "Tuesday");
 }

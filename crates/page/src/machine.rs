@@ -8,12 +8,13 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use chatty_protocol::client::{
-    self, ClientEvent, Conn, Failure, Input, Journal, Output, Roam, Timing,
+    self, ClientEvent, Conn, Failure, Input, Journal, Note, Output, Roam, Timing,
 };
 use chatty_protocol::features::cause::Cause;
 use chatty_protocol::id::RequestId;
 use chatty_protocol::session::{Code, Direct, Item, Request, ServerAddr, Why};
 use chatty_protocol::time::Time;
+use chatty_protocol::token::Token;
 use chatty_protocol::types::secret_link::parts;
 use chatty_protocol::wire::{DecodeError, Wire as _};
 use chatty_view::commands::grammar::{ParsedInput, parse};
@@ -160,7 +161,13 @@ impl Machine {
     /// Creates the state machine. The first [`Self::timeout`] dials.
     pub fn new(config: Config) -> Self {
         let Config { pages, seed, token, drafts, left, changes, cache, visitor } = config;
-        let journal = left.as_deref().map(outbox::merge_journals);
+        let mut journal = left.as_deref().map(outbox::merge_journals);
+        // What is written before a server has answered must not be sent by whoever logs in next.
+        if let Some(journal) = journal.as_mut().filter(|journal| journal.account().is_none())
+            && let Some(token) = Token::unverified(&token)
+        {
+            journal.apply(Note::Account(token.account));
+        }
         let client = client::Config {
             seeds: pages.clone(),
             roam: pages.first().cloned().map_or(Roam::Anywhere, Roam::First),

@@ -185,9 +185,9 @@ async function mute_and_replug([ann, bob]) {
 }
 
 async function reload_while_joining_without_devices([ann, , cid]) {
-  await cid.page.reload();
+  await cid.reload();
   await cid.click("Rejoin");
-  await cid.page.reload();
+  await cid.reload();
   await cid.probe(() => window.probe.denied.push("audio", "video"));
   await cid.click("Join call");
   await cid.find(".call-notes", "Nobody can hear you");
@@ -270,7 +270,7 @@ async function ring_and_answer_on_another_device([ann, bob], new_user) {
   await bob.fill("Code", await (await phone.find(".approval-code", /\w{4}/)).innerText());
   await bob.click("Continue", "Approve");
   await phone.find(".app");
-  await bob.page.reload();
+  await bob.reload();
   await ann.from_home("New message");
   await ann.pick(bob);
   await ann.submit("Start conversation");

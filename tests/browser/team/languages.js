@@ -78,7 +78,7 @@ export async function switch_languages({ bob }) {
 
 export async function find_no_untranslated_text({ bob }) {
   await bob.page.evaluate(() => localStorage.setItem("chatty.language", "en-XA"));
-  await bob.page.reload();
+  await bob.reload();
   await bob.find(".sidebar");
   const is_english = (text) =>
     text

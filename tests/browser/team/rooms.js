@@ -108,7 +108,7 @@ export async function use_favourites_pins_and_files({ ann, bob }) {
   await bob.check("files");
   await photo.getByRole("link", { name: "Show in conversation" }).click();
   await bob.find(".log .target");
-  await bob.page.reload();
+  await bob.reload();
   await bob.is_in("general");
   await bob.home();
   await bob.role("list", "Favourites").getByText("general").waitFor();

@@ -1,6 +1,6 @@
 // A person with a browser of their own. The same calls work on a laptop and on a phone.
 
-import { WAIT_MS } from "../launch.js";
+import { WAIT_MS, load } from "../launch.js";
 
 /** Firefox reports these like exceptions: a killed server, and a style that Playwright adds for screenshots. */
 const EXPECTED =
@@ -17,7 +17,11 @@ export class User {
     this.page.on("pageerror", (error) => {
       if (!EXPECTED.test(String(error))) this.checker.report(this.name, "exception", [error]);
     });
-    await this.page.goto(address);
+    await load(this.page, address);
+  }
+
+  reload() {
+    return load(this.page);
   }
 
   /** The topmost dialog, or else the page. */

@@ -2,10 +2,15 @@
 export function register_service_worker(after: Promise<unknown> = Promise.resolve()): void {
   // There are no service workers in private windows or without TLS. The app then needs its server to open.
   if (!("serviceWorker" in navigator)) return;
+  follow_redirect();
+  after.then(() => navigator.serviceWorker.register("/worker.js")).catch(() => undefined);
+}
+
+/** Call it before the document has loaded, because the service worker's message isn't kept for later. */
+export function follow_redirect(): void {
   navigator.serviceWorker.addEventListener("message", ({ data }) => {
     const [navigation] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
     // The page came from the cache, but its address now leads elsewhere. A reload asks the server first.
     if (data === "redirected" && navigation?.type !== "reload") location.reload();
   });
-  after.then(() => navigator.serviceWorker.register("/worker.js")).catch(() => undefined);
 }

@@ -107,7 +107,9 @@ export async function browser(): Promise<BrowserEnv> {
   return {
     origin: location.origin,
     // The script's name has a hash of all the code.
-    build: document.querySelector("script[type=module]")?.getAttribute("src") ?? "",
+    get build() {
+      return document.querySelector("script[type=module]")?.getAttribute("src") ?? "";
+    },
     load_machine,
     // A getter, because the access throws if storage is blocked. The app then runs without storage.
     get database() {

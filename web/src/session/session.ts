@@ -188,8 +188,14 @@ export class Session {
         return all.filter((key) => is_needed(key, active?.id));
       },
       render: (records) => {
-        const content = content_of(this.#new_machine(records));
-        return content && render(content, account_of(this.#token));
+        try {
+          const content = content_of(this.#new_machine(records));
+          return content && render(content, account_of(this.#token));
+        } catch (error) {
+          // Thrown here, it would abort the write, and the whole cache would be deleted.
+          reportError(error);
+          return undefined;
+        }
       },
     };
     // The app may be a new build.
@@ -472,6 +478,13 @@ export class Session {
     // Without storage there is nothing to take over.
     await this.#store?.take_over(adopt).catch(() => undefined);
     await this.#merge_drafts();
+    await this.#store?.read_typed().catch(() => undefined);
+    this.#store?.take_typed((typed) => {
+      const { active } = this.show({ count: 0, last: null });
+      // This tab keeps its own drafts, and stays where it is.
+      const back = active ? [{ conversation: active.id, submitted: [], draft: "" }] : [];
+      this.#enter([...typed, ...back].map((one) => ({ ...one, is_addition: true })));
+    });
   }
 
   #adopt_closed_tabs(): void {

@@ -111,7 +111,7 @@ export class SessionStore {
     const stored = new SessionStore(await Database.open(env.database), env, callbacks, slot);
     [stored.pages = []] = await Promise.all([
       stored.#get<string[]>("pages"),
-      stored.#read_typed(),
+      stored.read_typed(),
       stored.read(),
       stored.read_shared_drafts(),
     ]);
@@ -276,7 +276,8 @@ export class SessionStore {
     return this.#slot === 0;
   }
 
-  async #read_typed(): Promise<void> {
+  /** Reads what was typed in tabs that closed before they had started. */
+  async read_typed(): Promise<void> {
     const keys = await this.#database.transact_or_retry("readonly", (store) => store.getAllKeys());
     for (const key of keys.result) {
       if (typeof key !== "string" || !key.startsWith(TYPED_PREFIX)) continue;

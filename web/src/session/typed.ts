@@ -28,7 +28,7 @@ export function replay(all: Typed[], session: Pick<ChatSession, "act" | "show">)
   for (const typed of all) {
     if (!deepEqual(active()?.id, typed.conversation)) session.act({ open: typed.conversation });
     const is_there = deepEqual(active()?.id, typed.conversation);
-    const earlier = typed.is_addition || !is_there ? active()?.draft : "";
+    let earlier = typed.is_addition || !is_there ? (active()?.draft ?? "") : "";
     if (typed.is_addition && typed.submitted.length > 0) session.act("cancel_composer_mode");
     const rest: string[] = [];
     for (const text of typed.submitted) {
@@ -36,11 +36,20 @@ export function replay(all: Typed[], session: Pick<ChatSession, "act" | "show">)
         rest.push(text);
         continue;
       }
+      const from = active()?.id;
       session.act({ set_draft: text });
       session.act("submit");
-      const draft = active()?.draft;
-      if (draft) rest.push(draft);
+      const { id, draft = "" } = active() ?? {};
+      if (deepEqual(id, from)) {
+        if (draft) rest.push(draft);
+        continue;
+      }
+      // A command has led to another conversation, and each keeps its own draft.
+      if (from && id && earlier)
+        for (const action of [{ open: from }, { set_draft: earlier }, { open: id }]) session.act(action);
+      earlier = draft;
     }
+    if (typed.draft.startsWith(earlier)) earlier = "";
     session.act({ set_draft: [earlier, ...rest, typed.draft].filter(Boolean).join("\n") });
   }
 }

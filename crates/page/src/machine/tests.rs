@@ -1,6 +1,5 @@
 //! Drives the state machine as the web app does, against minimal fake servers.
 
-use chatty_protocol::client::Note;
 use chatty_protocol::features::refusal_detail::RefusalDetail;
 use chatty_protocol::features::{Open, Tell as _};
 use chatty_protocol::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, Slot};
@@ -9,7 +8,7 @@ use chatty_protocol::session::{
     Level, OpenedRoom, Plain, Pong, Refused, RoomOpened, Send, ServerAddr, Target, Welcome,
 };
 use chatty_protocol::time::Hlc;
-use chatty_protocol::types::token::FOREIGN_TOKEN;
+use chatty_protocol::types::token::{FOREIGN_TOKEN, TokenKey};
 
 use super::*;
 use std::collections::BTreeMap;
@@ -361,6 +360,26 @@ fn foreign_outbox_does_not_lock_user_out() {
     let page = Page { outbox, ..Page::default() }.open();
     assert!(matches!(page.ended, Some(EndReason::Refused(_))), "{:?}", page.ended);
     assert_eq!(page.close().open().screen()["connection"], "connected");
+}
+
+#[test]
+fn message_written_before_any_server_answered_is_not_sent_by_the_next_user() {
+    let token = Token {
+        cluster: ClusterId::new(1),
+        account: AccountId::new(2),
+        vector: Default::default(),
+        hlc: Hlc::default(),
+        given: None,
+    };
+    let mut page = Page::default().open();
+    page.advance(1000.0);
+    let mut page = Page { dead: vec![S1, S2], ..page.close() };
+    page.token = token.seal(&TokenKey::new([7; 32]));
+    let mut page = page.open();
+    page.types("private");
+    let page = Page { token: Vec::new(), ..page.close() }.open();
+    assert!(matches!(page.ended, Some(EndReason::Refused(_))), "{:?}", page.ended);
+    assert_eq!(page.sent, []);
 }
 
 #[test]

@@ -60,7 +60,7 @@ const STORED_UPDATES: [u16; 6] = [
 ];
 
 /// What has happened to the cache's content.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Change {
     /// It has more messages or other unread counts, or it is confirmed.
     Addition,
@@ -199,6 +199,9 @@ impl Cache {
                     self.unsaved_rooms.insert(conv);
                     Change::Replacement
                 }
+            }
+            ClientEvent::Answered { answer: Answer::Opened(opened), .. } => {
+                return self.pages.on_opened(ConversationId::Room(opened.room.id));
             }
             ClientEvent::Answered { ticket, answer } => {
                 return self.on_response(*ticket, Ok(answer), session);

@@ -137,8 +137,13 @@ impl CachedPage {
             self.has_older = fetched.more;
             self.add(&fetched.lines);
         }
-        let has_all = before.iter().all(|line| self.lines.contains(line));
-        Some(if has_all { Change::Addition } else { Change::Removal })
+        let whole_from = self.extent.map_or(Key::MIN, |extent| extent.whole_from);
+        Some(match before.iter().rfind(|line| !self.lines.contains(line)) {
+            None => Change::Addition,
+            // Newer messages have displaced it.
+            Some(missing) if missing.key() < whole_from => Change::Replacement,
+            Some(_) => Change::Removal,
+        })
     }
 
     fn remove(&mut self, is_gone: impl Fn(&Line) -> bool) {
@@ -167,6 +172,7 @@ enum RequestKind {
     Fetch {
         conv: ConversationId,
         limit: u32,
+        is_active: bool,
     },
     /// Adds older messages to a page that threads have taken up.
     TopUp(ConversationId),
@@ -214,6 +220,13 @@ impl Pages {
     pub(super) fn mark_outdated(&mut self, conv: ConversationId) {
         if let Some(page) = self.all.get_mut(&conv) {
             page.is_outdated = true;
+        }
+    }
+
+    /// A room that wasn't open has sent no events, so its page is checked at once.
+    pub(super) fn on_opened(&mut self, conv: ConversationId) {
+        if let Some(page) = self.all.get_mut(&conv).filter(|page| page.is_outdated) {
+            page.requested_at = None;
         }
     }
 
@@ -301,7 +314,7 @@ impl Pages {
             }
             Some(&(&conv, _)) => {
                 let Some(conversation) = conversations.get(&conv) else { return };
-                self.fetch(conv, conversation, session)
+                self.fetch(conv, conversation, conversations.active_id() == Some(conv), session)
             }
         };
         self.request = Some(Request { ticket: session.last_ticket(), sent_at: now, kind });
@@ -335,6 +348,7 @@ impl Pages {
         &mut self,
         conv: ConversationId,
         conversation: &Conversation,
+        is_active: bool,
         session: &mut Session,
     ) -> RequestKind {
         if let Some(page) = self.all.get_mut(&conv) {
@@ -351,7 +365,7 @@ impl Pages {
         } else {
             session.request(conv, purpose, Ask::History { of, before: None, limit });
         }
-        RequestKind::Fetch { conv, limit }
+        RequestKind::Fetch { conv, limit, is_active }
     }
 
     const fn page_size(&self) -> u32 {
@@ -391,13 +405,14 @@ impl Pages {
                 }
                 Some(Change::Addition)
             }
-            RequestKind::Fetch { conv, limit } => {
+            RequestKind::Fetch { conv, limit, is_active } => {
                 let change = self.all.get_mut(&conv)?.on_fetched(response, limit)?;
                 if self.top_up(conv, session) {
                     let kind = RequestKind::TopUp(conv);
                     self.request = Some(Request { ticket: session.last_ticket(), kind, ..request });
                 }
-                Some(change)
+                // What a front end has derived from the active conversation's page is out of date.
+                Some(if is_active { change.max(Change::Replacement) } else { change })
             }
             RequestKind::TopUp(conv) => {
                 let page = self.all.get_mut(&conv)?;

@@ -1,6 +1,7 @@
 // The boot script. The service worker puts it in place of the app's scripts. It shows the stored first screen if that
 // fits, and loads the app only once the screen is painted.
 
+import { follow_redirect } from "../../service-worker/register";
 import { type HeadStart, begin_head_start } from "../../session/head-start";
 import { type Details, TEMPLATE_ID, conditions } from "./details";
 import { FirstScreen } from "./first-screen";
@@ -57,4 +58,5 @@ async function boot(): Promise<void> {
   window.chattyBoot = { screen, headStart: begin_head_start(), machine };
 }
 
+follow_redirect();
 void boot().finally(loadApp);

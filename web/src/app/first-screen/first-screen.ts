@@ -17,6 +17,7 @@ const COMPOSITION_MS = 2000;
 export interface Postponed {
   /** A button's `signatureOf`, a shortcut, or input into the composer. */
   event: { click: string } | { key: KeyboardEventInit } | "input";
+  /** A line break stands for Enter. */
   text: string;
 }
 
@@ -146,12 +147,12 @@ export class FirstScreen {
     const isForced = ctrlKey || metaKey;
     if (postponed && !isForced && (key.length === 1 || key === "Backspace" || key === "Enter")) {
       if (key === "Backspace") postponed.text = postponed.text.slice(0, -1);
-      else if (key !== "Enter") postponed.text += key;
+      else postponed.text += key === "Enter" ? "\n" : key;
     } else if (shortcut === "write") {
       field.focus();
       return;
     } else if (shortcut === "escape") this.#postpone(undefined);
-    else if (shortcut && (isForced || altKey))
+    else if ((shortcut && (isForced || altKey)) || (key === "ArrowUp" && isText && field.value === ""))
       this.#postpone({ key: { key, code, ctrlKey, metaKey, altKey, shiftKey } });
     else if (key === "Enter" && isText) {
       const isPlain = field.enterKeyHint === "send" && !shiftKey && !altKey;
@@ -179,6 +180,7 @@ export class FirstScreen {
     const heading = find(this.root, "main h1");
     heading.replaceChildren(...label.cloneNode(true).childNodes);
     find(this.root, ".conversation-header").replaceChildren(heading);
+    this.root.querySelector(".composer-slot .external-members")?.remove();
     this.log.replaceChildren();
     this.log.ariaLabel = this.field.ariaLabel = label.textContent;
     this.field.value = this.field.placeholder = "";

@@ -6,7 +6,7 @@ import { t } from "../../i18n";
 import type { ScreenContent } from "../../session/screen-content";
 import type { TimelineEntry } from "../../types";
 import type { ChatSession } from "../chat-session";
-import { TypingIndicator } from "../composer/composer-bars";
+import { ExternalMembersNote, TypingIndicator } from "../composer/composer-bars";
 import { Composer } from "../composer/composer";
 import { Files, FilesContext } from "../files/files";
 import { ConversationHeader } from "../layout/conversation-header";
@@ -93,6 +93,7 @@ function Screen({ session, content: { snapshot, active: conversation }, name }: 
         </div>
         <div class="composer-slot">
           <div hidden={conversation.is_archived}>
+            <ExternalMembersNote conversation={conversation} list={snapshot.conversations} />
             <Composer
               {...{ conversation, session }}
               id="composer"

@@ -33,7 +33,7 @@ export function takeOver(screen: FirstScreen, session: Session, showApp: () => v
   } else if (button) findButton(button)?.focus();
   if (belowPx >= 1) document.querySelector(".log")?.scrollBy({ top: -belowPx });
   // The app's effects come first.
-  if (postponed) queueMicrotask(() => repeat(postponed, composer));
+  if (postponed) queueMicrotask(() => void repeat(postponed, composer));
 }
 
 function findButton(signature: string): HTMLElement | undefined {
@@ -43,17 +43,31 @@ function findButton(signature: string): HTMLElement | undefined {
   return found.length === 1 ? found[0] : undefined;
 }
 
-function repeat({ event, text }: Postponed, composer: HTMLTextAreaElement | null): void {
+async function repeat({ event, text }: Postponed, composer: HTMLTextAreaElement | null): Promise<void> {
   if (event === "input") {
-    if (composer) composer.value += text;
+    if (composer) composer.value += text.replace(/\n.*/s, "");
     composer?.dispatchEvent(new Event("input"));
     return;
   }
   if ("click" in event) findButton(event.click)?.click();
-  else
-    for (const type of ["keydown", "keyup"])
-      document.activeElement?.dispatchEvent(new KeyboardEvent(type, { ...event.key, bubbles: true }));
-  // By then, the field that it leads to has the focus.
-  // eslint-disable-next-line @typescript-eslint/no-deprecated
-  if (text) setTimeout(() => document.execCommand("insertText", false, text));
+  else press(event.key);
+  // A click may have opened a question, which Enter must not answer unseen.
+  const lines = "click" in event ? [text.replaceAll("\n", " ").trim()] : text.split("\n");
+  for (const [nth, line] of lines.entries()) {
+    if (nth > 0) press({ key: "Enter" });
+    await rendered();
+    // eslint-disable-next-line @typescript-eslint/no-deprecated
+    if (line) document.execCommand("insertText", false, line);
+    await rendered();
+  }
 }
+
+function press(key: KeyboardEventInit): void {
+  for (const type of ["keydown", "keyup"])
+    document.activeElement?.dispatchEvent(
+      new KeyboardEvent(type, { ...key, bubbles: true, cancelable: true }),
+    );
+}
+
+/** By then, the field that an event leads to has the focus. */
+const rendered = (): Promise<void> => new Promise((resolve) => setTimeout(resolve));

@@ -169,6 +169,26 @@ test("an early message goes to the conversation that the user chose, which keeps
   expect(session.show(viewport).active?.entries).toEqual([]);
 });
 
+test("a message after a command goes to the command's room, whose draft stays", async () => {
+  const session = await reload();
+  session.act({ open_by_name: "deck" });
+  session.act({ set_draft: "half a sen" });
+  session.enterTyped([{ conversation: lobby, submitted: ["/join deck", "one"], draft: "" }], "typed");
+  const entries = [{ text: [{ text: "one" }] }];
+  expect(session.show(viewport).active).toMatchObject({ name: "deck", entries, draft: "half a sen" });
+});
+
+test("an open tab sends the text of one that closed before its start, and stays where it is", async () => {
+  const session = await reload();
+  session.act({ open_by_name: "deck" });
+  session.act({ set_draft: "half a sen" });
+  await store_typed("typed 1", [{ conversation: lobby, submitted: ["one"], draft: "" }]);
+  servers.dead.clear();
+  page.listener?.focused();
+  await until(() => expect(sent()).toEqual(["one"]));
+  expect(session.show(viewport).active).toMatchObject({ name: "deck", draft: "half a sen" });
+});
+
 test("the first screen has the draft", async () => {
   (await reload()).act({ set_draft: "half a sen" });
   await until(async () => expect((await stored_screen())?.active.draft).toBe("half a sen"));
