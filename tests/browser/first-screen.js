@@ -114,6 +114,9 @@ async function choose_a_room_and_close_the_tab() {
   const keyboard = await come_back();
   await keyboard.type("for later");
   await ann.open("deck");
+  await ann.open("lobby");
+  await ann.read("We sail at nine");
+  await ann.open("deck");
   await keyboard.type("All hands\n");
   await ann.page.waitForFunction(async () =>
     (await navigator.locks.query()).held.some(({ name }) => name.startsWith("typed")),
@@ -148,12 +151,23 @@ async function type_a_password() {
   );
 }
 
+async function log_out_in_another_tab() {
+  await ann.page.keyboard.press("Escape");
+  await come_back();
+  const other = await ann.context.newPage();
+  await other.goto(`${address}/help.html`);
+  // This is how a logout tells the other tabs.
+  await other.evaluate(() => window.localStorage.setItem("chatty.name", ""));
+  await ann.find(".login");
+}
+
 try {
   await send_and_delete();
   await write_before_the_start();
   await choose_a_room_and_close_the_tab();
   await use_a_shortcut();
   await type_a_password();
+  await log_out_in_another_tab();
 } catch (error) {
   checker.problems.push(error.stack);
   await ann.print_screen();

@@ -522,6 +522,9 @@ impl Machine {
                 ClientEvent::Attached(_) | ClientEvent::Answered { .. },
             )) => self.save_token(),
             view::Output::Net(Output::Emit(ClientEvent::Ended(reason))) => {
+                if self.view.has_given_up_journal() {
+                    self.forget_outbox();
+                }
                 let end = reason.map_or(EndReason::Goodbye, |failure| self.on_failure(&failure));
                 self.todo.push_back(HostCommand::Ended(end));
             }

@@ -184,6 +184,14 @@ impl Session {
         self.changes.is_some() && self.client.server().is_none() && !self.client.is_ended()
     }
 
+    /// See [`View::has_given_up_journal`](crate::View::has_given_up_journal).
+    pub(crate) fn has_given_up_journal(&self) -> bool {
+        self.changes.is_some()
+            && self.client.end_reason() == Some(chatty_protocol::session::Why::Forbidden)
+            && self.client.login_refusal().is_none()
+            && !self.client.token().is_empty()
+    }
+
     /// How long there has been no server.
     pub(crate) fn outage(&self) -> Duration {
         match self.connection_state() {

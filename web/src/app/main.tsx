@@ -417,7 +417,9 @@ addEventListener("input", () => {
 for (const query of [HAS_SIDEBAR, IS_WIDE])
   matchMedia(query).addEventListener("change", () => state.session?.refreshScreen());
 onLogout(() => {
-  if (state.session && !isAt("login")) void leave(state.session);
+  // A session that is starting may have read the token already.
+  if (isAt("starting")) location.reload();
+  else if (state.session && !isAt("login")) void leave(state.session);
 });
 // Handle links that are opened in this tab.
 addEventListener("hashchange", () => {

@@ -10,7 +10,7 @@ import { Connections } from "./connections.js";
 import { Database, UPLOADS_DATABASE } from "./database.js";
 import { type ScreenContent, content_of, is_needed } from "./screen-content.js";
 import { account_of, SessionStore } from "./storage.js";
-import { type Typed, replay } from "./typed.js";
+import { type StoredTyped, type Typed, replay } from "./typed.js";
 import type {
   AccountAction,
   Action,
@@ -172,9 +172,11 @@ export class Session {
   }
 
   /** Enters what the user wrote on this tab's first screen. Returns whether that deletes its copy, which has this key. */
-  enterTyped(typed: Typed[], key: string): boolean {
-    if (this.#store) this.#store.enter_typed(key, () => this.#enter(typed));
-    else this.#enter(typed);
+  enterTyped([account, ...typed]: StoredTyped, key: string): boolean {
+    // Another tab may have switched accounts meanwhile.
+    const enter = () => account === account_of(this.#token) && this.#enter(typed);
+    if (this.#store) this.#store.enter_typed(key, enter);
+    else enter();
     return this.#store !== undefined;
   }
 

@@ -21,10 +21,12 @@ export const TYPED_PREFIX = "typed";
 
 /**
  * Enters the text into a started session, and leaves the last conversation open. Whatever isn't accepted, as when the user
- * is asked to confirm it, stays in the draft with everything after it.
+ * is asked to confirm it or the session has ended, stays in the draft with everything after it.
  */
 export function replay(all: Typed[], session: Pick<ChatSession, "act" | "show">): void {
   const active = () => session.show({ count: 0, last: null }).active;
+  const { connection } = session.show({ count: 0, last: null });
+  const has_ended = connection !== "connected" && "closed" in connection;
   for (const typed of all) {
     if (!deepEqual(active()?.id, typed.conversation)) session.act({ open: typed.conversation });
     const is_there = deepEqual(active()?.id, typed.conversation);
@@ -32,7 +34,7 @@ export function replay(all: Typed[], session: Pick<ChatSession, "act" | "show">)
     if (typed.is_addition && typed.submitted.length > 0) session.act("cancel_composer_mode");
     const rest: string[] = [];
     for (const text of typed.submitted) {
-      if (rest.length > 0 || !is_there) {
+      if (rest.length > 0 || !is_there || has_ended) {
         rest.push(text);
         continue;
       }

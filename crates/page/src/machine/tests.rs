@@ -461,3 +461,19 @@ fn paused_login_keeps_the_token_outbox_and_draft() {
         assert_eq!(page.screen()["active"]["draft"], "and the");
     }
 }
+
+#[test]
+fn message_of_an_ended_session_is_either_sent_by_the_next_or_waits_for_a_retry() {
+    for (code, sent) in [(Code::Forbidden, 0), (Code::BadToken, 1)] {
+        let mut page = Page::default().open();
+        page.advance(1000.0);
+        let mut page = Page { dead: vec![S1, S2], ..page.close() }.open();
+        page.types("anchor is out");
+        let page = Page { refusal: Some((code, "no")), ..page.close() }.open();
+        assert!(page.ended.is_some());
+        let mut page = page.close().open();
+        assert_eq!(page.sent().len(), sent, "{code:?}");
+        let entries = page.screen()["active"]["entries"].to_string();
+        assert_eq!(entries.matches("anchor is out").count(), 1, "{code:?}: {entries}");
+    }
+}

@@ -109,7 +109,8 @@ impl Conversations {
                 entry.is_urgent && matches!(failure, Failure::Refused(..));
             entry.mid = mid;
             // The journal still has the messages of a session that has ended.
-            entry.has_unsaved_text = *failure != Failure::Ended;
+            entry.has_unsaved_text = *failure != Failure::Ended
+                && (!session.client().is_ended() || session.has_given_up_journal());
             entry.who = entry.who.map(|(_, nick)| (me, nick));
             let open = conversation.thread.as_ref().map(|thread| thread.root);
             let is_hidden = entry.only_in_thread().is_some_and(|root| Some(root) != open);

@@ -54,6 +54,12 @@ impl View {
         true
     }
 
+    /// Whether the account was refused, as during a suspension. Its waiting messages are then saved as refused until the
+    /// user retries them, so the front end must empty its journal. After any other end, the next run sends them.
+    pub fn has_given_up_journal(&self) -> bool {
+        self.session.has_given_up_journal()
+    }
+
     /// The next change to the stored cache.
     pub fn poll_cache_write(&mut self) -> Option<CacheWrite> {
         self.cache.as_mut()?.poll_write()

@@ -48,6 +48,10 @@ function loadApp(): void {
 async function boot(): Promise<void> {
   const screen = showFirstScreen();
   if (!screen) return;
+  // The app does the same once it has loaded.
+  addEventListener("storage", ({ key, newValue }) => {
+    if (key === "chatty.name" && !newValue && screen.root.isConnected) location.reload();
+  });
   await new Promise((resolve) => {
     requestAnimationFrame(() => setTimeout(resolve));
     setTimeout(resolve, PAINT_MS);

@@ -17,6 +17,8 @@ export interface Details {
   draft: string;
   language: string;
   title: string;
+  /** What the timeline of another conversation says. */
+  loading: string;
 }
 
 const SETTINGS = ["name", "language", "members"];

@@ -50,6 +50,9 @@ export class FirstScreen {
   postponed: Postponed | undefined;
   /** The row of a message that is being sent. Null if the user can't send one. */
   readonly #sending: Element | null;
+  readonly #template: DocumentFragment;
+  /** The header and the timeline of each conversation that the user has left, by its row. */
+  readonly #left = new Map<Element | null, Node[][]>();
   readonly #listening = new AbortController();
   #current: Typed;
   #database: Promise<Database> | undefined;
@@ -62,7 +65,8 @@ export class FirstScreen {
     this.#current = { conversation: details.conversation, submitted: [], draft: details.draft };
     this.typed = [this.#current];
     this.root = content.firstElementChild as HTMLElement;
-    this.#sending = this.root.nextElementSibling;
+    this.#sending = this.root.nextElementSibling?.firstElementChild ?? null;
+    this.#template = content;
     this.field = find(this.root, "textarea") as HTMLTextAreaElement;
     this.log = find(this.root, ".log");
     for (const element of this.root.querySelectorAll<HTMLElement>("[data-style]"))
@@ -174,14 +178,23 @@ export class FirstScreen {
     this.#postpone(undefined);
     this.#focus();
     if (row.ariaCurrent) return;
-    this.root.querySelector(".rooms [aria-current]")?.removeAttribute("aria-current");
+    const header = find(this.root, ".conversation-header");
+    const before = this.root.querySelector(".rooms [aria-current]");
+    this.#left.set(before, [[...header.childNodes], [...this.log.childNodes]]);
+    before?.removeAttribute("aria-current");
     row.ariaCurrent = "page";
     const label = find(row, ".label");
-    const heading = find(this.root, "main h1");
-    heading.replaceChildren(...label.cloneNode(true).childNodes);
-    find(this.root, ".conversation-header").replaceChildren(heading);
+    const heading = document.createElement("h1");
+    heading.append(...label.cloneNode(true).childNodes);
+    const loading = Object.assign(document.createElement("p"), { className: "history-start" });
+    loading.append(this.details.loading);
+    const [above = [heading], entries = [loading]] = this.#left.get(row) ?? [];
+    header.replaceChildren(...above);
+    this.log.replaceChildren(...entries);
+    this.log.scrollTop = this.log.scrollHeight;
     this.root.querySelector(".composer-slot .external-members")?.remove();
-    this.log.replaceChildren();
+    const note = this.#template.querySelector(`[data-note="${row.dataset.stop ?? ""}"] > *`);
+    if (note) find(this.root, ".composer").before(note.cloneNode(true));
     this.log.ariaLabel = this.field.ariaLabel = label.textContent;
     this.field.value = this.field.placeholder = "";
     this.#current = { conversation, submitted: [], draft: "", is_addition: true };

@@ -5,7 +5,7 @@ import { renderToString } from "preact-render-to-string";
 import { t } from "../../i18n";
 import type { ScreenContent } from "../../session/screen-content";
 import type { TimelineEntry } from "../../types";
-import type { ChatSession } from "../chat-session";
+import { type ChatSession, conversationKey } from "../chat-session";
 import { ExternalMembersNote, TypingIndicator } from "../composer/composer-bars";
 import { Composer } from "../composer/composer";
 import { Files, FilesContext } from "../files/files";
@@ -30,7 +30,7 @@ const ignore = (): void => undefined;
 /** HTML has no handlers, so none of these is ever called. */
 const HANDLERS = new Proxy({}, { get: () => ignore }) as Navigation & MessageActions;
 
-/** Returns a `template` element, which the boot script shows. */
+/** Returns a `template` with the screen, a message that is being sent, and the notes of other conversations. */
 export function renderFirstScreen(session: ChatSession, content: ScreenContent, account: string): string {
   const { snapshot, active, people, sending } = content;
   snapshot.me ||= localSettings.name;
@@ -44,13 +44,21 @@ export function renderFirstScreen(session: ChatSession, content: ScreenContent, 
       draft: active.draft,
       language: document.documentElement.lang,
       title: titleOf(waitingCount(snapshot), name, snapshot.chat.name),
+      loading: t("timeline-loading"),
     };
     return renderToString(
       <template id={TEMPLATE_ID} data-details={JSON.stringify(details)}>
         <NavigationContext.Provider value={HANDLERS}>
           <FilesContext.Provider value={new Files(session)}>
             <Screen {...{ session, content, name }} />
-            {sending && <Sending entry={sending} />}
+            <div>{sending && <Sending entry={sending} />}</div>
+            {snapshot.conversations
+              .filter((entry) => entry.external_members !== null || "person" in entry.id)
+              .map((entry) => (
+                <div key={conversationKey(entry.id)} data-note={conversationKey(entry.id)}>
+                  <ExternalMembersNote conversation={entry} list={[entry]} />
+                </div>
+              ))}
           </FilesContext.Provider>
         </NavigationContext.Provider>
       </template>,

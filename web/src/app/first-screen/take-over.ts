@@ -20,7 +20,7 @@ export function takeOver(screen: FirstScreen, session: Session, showApp: () => v
   const entered = isUntouched
     ? [{ conversation: details.conversation, submitted: [], draft: "", is_addition: true }]
     : typed;
-  if (!session.enterTyped(entered, screen.key)) screen.forget();
+  if (!session.enterTyped([details.account, ...entered], screen.key)) screen.forget();
   // The address would lead back from where the user has gone.
   if (!isUntouched && location.hash === details.address) router.clearAddress();
   screen.remove();

@@ -34,9 +34,9 @@ export function dayNumber(ms: number): number {
   return at.getFullYear() * 10_000 + (at.getMonth() + 1) * 100 + at.getDate();
 }
 
-/** `Friday, 18 December`, with the year if it isn't the current one. */
+/** `Friday, 18 December`, with the year if it isn't the current one. `now` is 0 until a server has told the time. */
 export function formatDay(ms: number, now: number): string {
-  const isThisYear = !now || date(ms).getFullYear() === date(now).getFullYear();
+  const isThisYear = date(ms).getFullYear() === date(now || Date.now()).getFullYear();
   const text = (isThisYear ? day : dayAndYear)().format(date(ms));
   // Browsers disagree about the comma in English.
   return locale().startsWith("en") ? text.replace(/^(\w+) /, "$1, ") : text;

@@ -113,7 +113,7 @@ test("early messages are sent once, and the draft stays", async () => {
   const session = await reload();
   const typed = [{ conversation: lobby, submitted: ["one", "two"], draft: "half a sen" }];
   await store_typed("typed here", typed);
-  session.enterTyped(typed, "typed here");
+  session.enterTyped([account_of(TOKEN), ...typed], "typed here");
   const entries = ["one", "two"].map((text) => ({ text: [{ text }], delivery: "sending" }));
   expect(session.show(viewport).active).toMatchObject({ draft: "half a sen", entries });
   const again = await reload();
@@ -144,7 +144,7 @@ test("the text of a tab that is still starting, or of another account, is not se
 test("text that isn't accepted stays in the draft, with what was written after it", async () => {
   const session = await reload();
   session.enterTyped(
-    [{ conversation: lobby, submitted: ["one", "/nonsense", "two"], draft: "three" }],
+    [account_of(TOKEN), { conversation: lobby, submitted: ["one", "/nonsense", "two"], draft: "three" }],
     "typed",
   );
   expect(session.show(viewport).active?.draft).toBe("/nonsense\ntwo\nthree");
@@ -162,7 +162,7 @@ test("an early message goes to the conversation that the user chose, which keeps
     { conversation: lobby, submitted: [], draft: "" },
     { conversation: deck, submitted: ["one"], draft: "", is_addition: true },
   ];
-  session.enterTyped(typed, "typed");
+  session.enterTyped([account_of(TOKEN), ...typed], "typed");
   const sent = { name: "deck", entries: [{ text: [{ text: "one" }] }] };
   expect(session.show(viewport).active).toMatchObject({ ...sent, draft: "half a sen" });
   session.act({ open: lobby });
@@ -173,7 +173,10 @@ test("a message after a command goes to the command's room, whose draft stays", 
   const session = await reload();
   session.act({ open_by_name: "deck" });
   session.act({ set_draft: "half a sen" });
-  session.enterTyped([{ conversation: lobby, submitted: ["/join deck", "one"], draft: "" }], "typed");
+  session.enterTyped(
+    [account_of(TOKEN), { conversation: lobby, submitted: ["/join deck", "one"], draft: "" }],
+    "typed",
+  );
   const entries = [{ text: [{ text: "one" }] }];
   expect(session.show(viewport).active).toMatchObject({ name: "deck", entries, draft: "half a sen" });
 });
@@ -187,6 +190,21 @@ test("an open tab sends the text of one that closed before its start, and stays 
   page.listener?.focused();
   await until(() => expect(sent()).toEqual(["one"]));
   expect(session.show(viewport).active).toMatchObject({ name: "deck", draft: "half a sen" });
+});
+
+test("text on another account's first screen is not entered", async () => {
+  const session = await reload();
+  session.enterTyped(["1,2", { conversation: lobby, submitted: ["one"], draft: "two" }], "typed");
+  expect(session.show(viewport).active?.draft).toBe("");
+  expect(await all_sent(session)).toEqual([]);
+});
+
+test("an early message stays in the draft if the session has ended meanwhile", async () => {
+  const session = await reload();
+  session.act("quit");
+  await until(() => expect(session.show(viewport).connection).toHaveProperty("closed"));
+  session.enterTyped([account_of(TOKEN), { conversation: lobby, submitted: ["one"], draft: "" }], "typed");
+  expect((await reload()).show(viewport).active?.draft).toBe("one");
 });
 
 test("the first screen has the draft", async () => {

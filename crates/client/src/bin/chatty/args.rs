@@ -334,7 +334,7 @@ pub enum Command {
     },
     /// Set how long a room's messages are kept.
     ///
-    /// For moderators. Expired messages are hidden at once, and erased from running servers' files within a day.
+    /// For moderators. Expired messages are hidden within an hour, and erased from running servers' files within a day.
     /// Earlier backups still contain them. Age counts from when a message was sent. A room can retain up to ten
     /// minutes more, so that no message with an idempotency key expires early.
     #[command(name = "retention", alias = "keep")]
