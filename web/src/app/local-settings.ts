@@ -46,10 +46,10 @@ export function browserName(agent: string): string {
   return system ? t("device-name", { browser: name, system }) : name;
 }
 
-/** Calls back when the user logs out in another tab, unless someone has logged in since. */
-export function onLogout(callback: () => void): void {
+/** Calls back when another tab logs out, logs in or is renamed. */
+export function onNameChange(callback: () => void): void {
   addEventListener("storage", ({ key }) => {
-    if (key === "chatty.name" && !localSettings.name) callback();
+    if (key === "chatty.name") callback();
   });
 }
 

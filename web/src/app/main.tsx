@@ -17,7 +17,7 @@ import { type GuestPolicy, loadGuestPolicy } from "./auth/guest-policy";
 import { InvitationScreen } from "./auth/invitation-screen";
 import { type Link, isInvitation, linkOf } from "./util/links";
 import { localTimeZone } from "./util/time-zone";
-import { onLogout, localSettings } from "./local-settings";
+import { localSettings, onNameChange } from "./local-settings";
 import { parseRoute } from "./routing/route";
 import { router } from "./routing/router";
 import { HAS_SIDEBAR, IS_WIDE } from "./routing/widths";
@@ -416,9 +416,10 @@ addEventListener("input", () => {
 // The first screen is stored for one layout.
 for (const query of [HAS_SIDEBAR, IS_WIDE])
   matchMedia(query).addEventListener("change", () => state.session?.refreshScreen());
-onLogout(() => {
-  // A session that is starting may have read the token already.
+onNameChange(() => {
+  // A session that is starting may have read the previous token already.
   if (isAt("starting")) location.reload();
+  else if (localSettings.name) void state.session?.followAccount();
   else if (state.session && !isAt("login")) void leave(state.session);
 });
 // Handle links that are opened in this tab.

@@ -11,12 +11,14 @@ declare const BOOT: string;
 const READ_MS = 1000;
 
 /** Starts reading the first screen. Resolves to an empty string if there is none. */
-export function find_first_screen(): Promise<string> {
+export async function find_first_screen(): Promise<string> {
   const timeout = new Promise<undefined>((resolve) => setTimeout(resolve, READ_MS));
-  return Promise.race([read_screen(indexedDB, SCRIPT), timeout]).then(
-    (html) => html ?? "",
-    () => "",
-  );
+  try {
+    return (await Promise.race([read_screen(indexedDB, SCRIPT), timeout])) ?? "";
+  } catch {
+    // The app starts without one.
+    return "";
+  }
 }
 
 /** The head is sent at once, so that the style sheet loads while the screen is read. Another build's page stays as it is. */

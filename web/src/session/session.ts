@@ -235,7 +235,14 @@ export class Session {
     this.#reload_unless_busy();
   }
 
-  /** Every reload that the user hasn't asked for goes through here. Returns whether it reloads. */
+  /** Reloads the app if another tab has logged in to another account, because all tabs share one. */
+  async followAccount(): Promise<void> {
+    if (this.#token.length === 0 || !(await this.#store?.has_other_account(this.#token))) return;
+    this.#save();
+    this.#env.reload();
+  }
+
+  /** Every other reload that the user hasn't asked for goes through here. Returns whether it reloads. */
   #reload_unless_busy(): boolean {
     if (this.#env.is_busy()) return false;
     this.#save();

@@ -48,9 +48,9 @@ function loadApp(): void {
 async function boot(): Promise<void> {
   const screen = showFirstScreen();
   if (!screen) return;
-  // The app does the same once it has loaded.
-  addEventListener("storage", ({ key, newValue }) => {
-    if (key === "chatty.name" && !newValue && screen.root.isConnected) location.reload();
+  // Another tab has logged out or switched accounts.
+  addEventListener("storage", ({ key }) => {
+    if (key === "chatty.name" && screen.root.isConnected) location.reload();
   });
   await new Promise((resolve) => {
     requestAnimationFrame(() => setTimeout(resolve));

@@ -35,7 +35,9 @@ beforeAll(async () => {
   vi.stubGlobal("FILES", ["/index.html", "/index-11111111.js"]);
   vi.stubGlobal("LIVE", ["/live-11111111.js", "/live.html"]);
   vi.stubGlobal("ON_DEMAND", { "/emoji-11111111.json": "sha256-e", "/part-rust-AAAAAAAA.js": "sha256-r" });
-  vi.stubGlobal("PRELOADS", "</part-app-11111111.js>; rel=modulepreload");
+  vi.stubGlobal("APP_TAGS", "<app>");
+  vi.stubGlobal("SCRIPT", "/index-11111111.js");
+  vi.stubGlobal("BOOT", "/boot-11111111.js");
   vi.stubGlobal("caches", caches);
   vi.stubGlobal("fetch", () =>
     served ? Promise.resolve(served.clone()) : Promise.reject(new TypeError("Failed to fetch")),
@@ -92,11 +94,11 @@ test("a visit gets the cached page, and a reload the server's", async () => {
   expect(await (await load("/"))?.text()).toBe("newer");
 });
 
-test("only the cached page preloads the chat's scripts", async () => {
-  await install("page");
-  const link = async (cache: string) => (await load("/", "navigate", cache))?.headers.get("link");
-  expect(await link("default")).toBe("</part-app-11111111.js>; rel=modulepreload");
-  expect(await link("no-cache")).toBeNull();
+test("this build's page loads the boot script instead of the app, also if storage fails", async () => {
+  await install("<app><body></body>");
+  const booting = '<script defer src="/boot-11111111.js"></script><body></body>';
+  for (const cache of ["default", "no-cache"])
+    expect(await (await load("/", "navigate", cache))?.text()).toBe(booting);
 });
 
 test("a chunk comes from another server if this one is down, and must have its hash", async () => {

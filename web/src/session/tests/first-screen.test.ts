@@ -207,6 +207,17 @@ test("an early message stays in the draft if the session has ended meanwhile", a
   expect((await reload()).show(viewport).active?.draft).toBe("one");
 });
 
+test("a tab reloads once another one has switched accounts", async () => {
+  const session = await reload();
+  await session.followAccount();
+  expect(page.reloads).toBe(0);
+  await Database.with(page.database, undefined, (database) =>
+    database.transact("readwrite", (store) => store.put(new Uint8Array([1, 2]), "token")),
+  );
+  await session.followAccount();
+  expect(page.reloads).toBe(1);
+});
+
 test("the first screen has the draft", async () => {
   (await reload()).act({ set_draft: "half a sen" });
   await until(async () => expect((await stored_screen())?.active.draft).toBe("half a sen"));
