@@ -1,7 +1,9 @@
 //! What the cast writes.
 
+use std::time::Duration;
+
 use chatty_client::transfer::Source;
-use chatty_client::{Extras, Level, Reply, Target};
+use chatty_client::{Chat, Extras, Level, Reply, Target};
 use chatty_core::chat::features::admin::suspend::Term;
 use chatty_core::chat::features::moderation::reports::{Recipients, ReportMessage};
 use chatty_core::chat::features::room::conversation::OpenGroupConversation;
@@ -108,7 +110,7 @@ impl Team {
             .await?;
         ann.pin(room, welcome.mid).await?;
         for nick in ["clara", "xan", "del", "era"] {
-            self.user(nick).react(welcome, "🎉").await?;
+            self.next_user(nick).await?.react(welcome, "🎉").await?;
         }
         for (nick, text) in [
             ("gus", "/me waves as a guest"),
@@ -203,7 +205,10 @@ impl Team {
                     for (nick, choices) in
                         [("ann", 0b01), ("clara", 0b01), ("clara", 0b10), ("bob", 0b10)]
                     {
-                        self.user(nick).request_feature(Vote::new(message, choices)).await?;
+                        self.next_user(nick)
+                            .await?
+                            .request_feature(Vote::new(message, choices))
+                            .await?;
                     }
                     ann.request_feature(ClosePoll::new(message)).await?;
                 }
@@ -223,6 +228,19 @@ impl Team {
             .await?;
         }
         Ok(ann.delete_message(root).await?)
+    }
+
+    /// Returns a user once their clock has passed everyone else's. Reactions and votes are ordered by their senders'
+    /// clocks, which differ by some milliseconds on a busy machine.
+    async fn next_user(&self, nick: &str) -> Outcome<&Chat> {
+        let mut latest_ms = 0;
+        for user in self.users.values() {
+            latest_ms = latest_ms.max(user.clock_ms().await?);
+        }
+        while self.user(nick).clock_ms().await? <= latest_ms {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+        Ok(self.user(nick))
     }
 
     /// Leaves none open and revokes the webhook, because nobody in the team has a phone and `health` would fail.
