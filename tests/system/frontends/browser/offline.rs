@@ -61,12 +61,12 @@ fn works_in_flight_mode(browser: &Browser) {
     open_conversation(&page, ROOM);
     choose(&page, "Who steers", "Quote and reply");
     page.fill("Message to lobby", "I od");
-    page.press("Enter");
+    page.press("Control-Enter");
     choose(&page, "Who steers", "React with 👍");
     for (old, new) in [("nien", "We sail at nine"), ("soup", "Bring bread"), ("I od", "I do")] {
         choose(&page, old, "Edit");
         page.fill("Edit message", new);
-        page.press("Enter");
+        page.press("Control-Enter");
     }
     choose(&page, "Wrong room", "Delete…");
     page.click("Delete");
