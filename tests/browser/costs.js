@@ -3,7 +3,8 @@
  *
  *   node costs.js --address ORIGIN --token TOKEN [--runs N] [--profile FOLDER]
  *
- * TOKEN is an API token of another member of #general. The result is one line of JSON, with the medians of N runs.
+ * TOKEN is an API token of another member of #general. The result is one line of JSON, with the medians of N runs, and of
+ * at least three reconnections.
  * With FOLDER, each step's CPU profile is written there.
  */
 
@@ -16,8 +17,12 @@ import { launch_chromium } from "./launch.js";
 import { Checker } from "./team/checks.js";
 import { User } from "./team/user.js";
 
-/** The background work is over when there has been nothing but pings for this long. */
+/** The background work is over when there has been nothing but pings for this long, after the app's own pause. */
 const QUIET_MS = 2500;
+/** Between background requests, the app pauses for this multiple of the time that the last one took. */
+const PAUSE_FACTOR = 4;
+/** The first reconnection also completes the pages that the app kept short while the server was slow. */
+const RECONNECTIONS_MIN = 3;
 /** No ping or pong is longer. */
 const PING_BYTES = 16;
 /** How many messages make one run, and the time between two, in which the cache is stored. */
@@ -31,25 +36,25 @@ const { values: options } = parseArgs({
 
 /** Runs in the page. It counts frames and renders, and can hold back what the server sends. */
 function watch(ping_bytes) {
-  const seen = { bytes: 0, renders: 0, at: 0, socket: null, held: null };
+  const seen = { bytes: 0, renders: 0, sent_at: 0, received_at: 0, socket: null, held: null };
   window.seen = seen;
-  const count = (bytes) => {
+  const count = (bytes, time) => {
     seen.bytes += bytes;
-    if (bytes > ping_bytes) seen.at = performance.now();
+    if (bytes > ping_bytes) seen[time] = performance.now();
   };
   window.WebSocket = class extends WebSocket {
     constructor(...args) {
       super(...args);
       seen.socket = this;
       this.addEventListener("message", (event) => {
-        count(event.data.byteLength);
+        count(event.data.byteLength, "received_at");
         if (!seen.held) return;
         event.stopImmediatePropagation();
         seen.held.push(() => this.onmessage(event));
       });
     }
     send(data) {
-      count(data.byteLength);
+      count(data.byteLength, "sent_at");
       super.send(data);
     }
   };
@@ -72,9 +77,16 @@ const devtools = await context.newCDPSession(page);
 await devtools.send("Performance.enable", { timeDomain: "threadTicks" });
 await devtools.send("Profiler.enable");
 
+/** Runs in the page. */
+function is_quiet([quiet_ms, pause_factor]) {
+  const { sent_at, received_at } = window.seen;
+  const took = Math.max(received_at - sent_at, 0);
+  return performance.now() - Math.max(sent_at, received_at) > quiet_ms + pause_factor * took;
+}
+
 async function quiet() {
   do await pause(QUIET_MS / 2);
-  while (await page.evaluate((ms) => performance.now() - window.seen.at < ms, QUIET_MS));
+  while (!(await page.evaluate(is_quiet, [QUIET_MS, PAUSE_FACTOR])));
 }
 
 async function totals() {
@@ -84,10 +96,10 @@ async function totals() {
 }
 
 /** Returns the median cost of a step, divided by `count`. */
-async function measure(name, step, count = 1) {
+async function measure(name, step, { count = 1, runs_min = 1 }) {
   if (options.profile) await devtools.send("Profiler.start");
   const runs = [];
-  for (let run = 0; run < Number(options.runs); run++) {
+  for (let run = 0; run < Math.max(Number(options.runs), runs_min); run++) {
     const before = await totals();
     await step(run);
     const after = await totals();
@@ -153,11 +165,11 @@ try {
   await quiet();
   const result = {
     rooms: await page.locator(".rooms li").count(),
-    reconnection: await measure("reconnection", reconnect),
+    reconnection: await measure("reconnection", reconnect, { runs_min: RECONNECTIONS_MIN }),
   };
   // The first message of a day, or by an author, costs more.
   await receive("0");
-  result.message = await measure("message", (run) => receive(run + 1), MESSAGES);
+  result.message = await measure("message", (run) => receive(run + 1), { count: MESSAGES });
   result.cached_messages = await open_without_server();
   console.log(JSON.stringify(result));
 } catch (error) {
