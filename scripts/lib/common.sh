@@ -110,6 +110,13 @@ need_rust() {
   need cc 'gcc libc6-dev' 'links chatty' || exit 1
 }
 
+source_version() { sed -n '/^version = / { s/.*"\(.*\)"/\1/p; q }' "$root/Cargo.toml"; }
+
+# Prints the newest version of glibc whose functions the programs use.
+needed_glibc() { # PROGRAM…
+  grep --text --only-matching --no-filename 'GLIBC_2\.[0-9]*' "$@" | sort --version-sort | sed -n '$s/GLIBC_//p'
+}
+
 has_programs() { [[ -f $1/chatty && -x $1/chatty && -f $1/chatty-server && -x $1/chatty-server ]]; }
 
 # The links of `link_quick_build` don't count as a build of their profile.

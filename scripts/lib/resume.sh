@@ -18,6 +18,7 @@ inputs_hash() { # PART
   case $1 in
     seeds | model | bugs) ;;
     licences) paths+=(deny.toml) ;;
+    publishing) paths+=(.github Dockerfile compose.yaml deploy tests/packages.sh tests/publishing web) ;;
     *) paths+=(.config .dockerignore Dockerfile README.md compose.yaml deploy docs tests tools web) ;;
   esac
   {

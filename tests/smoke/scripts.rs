@@ -9,8 +9,8 @@ use chatty_tests::{TestCluster, programs, repository};
 /// file `broken` exists.
 const SETUP: &str = r#"
 cp -r "$REPOSITORY/scripts" .
-mkdir -p bin .cargo .config crates/{page,protocol,view} deploy docs/{use,pictures} simulations tests tools web/built
-touch Cargo.toml Cargo.lock deny.toml .dockerignore Dockerfile README.md compose.yaml docs/use/user-guide.md calls
+mkdir -p bin .cargo .config .github crates/{page,protocol,view} deploy docs/{use,pictures} simulations tests/publishing tools web/built
+touch tests/packages.sh Cargo.toml Cargo.lock deny.toml .dockerignore Dockerfile README.md compose.yaml docs/use/user-guide.md calls
 printf '#!/bin/sh\necho "$*" >>calls\ntest ! -e broken\n' >bin/cargo
 chmod +x bin/cargo
 "#;
@@ -153,4 +153,23 @@ fn packaging_refuses_an_outdated_web_app() {
         sandbox.ok(&format!("{load}; echo >>web/app.test.ts; is_committed_page_current"));
         sandbox.fails(&format!("echo >>{source}; scripts/package"), "run scripts/page build");
     }
+}
+
+#[test]
+fn publishing_refuses_a_wrong_tag_and_a_missing_or_changed_file() {
+    let sandbox = Sandbox::new();
+    // The missing token stops it before it contacts anything.
+    let publish = "env -u GH_TOKEN GITHUB_REPOSITORY=example/chatty CHATTY_REGISTRY=127.0.0.1:1/chatty \
+        scripts/release publish";
+    sandbox.ok(r#"echo 'version = "1.2.3"' >Cargo.toml
+        mkdir -p target/publish && cd target/publish
+        echo 'image: 127.0.0.1:1/chatty:1.2.3' | tee compose{,-trial}.yaml chatty-1.2.3.tgz \
+          chatty-1.2.3-{linux-{x86_64,aarch64}.tar.gz,image-{amd64,arm64}.tar} chatty-cluster_1.2.3_{amd64,arm64}.deb
+        sums=$(sha256sum *) && echo "$sums" >SHA256SUMS"#);
+    sandbox.fails(&format!("{publish} v1.2.4"), "Cargo.toml has version 1.2.3");
+    sandbox.fails(&format!("{publish} v1.2.3"), "set GITHUB_ACTOR and GH_TOKEN");
+
+    let image = "target/publish/chatty-1.2.3-image-arm64.tar";
+    sandbox.fails(&format!("echo >>{image}; {publish} v1.2.3"), "has changed since it was built");
+    sandbox.fails(&format!("rm {image}; {publish} v1.2.3"), "image-arm64.tar is missing");
 }
