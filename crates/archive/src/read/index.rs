@@ -1,6 +1,6 @@
 //! The time and the position of every message in an export.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::record::Message;
 
@@ -55,11 +55,12 @@ impl Entry {
 #[derive(Default)]
 pub(super) struct Index {
     entries: Vec<Entry>,
-    replied_to: BTreeSet<Fingerprint>,
+    /// The messages that have replies, each with its position in `entries` if the export has it.
+    replied_to: BTreeMap<Fingerprint, Option<u32>>,
     /// The IDs of the external members.
     pub(super) external: BTreeSet<String>,
     /// The section of each room that has one.
-    pub(super) sections: std::collections::BTreeMap<String, String>,
+    pub(super) sections: BTreeMap<String, String>,
 }
 
 impl Index {
@@ -76,7 +77,8 @@ impl Index {
         let Some(Message { room, id, time, reply_to, thread, .. }) = parts.first() else {
             return Ok(());
         };
-        self.replied_to.extend(reply_to.iter().chain(thread).map(|id| fingerprint(room, id)));
+        self.replied_to
+            .extend(reply_to.iter().chain(thread).map(|id| (fingerprint(room, id), None)));
         let bytes = parts.iter().map(bytes_in_memory).sum();
         let [bytes, parts] = [bytes, parts.len()].map(|n| u32::try_from(n).unwrap_or(u32::MAX));
         let fingerprint = fingerprint(room, id);
@@ -97,23 +99,24 @@ impl Index {
         });
         self.entries.sort_unstable();
         self.entries.shrink_to_fit();
+        for (at, entry) in (0..).zip(&self.entries) {
+            if let Some(found) = self.replied_to.get_mut(&entry.fingerprint) {
+                *found = Some(at);
+            }
+        }
     }
 
     pub(super) fn messages(&self) -> u64 {
         self.entries.iter().map(|entry| u64::from(entry.parts)).sum()
     }
 
-    pub(super) fn has(&self, room: &str, id: &str, time_ms: u64) -> bool {
-        let from = self.entries.partition_point(|entry| entry.time_ms < time_ms);
-        let wanted = fingerprint(room, id);
-        self.entries[from..]
-            .iter()
-            .take_while(|entry| entry.time_ms == time_ms)
-            .any(|entry| entry.fingerprint == wanted)
+    pub(super) fn parent(&self, room: &str, id: &str) -> Option<&Entry> {
+        let at = (*self.replied_to.get(&fingerprint(room, id))?)?;
+        self.entries.get(at as usize)
     }
 
     pub(super) fn is_replied_to(&self, room: &str, id: &str) -> bool {
-        self.replied_to.contains(&fingerprint(room, id))
+        self.replied_to.contains_key(&fingerprint(room, id))
     }
 
     /// The entries from this one on that fit in memory together.

@@ -202,9 +202,14 @@ impl Archive {
         self.input.reader.is_in_closed_team(room)
     }
 
-    /// Whether it has a message with this ID and this time.
-    pub fn has_message(&self, room: &str, id: &str, time: crate::Timestamp) -> bool {
-        self.index.has(room, id, time.0)
+    /// Reads a message that another one replies to, if the export has it. A reply may be dated before it.
+    ///
+    /// # Errors
+    /// The export can't be read again.
+    pub fn read_parent(&self, room: &str, id: &str) -> Result<Option<Message>, Error> {
+        let Some(entry) = self.index.parent(room, id) else { return Ok(None) };
+        let parts = self.read_window(std::slice::from_ref(entry))?.into_iter().flatten();
+        Ok(parts.map(|(part, _)| part).next())
     }
 
     /// Whether any message names this one in [`Message::reply_to`] or [`Message::thread`].

@@ -53,21 +53,14 @@ impl<'a> Threads<'a> {
             }
         }
         if let Some(root) = record.thread.as_ref().or(record.reply_to.as_ref()) {
-            let key = hash(&record.room, root);
-            let thread = self.find(server, key)?.unwrap_or_else(|| {
-                // A reply can be dated before the start of its thread.
-                let start = record.thread_start.as_ref();
-                if !start
-                    .is_some_and(|(_, time)| self.archive.has_message(&record.room, root, *time))
-                {
-                    converted
-                        .losses
-                        .push("the start of a thread is missing; its replies stay together");
-                }
-                self.stand_in(record, key)
+            let thread = self.find(server, &record.room, root)?.unwrap_or_else(|| {
+                converted
+                    .losses
+                    .push("the start of a thread is missing; its replies stay together");
+                self.stand_in(record, hash(&record.room, root))
             });
-            let parent = hash(&record.room, record.reply_to.as_ref().unwrap_or(root));
-            let mut reply = self.find(server, parent)?.unwrap_or(thread);
+            let parent = record.reply_to.as_ref().unwrap_or(root);
+            let mut reply = self.find(server, &record.room, parent)?.unwrap_or(thread);
             reply.root = thread.root;
             (message.extras.reply, message.is_thread_only) = (Some(reply), record.thread_only);
         }
@@ -88,11 +81,28 @@ impl<'a> Threads<'a> {
         *self.parents.entry(key).or_insert_with(|| Reply::to(root, None))
     }
 
-    fn find(&mut self, server: &mut Connection<'_>, key: u128) -> io::Result<Option<Reply>> {
+    fn find(
+        &mut self,
+        server: &mut Connection<'_>,
+        room: &str,
+        id: &str,
+    ) -> io::Result<Option<Reply>> {
+        let key = hash(room, id);
         if let Some(reply) = self.parents.get(&key) {
             return Ok(Some(*reply));
         }
-        Ok(self.find_stored(server, key)?.map(|parent| Reply::to(parent, None)))
+        if let Some(stored) = self.find_stored(server, key)? {
+            return Ok(Some(Reply::to(stored, None)));
+        }
+        let later = self
+            .archive
+            .read_parent(room, id)
+            .map_err(|error| io::Error::other(error.to_string()))?;
+        Ok(later.map(|parent| {
+            let author = AccountId::imported(self.source, &parent.author);
+            let reply = Reply::to(MessageRef::new(author, message_id(parent.time, key)), None);
+            *self.parents.entry(key).or_insert(reply)
+        }))
     }
 
     fn find_stored(

@@ -120,6 +120,14 @@ fn odd_messages_are_imported_without_a_false_note() {
     assert!(!summary.to_string().contains("thread is missing"), "{summary}");
     let thread = cluster.history("s1", "plans");
     assert_eq!(thread[0]["reply_to"], thread[1]["mid"]);
+    let exported = cluster.folder().join("exported");
+    let export = cluster.server("s1").command(&["export", exported.to_str().unwrap()]).output();
+    assert!(export.unwrap().status.success());
+    let other = TestCluster::up(1);
+    let summary = summary_of(&mut command(&other, "s1", "chatty", &exported));
+    assert!(!summary.to_string().contains("thread is missing"), "{summary}");
+    let thread = other.history("s1", "plans");
+    assert_eq!(thread[0]["reply_to"], thread[1]["mid"]);
 
     let summary = summary_of(sample(&cluster, "mattermost", "no-members").args(["--source", "b"]));
     assert_eq!(counts(&summary), [2, 0, 0]);
