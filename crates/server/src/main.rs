@@ -1,6 +1,6 @@
 //! The `chatty-server` program. All logic is in the library.
 
-/// A fifth of a busy server's time went into allocating: see `docs/operate/performance.md`.
+/// A fifth of a busy server's time went into allocating: see `docs/internals/decisions/0039-allocator.md`.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -85,6 +85,49 @@ pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), Chec
     Ok((config, credentials))
 }
 
+/// Describes settings that are probably mistakes, although the server would start.
+#[must_use]
+pub fn warnings(config: &Config) -> Vec<String> {
+    let command = config::BackupCommand::read(&config.file).ok().flatten();
+    let backup = command.and_then(|command| command.problem());
+    let backup = backup.map(|problem| format!("the backup command can't run: {problem}"));
+    other_port(config).into_iter().chain(shared_ports(config)).chain(backup).collect()
+}
+
+fn other_port(config: &Config) -> Option<String> {
+    let address = config.address();
+    let announced: u16 = address.rsplit_once(':')?.1.parse().ok()?;
+    let port = config.listen.port();
+    (announced != port).then(|| {
+        format!(
+            "it listens on UDP port {port}, but its address is {address}; unless that port is forwarded, correct \
+             `listen`, or run `chatty-server set-address`"
+        )
+    })
+}
+
+/// A running server occupies its own ports, so binding them would not reveal these.
+fn shared_ports(config: &Config) -> Vec<String> {
+    let web = config.web.listen.iter().map(|address| ("web", address));
+    let irc = config.irc.iter().flat_map(|irc| &irc.listen).map(|address| ("irc", address));
+    let monitoring = config.monitoring.listen.iter().map(|address| ("monitoring", address));
+    let all = Vec::from_iter(web.chain(irc).chain(monitoring));
+    let mut shared = Vec::new();
+    for (position, (section, address)) in all.iter().enumerate() {
+        for (earlier_section, earlier) in &all[..position] {
+            let is_wildcard = address.ip().is_unspecified() || earlier.ip().is_unspecified();
+            let overlaps = address.port() == earlier.port() && (is_wildcard || address == earlier);
+            if section != earlier_section && overlaps {
+                let port = address.port();
+                shared.push(format!(
+                    "[{earlier_section}] and [{section}] both listen on TCP port {port}; give each its own"
+                ));
+            }
+        }
+    }
+    shared
+}
+
 /// Describes what would keep people from using the web app. These problems do not prevent a start.
 #[must_use]
 pub fn web_problems(config: &Config) -> Vec<String> {

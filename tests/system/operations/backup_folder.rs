@@ -112,6 +112,8 @@ fn damaged_backup_is_replaced() {
     run(&cluster, &["config", "set", "backup.folder", &folder]).unwrap();
     cluster
         .wait_for_log("s1", "the backup", |line| line.contains("saved ") && line.contains(&folder));
+    let audit = format!("{:?}", cluster.owner("olga").ok(&["audit"]));
+    assert!(audit.contains("backup.folder") && !audit.contains("backup-started"), "{audit}");
     for entry in fs::read_dir(&folder).unwrap() {
         fs::write(entry.unwrap().path(), "damaged").unwrap();
     }

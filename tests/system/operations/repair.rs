@@ -213,3 +213,28 @@ fn up_makes_a_cluster_whose_backups_have_the_keys_and_a_folder_of_them_is_restor
     restore(&[]).unwrap();
     assert_eq!(cluster.user("ann").history("lobby"), ["old", "intact"]);
 }
+
+#[test]
+fn restart_and_health_report_a_web_port_that_another_program_has() {
+    let cluster = TestCluster::up(1);
+    let s1 = cluster.server("s1");
+    let other_program = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let taken = format!("\n[web]\nlisten = '{}'\n", other_program.local_addr().unwrap());
+    s1.edit_config("\n[web]\n", &taken).unwrap();
+
+    let error = run(&s1, &["restart"]).unwrap_err();
+    assert!(error.contains("s1 is running, but cannot serve the web app"), "{error}");
+    assert!(advice(&cluster, &s1, "listen_failing").contains("correct `listen`"));
+}
+
+#[test]
+fn backup_does_not_replace_the_servers_files() {
+    let cluster = TestCluster::up(1);
+    let s1 = cluster.server("s1");
+    for file in [s1.config(), s1.data().join("identity.toml")] {
+        let before = fs::read(&file).unwrap();
+        let error = run(&s1, &["backup", "--out", file.to_str().unwrap()]).unwrap_err();
+        assert!(error.contains("one of the server's own files"), "{error}");
+        assert_eq!(fs::read(&file).unwrap(), before);
+    }
+}

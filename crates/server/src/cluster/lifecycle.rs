@@ -20,6 +20,8 @@ pub(super) const DRAIN_LIMIT: Duration = Duration::from_secs(1);
 /// How long a restart at a site waits for the main site.
 const MAIN_SITE_LIMIT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// How long a restart waits at its end. Each server looks for problems, and retries its listeners, once a second.
+const SETTLE_TIME: Duration = Duration::from_millis(1500);
 const NOT_OURS: &str = "this server belongs to another user or to a unit of its own, such as chatty-server@s1; start it that way";
 
 /// Describes the server. It fails unless the server is running.
@@ -101,6 +103,9 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
         (false, true) => (limit, OnTimeout::Stop),
         (false, false) => (limit, OnTimeout::Resume),
     };
+    for warning in check::warnings(&config) {
+        print_err(format!("{name}: {warning}"));
+    }
     service::update_program(&home)?;
     drop(service::drain(&home, drain_limit, on_timeout, |line| {
         print_err(format!("{name}: {line}"))
@@ -120,6 +125,11 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
         {
             if links.is_away {
                 print_err(format!("{name} has no link to the main site, and goes on without it."));
+            }
+            std::thread::sleep(SETTLE_TIME);
+            let failures = control::links(&config)?.bind_failures.join("; ");
+            if !failures.is_empty() {
+                return Err(format!("{name} is running, but {failures}; restart no other server until `chatty health` passes").into());
             }
             let advice = match missing_before.is_empty() {
                 true => "It is safe to go on.".to_owned(),

@@ -600,7 +600,12 @@ fn check(config: &Path) -> CommandResult {
         };
     print_out(format!("{}: good; its certificate {validity}", config.name))?;
     let keys = config::FileKeys::read(&config);
-    for line in [keys.overridden(&stored_settings::read(&config)), keys.suspicious_sizes()].concat()
+    for line in [
+        keys.overridden(&stored_settings::read(&config)),
+        keys.suspicious_sizes(),
+        check::warnings(&config),
+    ]
+    .concat()
     {
         print_out(format!("{}: {line}", config.name))?;
     }

@@ -9,7 +9,9 @@ use std::path::{Path, PathBuf};
 use chatty_runtime::system::files::{self, FileError};
 
 use super::BackupError;
+use super::folder::read_head;
 use super::format::{Summary, verify, verify_from};
+use crate::config::Config;
 
 /// What `backup --out` names.
 #[derive(Debug)]
@@ -72,6 +74,27 @@ impl Destination {
     /// Whether the backup goes to standard output, where nothing else may be printed then.
     pub fn is_standard_output(&self) -> bool {
         matches!(self.kind, Kind::StandardOutput(_))
+    }
+
+    /// Fails if the backup would replace a file that the server needs.
+    pub(super) fn spare_files_of(&self, config: &Config) -> Result<(), FileError> {
+        let Ok(out) = self.path.canonicalize() else { return Ok(()) };
+        let needed = [
+            &config.file,
+            &config.certificate,
+            &config.key,
+            &config.authority,
+            &config.token_key,
+            &config.data,
+        ];
+        let is_needed =
+            needed.iter().any(|path| path.canonicalize().is_ok_and(|path| out.starts_with(path)));
+        // Earlier backups may be in the data folder.
+        if is_needed && read_head(out).is_none() {
+            let reason = "it is one of the server's own files; name another";
+            return Err(FileError::new(&self.path, "replacing")(io::Error::other(reason)));
+        }
+        Ok(())
     }
 
     /// The file system on which the backup takes up space, if any.

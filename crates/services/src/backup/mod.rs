@@ -330,6 +330,7 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
 /// # Errors
 /// See [`BackupError`].
 pub fn backup(config: &Config, out: &Destination, with_keys: bool) -> Result<Summary, BackupError> {
+    out.spare_files_of(config)?;
     match control::backup(config, with_keys) {
         Ok(mut bytes) => {
             out.save(|to| io::copy(&mut bytes, &mut ReserveGuard::new(config, out, to)).map(drop))

@@ -156,7 +156,9 @@ impl Running {
             .stderr(error_writer)
             .process_group(0)
             .spawn()
-            .map_err(|error| io::Error::other(format!("{program}: {error}")))?;
+            .map_err(|error| {
+                io::Error::other(command.problem().unwrap_or_else(|| format!("{program}: {error}")))
+            })?;
         let (tail, output) = watch::channel(Vec::new());
         std::thread::spawn(move || {
             let mut buffer = [0; OUTPUT_BYTES_MAX];

@@ -202,3 +202,34 @@ fn refusing_web_guests_by_default_is_reported() {
      anyone join";
     assert_eq!([problems(""), problems("guests = \"yes\"")], [Some(reason.to_owned()), None]);
 }
+
+#[test]
+fn likely_mistakes_in_ports_are_named() {
+    let cluster = TestCluster::new();
+    let mut config = check(&cluster.server().config()).unwrap().0;
+    assert_eq!(warnings(&config), [""; 0]);
+
+    config.monitoring.listen = Some(SocketAddr::from(([0, 0, 0, 0], config.web.listen[0].port())));
+    config.listen.set_port(1);
+    let [port, shared] = &warnings(&config)[..] else { panic!("{:?}", warnings(&config)) };
+    assert!(port.contains("UDP port 1, but its address is 127.0.0.1:"), "{port}");
+    assert!(shared.starts_with("[web] and [monitoring] both listen"), "{shared}");
+}
+
+#[test]
+fn backup_script_that_is_missing_or_saved_on_windows_is_named() {
+    let cluster = TestCluster::new();
+    let script = cluster.dir.path().join("copy.sh");
+    let text = fs::read_to_string(cluster.server().config()).unwrap().replace("[backup]", "");
+    let text = format!("{text}\n[backup]\ncommand = [{script:?}]\n");
+    fs::write(cluster.server().config(), text).unwrap();
+    let config = check(&cluster.server().config()).unwrap().0;
+    assert!(warnings(&config)[0].ends_with("copy.sh does not exist"));
+
+    for windows in ["#!/bin/sh\r\ncat\r\n", "\u{feff}#!/bin/sh\ncat\n"] {
+        fs::write(&script, windows).unwrap();
+        assert!(warnings(&config)[0].contains("Unix line ends"), "{windows:?}");
+    }
+    fs::write(&script, "#!/bin/sh\ncat\n").unwrap();
+    assert_eq!(warnings(&config), [""; 0]);
+}

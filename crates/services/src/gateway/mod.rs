@@ -2,6 +2,8 @@
 //! which has a translator between its connections and their sessions.
 
 mod irc;
+mod retry;
 pub mod web;
 
 pub(crate) use irc::IrcGateway;
+pub(crate) use retry::BindFailures;

@@ -29,7 +29,7 @@ codes! {
     /// - Reported after: 3 s
     /// - What to do: Start the other servers. If they were replaced, run `chatty-server join`. If most are permanently gone, run `chatty-server recover`.
     NoQuorum = "no_quorum",
-        /// The chat has split into two clusters, for example because it was restored on two machines, or a site was left out.
+    /// The chat has split into two clusters, for example because it was restored on two machines, or a site was left out.
     /// - Reported after: 3 s
     /// - What to do: Run `chatty-server join` on the server that the problem names.
     RosterConflict = "roster_conflict",
@@ -84,6 +84,10 @@ codes! {
     /// - Reported after: 15 s
     /// - What to do: Run `chatty-server set-address NAME HOST`, or open its UDP port.
     AddressUnreachable = "address_unreachable",
+    /// The server can't listen on a TCP address of the web app, IRC or monitoring. It keeps trying.
+    /// - Reported after: 5 s
+    /// - What to do: Stop the program that has the port, or correct `listen` in `server.toml`.
+    ListenFailing = "listen_failing",
     /// A [site](../operate/sites.md) has not been linked for longer than `sites.away_hours`.
     /// - What to do: Check the link, or raise the setting.
     SiteAway = "site_away",

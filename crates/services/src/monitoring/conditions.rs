@@ -241,6 +241,11 @@ impl Search<'_> {
     }
 
     fn addresses(&mut self, host: &Host) {
+        if !host.bind_failures.is_empty() {
+            let summary = format!("{} {}.", self.me, host.bind_failures.join("; "));
+            let action = "Stop the program that has the port, or correct `listen` in server.toml and restart the server.";
+            self.add(Code::ListenFailing, summary, action).grace = RESTART_GRACE;
+        }
         for name in &host.unreachable_addresses {
             let summary = format!(
                 "{name} is linked, but does not answer at its address, so clients probably can't reach it."

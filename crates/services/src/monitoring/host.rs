@@ -34,6 +34,8 @@ pub(super) struct Host {
     pub(super) email_failure: Option<EmailOutcome>,
     /// How many connections for calls have failed since one worked.
     pub(super) failed_calls: i64,
+    /// Why TCP listeners are not bound.
+    pub(super) bind_failures: Vec<String>,
     pub(super) is_sso_failing: bool,
     pub(super) backups: BackupStatus,
     pub(super) lacks_backup_folder: bool,

@@ -30,6 +30,7 @@ use tokio::sync::watch;
 use crate::backup_status::BackupStatus;
 use crate::config::Config;
 use crate::email::LastFailure;
+use crate::gateway::BindFailures;
 use crate::local_state::FormerServers;
 use crate::push::Rejections;
 use crate::search::SearchIndex;
@@ -55,6 +56,7 @@ pub(crate) struct Monitor {
     measurements: Measurements,
     pub(crate) push_rejections: Rejections,
     pub(crate) email_failure: LastFailure,
+    pub(crate) bind_failures: BindFailures,
     pub(crate) is_sso_failing: watch::Sender<bool>,
     pub(crate) backups: watch::Sender<BackupStatus>,
     pub(crate) peer_problem: watch::Sender<Option<PeerProblem>>,
@@ -82,6 +84,7 @@ impl Monitor {
             measurements: Measurements::default(),
             push_rejections: Rejections::default(),
             email_failure: LastFailure::default(),
+            bind_failures: BindFailures::default(),
             is_sso_failing: watch::Sender::default(),
             backups: watch::Sender::default(),
             unanswered: watch::Sender::default(),
@@ -195,6 +198,7 @@ impl Monitor {
                 are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
                 email_failure: self.email_failure.get(),
                 failed_calls: self.measurements.calls.failures_in_a_row.get(),
+                bind_failures: self.bind_failures.list(),
                 is_sso_failing: *self.is_sso_failing.borrow(),
                 lacks_backup_folder: stored.get(BACKUP_FOLDER).is_none(),
                 lacks_offsite_copy: stored.switch(BACKUP_OFFSITE) == Some(true)

@@ -149,6 +149,9 @@ async fn command(link: &mut ControlConnection, context: &OperatorContext) -> std
         }
         Command::Links => {
             let summary = context.inbox.request(roster::link_summary).await;
+            let bind_failures = context.web.bind_failures();
+            let summary =
+                summary.map(|summary| crate::control::LinkSummary { bind_failures, ..summary });
             let text = summary.and_then(|it| serde_json::to_string(&it).ok());
             link.reply(&text.map_or_else(|| Reply::Error(STOPPING.into()), Reply::Done)).await
         }
@@ -268,7 +271,10 @@ async fn send_backup(
         return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
     link.reply(&Reply::Bytes).await?;
-    context.audit(AuditAction::BackupStarted, if with_keys { "--with-keys" } else { "" }).await;
+    // Scheduled backups use this socket too. They would hide an operator's among their entries.
+    if !link.is_from_own_process() {
+        context.audit(AuditAction::BackupStarted, if with_keys { "--with-keys" } else { "" }).await;
+    }
     tracing::info!(logs = held.vector.len(), with_keys, "backup started");
     let files = FileFolder::in_data_folder(&context.reloader.config().data);
     let mut pieces =
@@ -289,6 +295,11 @@ struct ControlConnection {
 impl ControlConnection {
     fn new(stream: UnixStream) -> Self {
         Self { stream: BufReader::new(stream) }
+    }
+
+    fn is_from_own_process(&self) -> bool {
+        let peer = self.stream.get_ref().peer_cred().ok().and_then(|peer| peer.pid());
+        peer.is_some_and(|pid| u32::try_from(pid) == Ok(std::process::id()))
     }
 
     async fn line(&mut self) -> std::io::Result<String> {

@@ -6,14 +6,13 @@ use std::time::Duration;
 
 use chatty_net::Fingerprint;
 use socket2::SockRef;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
 use super::{IrcGateway, Peer, Transport};
+use crate::gateway::BindFailures;
 use crate::gateway::web::{self, Certificates, TLS_HANDSHAKE};
 
-/// The delay before retrying an address that could not be bound.
-const BIND_RETRY: Duration = Duration::from_secs(1);
 /// The delay after a failure to accept, for example with too many open files.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 /// The time for a client to send its first byte and finish the TLS handshake.
@@ -28,21 +27,11 @@ const HTTP_REQUESTS: [&[u8]; 4] = [b"GET /", b"HEAD ", b"POST ", b"OPTIO"];
 pub(super) async fn run(
     gateway: IrcGateway,
     certificates: Certificates,
+    failures: BindFailures,
     address: SocketAddr,
     bound: io::Result<StdListener>,
 ) {
-    let mut bound = bound.and_then(TcpListener::from_std);
-    if let Err(error) = &bound {
-        tracing::warn!("cannot serve IRC on {address} (TCP): {error}; retrying");
-    }
-    let listener = loop {
-        if let Ok(listener) = bound {
-            break listener;
-        }
-        sleep(BIND_RETRY).await;
-        bound = web::bind(address, &gateway.0.config.listen).and_then(TcpListener::from_std);
-    };
-    tracing::info!("serving IRC on {address} (TCP)");
+    let listener = failures.listen("IRC", address, &gateway.0.config.listen, bound).await;
     loop {
         match listener.accept().await {
             Ok((stream, from)) => {
@@ -137,7 +126,7 @@ mod tests {
             || None,
         );
 
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let (stream, _) = listener.accept().await.unwrap();
         tokio::spawn(admit(gateway, certificates, stream, [192, 0, 2, 1].into()));

@@ -71,10 +71,21 @@ impl IrcGateway {
     }
 
     /// Starts the TCP listeners.
-    pub(super) fn start_listening(&self, certificates: &Certificates, tasks: &mut JoinSet<()>) {
+    pub(super) fn start_listening(
+        &self,
+        certificates: &Certificates,
+        failures: &super::BindFailures,
+        tasks: &mut JoinSet<()>,
+    ) {
         for address in &self.0.config.listen {
             let bound = super::web::bind(*address, &self.0.config.listen);
-            tasks.spawn(listener::run(self.clone(), certificates.clone(), *address, bound));
+            tasks.spawn(listener::run(
+                self.clone(),
+                certificates.clone(),
+                failures.clone(),
+                *address,
+                bound,
+            ));
         }
     }
 

@@ -11,7 +11,7 @@ use super::WebGateway;
 
 /// The listen backlog.
 const BACKLOG: i32 = 1024;
-/// The delay before retrying a listener that failed to bind or is suspended.
+/// How often a suspended listener checks whether it can resume.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// A session's send buffer for unacknowledged data: 5 Mbit/s at 100 ms.
 const SEND_BYTES: usize = 64 << 10;
@@ -95,31 +95,13 @@ pub(super) async fn run(gateway: WebGateway, address: SocketAddr, bound: io::Res
     }
 }
 
-/// Retries until the address can be bound. The server keeps running without its web app meanwhile.
 async fn listen(
     gateway: &WebGateway,
     address: SocketAddr,
-    mut bound: io::Result<StdListener>,
+    bound: io::Result<StdListener>,
 ) -> TcpListener {
-    let mut is_logged = false;
-    loop {
-        match bound.and_then(TcpListener::from_std) {
-            Ok(listener) => {
-                tracing::info!("serving the web app on {address} (TCP)");
-                return listener;
-            }
-            Err(error) => {
-                if !is_logged {
-                    tracing::warn!(
-                        "cannot serve the web app on {address} (TCP): {error}; retrying"
-                    );
-                    is_logged = true;
-                }
-            }
-        }
-        tokio::time::sleep(RETRY_DELAY).await;
-        bound = bind(address, &gateway.0.web.listen);
-    }
+    let failures = &gateway.0.monitor.bind_failures;
+    failures.listen("the web app", address, &gateway.0.web.listen, bound).await
 }
 
 /// Sets the options that every accepted connection has.

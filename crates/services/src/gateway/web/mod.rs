@@ -263,12 +263,16 @@ impl WebGateway {
             file_limit::raise(sessions.saturating_add(2 * HTTP_CONNECTIONS_MAX));
         }
         if let Some(irc) = &self.0.irc {
-            irc.start_listening(&self.0.certificates, tasks);
+            irc.start_listening(&self.0.certificates, &self.0.monitor.bind_failures, tasks);
         }
         let all = &self.0.web.listen;
         for address in all {
             tasks.spawn(listen::run(self.clone(), *address, bind(*address, all)));
         }
+    }
+
+    pub(crate) fn bind_failures(&self) -> Vec<String> {
+        self.0.monitor.bind_failures.list()
     }
 
     /// Creates a link to `/live` that is valid for an hour. The token is in the fragment, which

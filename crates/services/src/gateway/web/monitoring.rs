@@ -1,8 +1,6 @@
 //! `/health` and `/metrics`, on the web app's listeners and on the `[monitoring]` listener.
 
 use std::convert::Infallible;
-use std::io;
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use hyper::body::Incoming;
@@ -13,7 +11,7 @@ use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use prometheus_client::encoding::prometheus_text;
 use serde_json::json;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 
 use super::WebGateway;
@@ -79,7 +77,8 @@ fn stopping() -> HttpResponse {
 /// Runs the `[monitoring]` listener, if there is one, until the task is aborted.
 pub(crate) async fn serve_monitoring(config: Monitoring, gateway: WebGateway) {
     let Some(address) = config.listen else { return };
-    let listener = listen(address).await;
+    let failures = &gateway.0.monitor.bind_failures;
+    let listener = failures.listen("monitoring", address, &[], bind(address, &[])).await;
     let mut connections = JoinSet::new();
     loop {
         let Ok((stream, from)) = listener.accept().await else {
@@ -94,21 +93,6 @@ pub(crate) async fn serve_monitoring(config: Monitoring, gateway: WebGateway) {
         if connections.len() < limit {
             connections.spawn(serve(stream, gateway.clone(), audience));
         }
-    }
-}
-
-/// Listens as soon as that is possible. Chat does not depend on it.
-async fn listen(address: SocketAddr) -> TcpListener {
-    let mut logged: Option<io::ErrorKind> = None;
-    loop {
-        match bind(address, &[]).and_then(TcpListener::from_std) {
-            Ok(listener) => return listener,
-            Err(error) if logged.replace(error.kind()) != Some(error.kind()) => {
-                tracing::error!("cannot listen on {address} for monitoring: {error}; retrying");
-            }
-            Err(_) => {}
-        }
-        tokio::time::sleep(RETRY_AFTER).await;
     }
 }
 

@@ -175,6 +175,7 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
     (|_, host| host.with_old_keys = vec![name("s4")], "old_keys", "s4", 0),
     (|_, host| host.peer_problem = Some(PeerProblem::RetiredSecret), "secret_retired", "s1", 0),
     (|_, host| host.unreachable_addresses = vec![name("s2")], "address_unreachable", "s2", 5),
+    (|_, host| host.bind_failures = vec!["cannot serve IRC".into()], "listen_failing", "s1", 5),
     (|_, host| host.scarce = vec!["limits.rooms"], "limit_near", "s1", 0),
     (|_, host| host.peer_problem = Some(PeerProblem::SecondCluster), "second_cluster", "s1", 0),
     (|it, _| it.peers[0].minor = Some(SERVER_MINOR - 1), "upgrade_needed", "s2", 0),
