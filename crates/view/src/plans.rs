@@ -264,11 +264,20 @@ impl Plans {
             let is_news = !notified.contains(&(*message, item.at_ms))
                 && now_ms < item.at_ms + NOTIFY_WITHIN_MS;
             if is_news && !preferences.notifications.is_quiet(session) {
+                let text =
+                    tr!("view-reminder", "Reminder: {text}", text = shown_text(item, preferences));
+                // Front ends show only one notification at a time for each conversation.
+                let mut waiting =
+                    self.notifications.iter_mut().filter(|other| other.link.is_some());
+                if let Some(first) = waiting.find(|other| other.conversation == item.conversation) {
+                    first.text = format!("{} · {text}", first.text);
+                    continue;
+                }
                 self.notifications.push(Notification {
                     conversation: item.conversation,
                     name: item.name.clone(),
                     author: item.author.label(),
-                    text: tr!("view-reminder", "Reminder: {text}", text = item.text),
+                    text,
                     time_ms: item.at_ms,
                     link: Some(item.link.clone()),
                     ..Notification::default()
@@ -438,6 +447,15 @@ impl Plans {
             status: self.status.clone(),
             may_still_be_sent: self.may_still_be_sent,
         })
+    }
+}
+
+/// A reminder stays listed after its author was blocked, so that the user can end it.
+pub(crate) fn shown_text(item: &ReminderItem, preferences: &Preferences) -> String {
+    if preferences.is_ignored(item.author.account) {
+        tr!("view-jump-blocked", "That message is from a user you blocked.")
+    } else {
+        item.text.clone()
     }
 }
 

@@ -134,6 +134,12 @@ impl Quotations {
                 fill(&mut quotation, message, quoted, sources);
             }
             _ if !quotation.is_forward => {}
+            Some((_, Some(quoted))) if !sources.preferences.is_unblocked(quoted) => {
+                quotation.placeholder = Some(tr!(
+                    "view-forward-blocked",
+                    "Forwarded a message from a user you blocked"
+                ));
+            }
             Some(_) => {
                 quotation.placeholder = Some(tr!(
                     "view-forward-unavailable",

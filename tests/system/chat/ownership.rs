@@ -33,7 +33,7 @@ fn owner_link_works_once_and_second_user_is_told_the_owner() {
     let reason = bob.on("s2").refused(&["own", &link]);
     assert!(reason.contains("ann opened a link first and owns this cluster"), "{reason}");
     let reason = bob.refused(&["people"]);
-    assert!(reason.contains("only the owner of this cluster can do that"), "{reason}");
+    assert!(reason.contains("only the owner and administrators can do that"), "{reason}");
     let people = ann.ok(&["people"]);
     let owners: Vec<&Value> = people.iter().filter(|one| one["office"] == "owner").collect();
     assert!(matches!(owners[..], [owner] if owner["nick"] == "ann"), "{people:?}");

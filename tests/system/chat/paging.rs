@@ -206,6 +206,51 @@ fn external_member_on_call_sees_only_their_own_reach() {
 }
 
 #[test]
+fn alert_is_open_again_once_its_acknowledgement_is_erased_with_an_account() {
+    let team = Team::new(1);
+    let wait_for_open = |count: u32| {
+        eventually("the server counts the open alerts", LONG, || {
+            let status = team.ann.ok(&["paging", "status"]).remove(0);
+            if status["open_alerts"] == count { Ok(()) } else { Err(status.to_string()) }
+        });
+    };
+    assert_eq!(team.post(0, r#"{"msg":"The site is down"}"#).status, 200);
+    wait_for_open(1);
+    team.bob.ok(&["paging", "acknowledge", "alerts"]);
+    wait_for_open(0);
+
+    let deleted = team.ann.run_with_input(&["delete-account", "bob", "--messages", "--yes"], b"");
+    assert!(String::from_utf8_lossy(&deleted.stderr).contains("will no longer reach them"));
+    team.wait_for_states(&["firing"]);
+    wait_for_open(1);
+
+    // Neither a group nor an open room is needed to end it.
+    team.ann.ok(&["paging", "revoke", &team.id]);
+    team.ann.ok(&["user-group", "remove", "on-call"]);
+    let terminal = Terminal::start(&team.ann);
+    terminal.send("/join alerts");
+    terminal.wait_for_text("The site is down");
+    terminal.send("/room archive");
+    terminal.wait_for_text("archived");
+    assert!(team.ann.refused(&["send", "alerts", "hello"]).contains("archived"));
+    team.ann.ok(&["paging", "acknowledge", "alerts"]);
+    team.wait_for_states(&["acknowledged"]);
+}
+
+#[test]
+fn editor_of_the_rota_is_warned_of_someone_who_cannot_be_paged() {
+    let team = Team::new(1);
+    let [rota, dee] = ["rota", "dee"].map(|nick| team.cluster.user(nick));
+    rota.ok(&["join", "lobby"]);
+    dee.ok(&["join", "lobby"]);
+    team.ann.ok(&["user-group", "editors", "on-call", "rota"]);
+
+    let changed = rota.run_with_input(&["user-group", "set", "on-call", "dee"], b"");
+    let warning = String::from_utf8_lossy(&changed.stderr);
+    assert!(warning.contains("dee (unreachable: not in the room"), "{warning}");
+}
+
+#[test]
 fn banned_user_on_call_cannot_acknowledge() {
     let team = Team::new(1);
     let terminal = Terminal::start(&team.bob);

@@ -67,8 +67,9 @@ export function notify(message: NamedNotification, go: (action: Action) => void)
   if (localSettings.hasSound && (isUrgent || recent.size === 0)) playSound();
   recent.set(tag, now);
   if (!shouldNotify) return;
-  const sender =
-    "room" in conversation ? t("push-title", { author: message.author, room: message.name }) : message.author;
+  // A room that the user can no longer read has no name.
+  const hasRoom = "room" in conversation && message.name !== "";
+  const sender = hasRoom ? t("push-title", { author: message.author, room: message.name }) : message.author;
   const title = isUrgent ? t("push-urgent", { title: sender }) : sender;
   const target =
     message.link === null

@@ -9,6 +9,7 @@ use serde_bytes::ByteBuf;
 use super::alert::AlertContent;
 use super::content::Kind;
 use super::layout::Layout;
+use super::mentioned::MentionedUsers;
 use super::to_bytes;
 
 /// The most extensions in a list.
@@ -21,6 +22,7 @@ const FORWARD: u16 = 4;
 const STREAMED: u16 = 5;
 const CALL: u16 = 6;
 const ALERT: u16 = 7;
+const MENTIONED: u16 = 9;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Extension {
@@ -116,6 +118,18 @@ impl Extensions {
 
     pub fn alert(&self) -> Option<AlertContent> {
         postcard::from_bytes(&self.0.iter().find(|extension| extension.tag == ALERT)?.value).ok()
+    }
+
+    /// Records whom the names in a scheduled message mean. A message that has been sent has a field for that.
+    pub fn set_mentioned(&mut self, users: &MentionedUsers) {
+        if users.iter().next().is_some() {
+            self.insert(MENTIONED, to_bytes(users));
+        }
+    }
+
+    pub fn mentioned(&self) -> Option<MentionedUsers> {
+        postcard::from_bytes(&self.0.iter().find(|extension| extension.tag == MENTIONED)?.value)
+            .ok()
     }
 
     /// Says that an edit only continues a streamed answer or repeats an alert, and so doesn't mark it as edited.

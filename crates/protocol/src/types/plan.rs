@@ -63,7 +63,7 @@ impl NotSent {
             Self::TooManyMentions => text!("not-sent-mentions", "it mentions too many people"),
             Self::LoggedOut => text!(
                 "not-sent-logged-out",
-                "your password changed, the device that scheduled it was logged out, or your account was not active"
+                "your password or second factor changed, the device that scheduled it was logged out, or your account was not active"
             ),
             Self::Late => text!("not-sent-late", "no server could send it within an hour"),
         }

@@ -195,7 +195,17 @@ impl View {
             return self.show_in_active(EntryKind::Error, text);
         };
         let active = self.conversations.active_id();
+        let is_only_hidden = !matches!(conv, ConversationId::Room(room) if !room.is_conversation());
+        let has_draft = !conversation.lasting_draft().trim().is_empty()
+            || conversation.thread_drafts.iter().any(|(_, draft)| !draft.text.trim().is_empty());
         match conv {
+            _ if is_only_hidden && has_draft => {
+                let text = tr!(
+                    "view-close-with-draft",
+                    "That conversation has a draft. Send or clear it, and then close the conversation."
+                );
+                self.show_in_active(EntryKind::Error, text);
+            }
             ConversationId::Room(_)
                 if self.conversations.iter().len() == 1
                     && self.session.external.is_none()

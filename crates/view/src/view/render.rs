@@ -88,6 +88,9 @@ impl View {
 
     fn render_plans(&self) -> Option<PlansState> {
         let mut plans = self.plans.render(&self.messages, &self.conversations, &self.session)?;
+        for item in &mut plans.reminders {
+            item.text = crate::plans::shown_text(item, &self.preferences);
+        }
         let reminders = plans.reminders.iter_mut().map(|item| (item.conversation, &mut item.name));
         let scheduled = plans.scheduled.iter_mut().map(|item| (item.conversation, &mut item.name));
         let drafts = plans.drafts.iter_mut().map(|item| (item.conversation, &mut item.name));

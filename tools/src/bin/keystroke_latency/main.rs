@@ -1,5 +1,4 @@
-//! Measures keystroke latency in the full-screen terminal client. See `scripts/bench keys --help` and
-//! docs/operate/performance.md.
+//! Measures keystroke latency in the full-screen terminal client. See `scripts/bench keys --help`.
 
 mod typist;
 mod population;

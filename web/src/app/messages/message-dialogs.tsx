@@ -36,10 +36,12 @@ export function MessageDialogs(props: Props) {
   const { open, conversation, snapshot, session, actions, onClose } = props;
   const people = usePeople();
   const entry = [...conversation.entries, ...threadEntries(conversation)].find(({ id }) => id === open.entry);
-  // The message may be deleted while its dialog is open.
+  // The message may be deleted while its dialog is open. A report's dialog stays, to say so.
   useEffect(() => {
-    if (!entry) onClose();
+    if (!entry && open.kind !== "report") onClose();
   }, [entry === undefined]);
+  if (open.kind === "report")
+    return snapshot.reports && <ReportDialog current={entry} reports={snapshot.reports} onClose={onClose} />;
   if (!entry) return null;
   switch (open.kind) {
     case "message_menu":
@@ -78,8 +80,6 @@ export function MessageDialogs(props: Props) {
       );
     case "forward":
       return <ForwardDialog {...{ entry, conversation, onClose }} conversations={snapshot.conversations} />;
-    case "report":
-      return snapshot.reports && <ReportDialog {...{ entry, onClose }} reports={snapshot.reports} />;
     case "delete_message":
       return (
         <Confirm

@@ -23,17 +23,22 @@ const RECIPIENTS: Record<ReportRecipients, string> = {
 const focus = (element: HTMLElement | null) => element?.focus();
 
 interface Props {
-  entry: TimelineEntry;
+  /** The message as it is now. Its author may edit or delete it while the dialog is open. */
+  current: TimelineEntry | undefined;
   reports: ReportsState;
   onClose: () => void;
 }
 
-export function ReportDialog({ entry, reports: { choices, filing }, onClose }: Props): JSX.Element {
+export function ReportDialog({ current, reports: { choices, filing }, onClose }: Props): JSX.Element {
   const { act } = useNavigation();
+  const [entry] = useState(current);
+  const isDeleted = current === undefined || current.is_placeholder;
+  const isEdited = entry && current && summaryOf(current) !== summaryOf(entry);
+  const hasMoreThanText = entry?.file || entry?.quotation?.is_forward;
   const [reason, setReason] = useState("");
   const [avoidsModerators, setAvoidsModerators] = useState(false);
   const [isSent, setSent] = useState(false);
-  const { link } = entry;
+  const link = entry?.link ?? null;
   useLayoutEffect(() => {
     if (link !== null) act({ reports: { prepare: link } });
   }, [link]);
@@ -41,7 +46,7 @@ export function ReportDialog({ entry, reports: { choices, filing }, onClose }: P
   const isPending = filing === "pending";
   const submit = (event: Event) => {
     event.preventDefault();
-    if (!recipients || isPending) return;
+    if (!recipients || isPending || isDeleted) return;
     setSent(true);
     act({ reports: { file: [recipients, reason] } });
   };
@@ -72,7 +77,13 @@ export function ReportDialog({ entry, reports: { choices, filing }, onClose }: P
       <p role="status">
         {t(RECIPIENTS[recipients])} {t("report-privacy")}
       </p>
-      <button class="primary" aria-disabled={isPending}>
+      {hasMoreThanText && <p>{t("report-text-only")}</p>}
+      {(isDeleted || isEdited) && (
+        <p class="warning" role="alert">
+          {t(isDeleted ? "report-was-deleted" : "report-was-edited")}
+        </p>
+      )}
+      <button class="primary" aria-disabled={isPending || isDeleted}>
         {isPending ? t("app-please-wait") : t("report-send")}
       </button>
     </form>
@@ -82,7 +93,7 @@ export function ReportDialog({ entry, reports: { choices, filing }, onClose }: P
     <Dialog name={t("report-title")} variant="centered compose report-dialog" onClose={onClose}>
       <h2>{t("report-title")}</h2>
       <p class="quote">
-        <b>{entry.author && <AuthorName author={entry.author} />}</b> <bdi>{summaryOf(entry)}</bdi>
+        <b>{entry?.author && <AuthorName author={entry.author} />}</b> <bdi>{entry && summaryOf(entry)}</bdi>
       </p>
       {isSent && filing === "done" ? (
         <>

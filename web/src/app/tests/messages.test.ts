@@ -122,6 +122,22 @@ test("the menu offers only what is allowed, and closes if its message is deleted
   await page.getByRole("dialog").waitFor({ state: "detached" });
 });
 
+test("a report keeps the text that the reporter saw, and says when that is edited or deleted", async () => {
+  const page = await chatty.open(DISCUSSION);
+  const id = await idOf(message(page, "dinner is at"));
+  await clickAction(message(page, "dinner is at"), "More actions");
+  await button(page, "Report…").click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByRole("textbox").fill("It is too early");
+
+  await update(page, { entries: { [id]: { text: [{ text: "have a nice day" }], rich_text: null } } });
+  await dialog.getByText("has just been edited").waitFor();
+  await update(page, { entries: { [id]: null } });
+  await dialog.getByText("has just been deleted").waitFor();
+  expect(await dialog.locator(".quote").textContent()).toContain("dinner is at");
+  expect(await dialog.getByRole("textbox").inputValue()).toBe("It is too early");
+});
+
 test("a reply shows its parent in the composer, and its quote leads there", async () => {
   const page = await chatty.open(DISCUSSION);
   await clickAction(message(page, "dinner is at"), "More actions");

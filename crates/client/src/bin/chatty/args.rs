@@ -337,7 +337,10 @@ pub enum Command {
     /// For moderators. Expired messages are hidden within an hour, and erased from running servers' files within a day.
     /// Earlier backups still contain them. Age counts from when a message was sent. A room can retain up to ten
     /// minutes more, so that no message with an idempotency key expires early.
+    ///
+    /// A limit also erases the messages that the room already has, permanently and without asking.
     #[command(name = "retention", alias = "keep")]
+    #[command(group(clap::ArgGroup::new("limit").required(true).multiple(true).args(["days", "messages", "forever"])))]
     Keep {
         /// The room's name.
         #[arg(value_parser = room_name)]
@@ -349,7 +352,7 @@ pub enum Command {
         #[arg(long)]
         messages: Option<u64>,
         /// Keep everything.
-        #[arg(long, conflicts_with_all = ["days", "messages"], required_unless_present_any = ["days", "messages"])]
+        #[arg(long, conflicts_with_all = ["days", "messages"])]
         forever: bool,
     },
     /// Become the owner, using the link that `chatty-server` printed.

@@ -22,7 +22,8 @@ use args::{Args, Command, InRoom};
 use chatty_client::Target;
 use commands::run::CommandContext;
 
-/// With the system allocator, a busy server spent a fifth of its time allocating. See `docs/operate/performance.md`.
+/// With the system allocator, a busy server spent a fifth of its time allocating.
+/// See `docs/internals/decisions/0039-allocator.md`.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -233,7 +234,15 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
             commands::run::keep(context, room, *days, *messages).await
         }
         Some(Command::Own { .. }) => commands::links::own(context, secret).await,
-        Some(Command::Accept { yes, .. }) => commands::links::accept(context, secret, *yes).await,
+        Some(Command::Accept { yes, from, .. }) => {
+            commands::links::accept(context, secret, *yes).await?;
+            if from.file().is_some() {
+                output::printer::note(
+                    "An invitation sets no password. To set one, run `chatty register`.",
+                );
+            }
+            Ok(())
+        }
         Some(Command::Invite { room, days, people, external }) => {
             commands::invitations::invite(context, room.as_deref(), *days, *people, *external).await
         }

@@ -97,13 +97,15 @@ impl Actor {
                 "only the owner and inviters can invite people to the cluster; \
                  moderators can invite people to their rooms"
             )
-        } else if owner(rooms).is_some() {
-            text!("owner-only", "only the owner of this cluster can do that")
-        } else {
+        } else if owner(rooms).is_none() {
             text!(
                 "no-owner-yet",
                 "this cluster has no owner yet; run `chatty-server owner` on a server to get an owner's link"
             )
+        } else if required == ChatRank::Administrator {
+            text!("administrators-only", "only the owner and administrators can do that")
+        } else {
+            text!("owner-only", "only the owner of this cluster can do that")
         };
         Err((Why::Forbidden, reason))
     }

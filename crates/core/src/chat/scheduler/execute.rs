@@ -15,10 +15,12 @@ use crate::chat::notifications::Notifiers;
 use crate::chat::notifications::{activity, push};
 use crate::chat::rooms::logins::Generation;
 use crate::chat::sessions::messages::attention::Draft;
+use crate::chat::sessions::messages::mentions::with_current_nicks;
 use crate::node::Node;
 use crate::store::Committed;
 use crate::store::plans::{FoundPlans, FoundScheduled};
-use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg};
+use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg, TEXT_BYTES_MAX};
+use crate::types::extension::Extensions;
 use crate::types::flag::Flag;
 use crate::types::message::{Extras, MessageDetails};
 use crate::types::message_style::Manner;
@@ -129,7 +131,12 @@ fn permit(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> Option<Writable> {
 }
 
 fn body(chat: &Chat, plan: &FoundScheduled) -> Body {
-    let (nick, text) = (chat.nick_of(plan.message.account), plan.content.text.clone());
+    let nick = chat.nick_of(plan.message.account);
+    let recorded = plan.content.extensions.mentioned();
+    let renamed = recorded.map(|users| with_current_nicks(&plan.content.text, &users, &chat.rooms));
+    let text = renamed
+        .filter(|text| text.len() <= TEXT_BYTES_MAX)
+        .unwrap_or_else(|| plan.content.text.clone());
     match plan.content.to {
         Some(to) => Body::Direct(Direct { nick, to, to_nick: chat.nick_of(to), text }),
         None => Body::Msg(Msg { nick, text }),
@@ -161,7 +168,7 @@ fn unsent_line(chat: &Chat, plan: &FoundScheduled) -> Line {
     let (Identity { room, account: actor, mid }, Key { hlc, origin, seq }, body) =
         (plan.message, plan.position, body(chat, plan));
     let mut details = MessageDetails::default();
-    details.extensions = plan.content.extensions.clone();
+    details.extensions = Extensions::marking(plan.content.extensions.mark());
     let besides = Besides { manner: Manner::of(&plan.content.text).0, ..Besides::default() };
     let event = Event {
         seq,

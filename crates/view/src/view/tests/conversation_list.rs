@@ -156,6 +156,20 @@ fn closed_direct_conversation_reopens_only_on_new_message() {
 }
 
 #[test]
+fn direct_conversation_with_a_draft_stays_open() {
+    let with = ConversationKind::Person { account: COOK, nick: "cook".into() };
+    let cook = Listing { room: RoomId::direct(ME, COOK), with, ..listed("cook", 0, 0) };
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0), cook], vec![]);
+    front_end.act(Action::Open(ConversationId::Person(COOK)));
+    front_end.act(Action::SetDraft("a long thought".into()));
+    front_end.act(Action::Leave(ConversationId::Person(COOK)));
+    assert_eq!((front_end.list().len(), front_end.view.draft()), (2, "a long thought"));
+
+    front_end.types("/close");
+    assert_eq!(front_end.list().len(), 1);
+}
+
+#[test]
 fn conversation_known_only_to_previous_server_is_removed() {
     let mut front_end = TestFrontEnd::new(
         ServerAge::Now,

@@ -83,6 +83,7 @@ pub async fn password(context: &CommandContext, file: Option<&Path>) -> Result<(
     let new = passwords.next_new("new password")?;
     let chat = context.connect(Answers::Anywhere).await?;
     chat.change_password(old, new).await?;
+    super::scheduled::warn_if_any_wait(chat).await;
     super::paging::warn_if_unreachable(chat).await;
     let nick = chat.state().nick;
     let object = DoneObject { kind: "password", nick: Some(&nick), ..Default::default() };

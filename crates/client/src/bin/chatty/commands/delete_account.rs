@@ -53,6 +53,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     let name = sanitize::one_line(&nick);
     let deletion = Deletion::new(Some(name), *messages);
     let warning = format!("{}. You can't undo it.", deletion.effect());
+    super::paging::warn_before_removing(chat, &nick, None).await;
     if !yes && !confirm(warning, "Delete it?").await? {
         return Err(Trouble::Say("nothing was deleted".into()));
     }

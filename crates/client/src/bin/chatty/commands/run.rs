@@ -344,7 +344,8 @@ pub async fn role(
         ..Default::default()
     };
     context.out.print(&object, |_| {
-        format!("{} is now {rank} of {}", sanitize::one_line(nick), sanitize::one_line(room))
+        let role = if rank == Rank::Op { "a moderator" } else { "a member" };
+        format!("{} is now {role} of {}", sanitize::one_line(nick), sanitize::one_line(room))
     })
 }
 
@@ -359,6 +360,11 @@ pub async fn keep(
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     chat.keep(room, retention).await?;
+    if retention != Retention::default() {
+        note(
+            "Messages beyond this limit are erased permanently, including those that the room already has.",
+        );
+    }
     if retention.messages > 0 || days.is_some_and(|days| (1..=2).contains(&days)) {
         super::paging::warn_about_retention(chat, room).await;
     }

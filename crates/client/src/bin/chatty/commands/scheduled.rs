@@ -1,7 +1,7 @@
 //! `send --at` and `scheduled`.
 
 use chatty_client::sanitize::{one_line, rfc3339};
-use chatty_client::{Mid, NotSent, Target};
+use chatty_client::{Chat, Mid, NotSent, Target};
 use chatty_view::commands::moderation::parse_duration_ms;
 use serde_json::json;
 
@@ -56,6 +56,16 @@ pub async fn schedule(
     }
     let object = json!({ "type": "scheduled", "mid": mid, "at": rfc3339(at_ms) });
     context.out.print(&object, |_| format!("scheduled for {} as {mid}", format_time(at_ms)))
+}
+
+/// After a change of how the user logs in, which ends what they had scheduled.
+pub async fn warn_if_any_wait(chat: &Chat) {
+    let Ok(all) = chat.scheduled().await else { return };
+    if !all.is_empty() {
+        note(
+            "Your scheduled messages will not be sent. `chatty scheduled` lists them, so that you can schedule them again.",
+        );
+    }
 }
 
 pub async fn run(context: &CommandContext, cancel: Option<Mid>) -> Result<(), Trouble> {

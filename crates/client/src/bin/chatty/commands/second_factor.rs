@@ -26,7 +26,8 @@ pub enum SecondFactorCommand {
     Status,
     /// Set up an authenticator app and get ten recovery codes, replacing any earlier ones.
     ///
-    /// This logs out your other devices. It prints a key with a QR code, and then reads the app's first code from
+    /// This logs out your other devices, and messages that you have scheduled are not sent.
+    /// It prints a key with a QR code, and then reads the app's first code from
     /// standard input.
     Enable(CredentialsFrom),
     /// Remove your second factor, and log out your other devices.
@@ -143,6 +144,9 @@ pub async fn enrol(
     };
     printer::note("Your second factor is on, and your other devices are logged out.");
     printer::note(
+        "If you had scheduled messages, schedule them again; `chatty scheduled` lists them.",
+    );
+    printer::note(
         "Save these recovery codes now. Each works once, in place of a code from the app:",
     );
     let codes = setup.recovery_codes();
@@ -189,6 +193,9 @@ async fn disable(context: &CommandContext, from: &CredentialsFrom) -> Result<(),
     let mut credentials = from.read(&status.name)?;
     credentials.change = Some(LoginChange::RemoveFactor);
     login::with_password(context, &login::selected_nick(context), credentials).await?;
+    printer::note(
+        "If you had scheduled messages, schedule them again; `chatty scheduled` lists them.",
+    );
     let object = DoneObject { kind: "second-factor-disabled", ..Default::default() };
     context.out.print(&object, |_| {
         "your second factor is off; your other devices must log in again".to_owned()

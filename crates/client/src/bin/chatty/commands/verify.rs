@@ -207,7 +207,11 @@ async fn agreement(
 }
 
 fn same(servers: usize, rooms: usize) -> String {
-    let rooms = printer::count(rooms as u64, "room", "rooms");
+    // Rooms that a server doesn't name to anyone are compared as one entry.
+    let rooms = match rooms {
+        0 => "all messages".to_owned(),
+        _ => printer::count(rooms as u64, "room", "rooms"),
+    };
     match servers {
         1 => format!("1 server is consistent in {rooms}"),
         many => format!("{many} servers agree on {rooms}"),
@@ -287,7 +291,7 @@ mod tests {
     fn summary_uses_singular_for_one() {
         assert_eq!(same(1, 1), "1 server is consistent in 1 room");
         assert_eq!(same(3, 1), "3 servers agree on 1 room");
-        assert_eq!(same(2, 0), "2 servers agree on 0 rooms");
+        assert_eq!(same(2, 0), "2 servers agree on all messages");
     }
 
     /// A server's status with these rooms, message counts and digests.

@@ -204,4 +204,5 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
         context.members_changed(room);
     }
     super::administrators::changed(context);
+    crate::chat::features::moderation::reports::on_role_changed(context, subject);
 }

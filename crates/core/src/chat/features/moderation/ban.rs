@@ -110,6 +110,7 @@ fn write_ban(
         max = BANS_STORED_MAX
     );
     context.require_capacity(registers::ban(request.room, account), BANS_STORED_MAX, full)?;
+    super::kick::end_role(context, request.room, account)?;
     let kick = kick_event(context, account, reason);
     let member = RegisterKey::Member(request.room, account);
     // New accounts from the same address are also excluded for a while: see

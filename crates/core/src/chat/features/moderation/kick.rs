@@ -9,11 +9,12 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::members::has_unused_admission;
+use crate::chat::sessions::request::write::RegisterWrite;
 use crate::store::register::{Membership, RegisterKey};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event;
-use crate::types::event::Body;
+use crate::types::event::{Body, Rank};
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
 
@@ -37,6 +38,7 @@ impl FeatureHandler for Kick {
         let room = context.room(&self.room)?;
         let account = context.account_named(&self.nick)?;
         check_kickable(context, room, account)?;
+        end_role(context, room, account)?;
         // This may be a retry after a failover. A user who was admitted since must still be kicked,
         // or they could join.
         let membership = context.rooms().membership(room, account);
@@ -69,6 +71,26 @@ impl FeatureHandler for Kick {
         context.done();
         Ok(())
     }
+}
+
+/// Someone who is removed must not come back as a moderator. The removal's audit entry covers this.
+pub(crate) fn end_role(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+) -> Result<(), Refusal> {
+    if context.rooms().rank(room, account) != Rank::Op {
+        return Ok(());
+    }
+    let role = event::Role {
+        nick: context.nick(),
+        account,
+        account_nick: context.nick_of(account),
+        role: Rank::Member,
+    };
+    // Without the request's ID, so that a retry after a crash still removes the user.
+    let write = RegisterWrite { register: RegisterKey::Role(room, account), room, mid: None };
+    context.chat.write(context.node, context.now, context.id, write, &Body::Role(role))
 }
 
 /// Builds the event that the room sees.

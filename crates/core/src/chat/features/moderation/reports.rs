@@ -315,6 +315,12 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     });
 }
 
+/// Has a user list their reports again. It does so even if there are none, or the user would learn of reports about
+/// themselves.
+pub(crate) fn on_role_changed<T>(context: &mut CommitContext<'_, T>, account: AccountId) {
+    context.send_to_followers(&ReportsChanged::default(), |_, user| user == account);
+}
+
 /// Closes the reports that nobody has handled in time.
 pub(crate) fn close_expired(chat: &mut Chat, node: &mut Node, now: Now) {
     let now_ms = node.clock.client_time_ms(now);

@@ -75,6 +75,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_, event::Role>) {
     context.evict(account, &ClosedWhy::Kicked { by, reason });
     context.changed_for(account);
     context.changed_for_subscribers();
+    super::reports::on_role_changed(context, account);
     if context.event.room == RoomId::cluster() {
         context.changed_for_devices_of(account);
     }

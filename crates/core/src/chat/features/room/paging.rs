@@ -81,7 +81,9 @@ pub(crate) fn authorize_acknowledgement(
     let is_paged = rooms.is_member(room, user)
         && groups.any(|group| rooms.user_group_members(group).contains(&user));
     let is_full_member = !rooms.is_external(user) && !rooms.is_visitor(user);
-    let can_post = context.authorize(room, Permission::Say).is_ok();
+    // A revoked webhook's room can be archived while its alerts are open.
+    let can_post = context.authorize(room, Permission::Say).is_ok()
+        || (crate::chat::rooms::rules::is_archived(rooms, room) && rooms.is_member(room, user));
     if !user.is_bot() && (is_paged || (is_full_member && can_post)) {
         return Ok(());
     }

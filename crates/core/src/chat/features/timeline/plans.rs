@@ -13,15 +13,17 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::activity::{self, requests::can_show};
 use crate::chat::scheduler::execute::check_author;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
+use crate::chat::sessions::messages::mentions::mentioned_users;
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::store::Query;
 use crate::store::plans::{FoundPlans, PlanQuery};
 use crate::text;
 use crate::types::annotation::AnnotationKind;
-use crate::types::event::{Change, Identity};
+use crate::types::event::{BODY_BYTES_MAX, Change, Identity};
 use crate::types::extension::Extensions;
 use crate::types::flag::Flag;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
+use crate::types::mentioned::MentionedUsers;
 use crate::types::{first_sixteen, to_bytes};
 use crate::wire::session::{Item, Why, validate_text};
 
@@ -145,6 +147,16 @@ impl FeatureHandler for ScheduleMessage {
             ScheduledMessage::new(self.text.clone(), to, self.reply, is_thread_only, site);
         // An older server ignores this, and the sender decides whether the message can have it.
         content.extensions = Extensions::marking(self.extensions.mark());
+        let mentioned = mentioned_users(
+            &self.text,
+            context.rooms(),
+            context.account(),
+            &MentionedUsers::UNRECORDED,
+        );
+        content.extensions.set_mentioned(&mentioned);
+        if content.to_change(message, login).encode().len() > BODY_BYTES_MAX {
+            content.extensions = Extensions::marking(self.extensions.mark());
+        }
         write(context, message.room, &content.to_change(message, login))
     }
 

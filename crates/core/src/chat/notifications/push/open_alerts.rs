@@ -13,7 +13,7 @@ use crate::io::Output;
 use crate::node::Node;
 use crate::store::{Batch, Committed, Query, Rows, is_retained};
 use crate::types::alert::{AlertContent, PAGES_FOR_MS};
-use crate::types::event::Identity;
+use crate::types::event::{Change, Identity};
 use crate::types::id::{AccountId, Mid, ReadToken, RoomId};
 use crate::types::time::{Key, Now, Time};
 use crate::wire::session::Line;
@@ -56,6 +56,8 @@ pub(crate) struct OpenAlerts {
     read_at: Option<Time>,
     /// Whether all have been read.
     is_loaded: bool,
+    /// Whether an account has been erased since then, and with it its acknowledgements.
+    is_outdated: bool,
     /// Whether some were left out.
     is_truncated: bool,
 }
@@ -131,6 +133,13 @@ impl OpenAlerts {
             self.changed.extend(changed);
             self.read_at.get_or_insert(now);
         }
+        let is_erasure = |change: Change| change.feature == registers::ERASED_ACCOUNT;
+        if (self.is_loaded || self.reading.is_some())
+            && batch.entries.iter().any(|entry| entry.event.change().is_some_and(is_erasure))
+        {
+            self.is_outdated = true;
+            self.read_at.get_or_insert(now);
+        }
         if self.changed.len() > 4 * OPEN_MAX {
             self.changed.clear();
             self.is_loaded = false;
@@ -141,6 +150,7 @@ impl OpenAlerts {
         if self.next_deadline().is_none_or(|at| at > now.time) {
             return;
         }
+        self.is_loaded &= !std::mem::take(&mut self.is_outdated);
         let token = reads.next_token();
         let messages = self.is_loaded.then(|| {
             Vec::from_iter(std::iter::from_fn(|| self.changed.pop_first()).take(READ_MAX))

@@ -125,6 +125,30 @@ pub(crate) fn mentioned_users(
     )
 }
 
+/// Rewrites each `@name` outside code that has changed hands since it was recorded, so that it means the same user.
+pub(crate) fn with_current_nicks(text: &str, recorded: &MentionedUsers, rooms: &Rooms) -> String {
+    let mut result = String::new();
+    let mut rest = text;
+    let mut is_in_code = false;
+    while let Some((before, after)) = rest.split_once('@') {
+        is_in_code ^= before.matches('`').count() % 2 == 1;
+        let is_mention = !is_in_code && !before.ends_with(char::is_alphanumeric);
+        result.extend([before, "@"]);
+        rest = after;
+        let named = names_after_at(after)
+            .into_iter()
+            .find_map(|name| Some((name, recorded.account(name)?)));
+        if let Some((name, account)) = named.filter(|_| is_mention)
+            && rooms.account(name) != Some(account)
+            && let Some(nick) = rooms.nick(account)
+        {
+            result.push_str(&nick);
+            rest = &after[name.len()..];
+        }
+    }
+    result + rest
+}
+
 /// The user groups that a text mentions outside code and links.
 pub(crate) fn mentioned_groups<'a>(
     text: &str,

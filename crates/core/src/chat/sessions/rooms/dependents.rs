@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use crate::chat::Chat;
-use crate::chat::access::reports::is_returned;
+use crate::chat::access::reports::{is_returned, receives};
 use crate::chat::features::moderation::reports::ReportsChanged;
 use crate::chat::registers as kinds;
 use crate::chat::rooms::external::needs_shared_room;
 use crate::node::Node;
-use crate::types::event::{Change, Event, Join, Kick, Leave, Role};
+use crate::types::event::{Change, Event, Join, Kick, Leave, Rank, Role};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Now;
 use crate::wire::session::ClosedWhy;
@@ -65,14 +65,23 @@ impl Chat {
         }
     }
 
-    /// Notifies the reporters whose reports may have come back to them, or have found a recipient again.
+    /// Notifies the reporters whose reports may have come back to them, or have found a recipient again. Also notifies
+    /// the moderators, because one may have joined or inherited the room.
     fn update_reports(&mut self, node: &mut Node, now: Now, reach: Reach) {
         let now_ms = node.clock.client_time_ms(now);
         let mut sessions = BTreeSet::new();
         for report in self.rooms.open_reports() {
             let room = report.route.room;
+            if reach != Reach::Chat && reach != Reach::Room(room) {
+                continue;
+            }
+            let moderators = self.rooms.members(room).filter(|user| {
+                self.rooms.rank(room, *user) > Rank::Member
+                    && receives(&self.rooms, now_ms, *user, false, report.route)
+            });
+            sessions.extend(moderators.flat_map(|user| self.sessions.followers_of(user)));
             let followers = self.sessions.followers_of(report.reporter);
-            if followers.is_empty() || (reach != Reach::Chat && reach != Reach::Room(room)) {
+            if followers.is_empty() {
                 continue;
             }
             let sees_change = reach != Reach::Chat && self.rooms.is_member(room, report.reporter);

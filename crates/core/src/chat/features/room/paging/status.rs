@@ -101,7 +101,13 @@ impl FeatureHandler for GetPaging {
             }
             let team = OnCallTeam::of(chat, now_ms, webhook.room, webhook.account, group);
             let can_read = context.authorize(webhook.room, Permission::Read).is_ok();
+            let edits = |group: &str| {
+                chat.rooms.user_group(group).is_some_and(|(_, editors)| editors.contains(&user))
+            };
+            let is_editor =
+                edits(group) || team.fallback.as_ref().is_some_and(|to| edits(&to.group));
             let is_concerned = team.everyone().any(|member| member.account == user)
+                || (is_full_member && is_editor)
                 || (is_full_member
                     && context.authorize(webhook.room, Permission::ManageWebhooks).is_ok());
             if !(can_read && is_concerned) && rank < ChatRank::Administrator {

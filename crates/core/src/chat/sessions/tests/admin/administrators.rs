@@ -27,6 +27,7 @@ use crate::types::id::RoomId;
 use crate::wire::session::{Mode, Target};
 
 const OWNER_ONLY: &str = "Forbidden: only the owner of this cluster can do that";
+const ADMINISTRATORS_ONLY: &str = "Forbidden: only the owner and administrators can do that";
 const PROTECTED: &str =
     "Forbidden: administrators can't do that to the owner or to an administrator";
 
@@ -85,7 +86,7 @@ impl Cluster {
 fn administrator_has_only_the_listed_powers() {
     let (mut cluster, [_, ada, bob]) = team();
     let account = bob.account;
-    for (user, expected) in [(&bob, OWNER_ONLY), (&ada, "done")] {
+    for (user, expected) in [(&bob, ADMINISTRATORS_ONLY), (&ada, "done")] {
         let responses = [
             cluster.submit(user, &set("limits.rooms", "50")),
             cluster.submit(user, &SetChatName { name: "Team".into() }),
@@ -175,8 +176,8 @@ fn demotion_across_a_partition_ends_powers_and_invitations() {
     let meanwhile = cluster.invitation_by(&ada, None);
     cluster.heal();
     assert_eq!(updates_of(&cluster.take(&ada)).pop(), Some(AdministratorStatus::new(false)));
-    assert_eq!(cluster.submit(&ada, &ReadAuditLog::default()), OWNER_ONLY);
-    assert_eq!(cluster.submit(&ada, &suspend(&bob, Term::ForGood)), OWNER_ONLY);
+    assert_eq!(cluster.submit(&ada, &ReadAuditLog::default()), ADMINISTRATORS_ONLY);
+    assert_eq!(cluster.submit(&ada, &suspend(&bob, Term::ForGood)), ADMINISTRATORS_ONLY);
     assert_eq!(
         cluster.audit_log(&olga)[..2],
         ["ada created an invitation", "olga removed ada as an administrator"]

@@ -15,7 +15,7 @@ fn only_owner_can_list_users_and_rooms() {
     world.open(bob, "tea", Mode::Join);
     let users = GetCensus::People(AccountId::new(0));
     let response = submit(&mut world, bob, &users);
-    assert_eq!(response, "Forbidden: only the owner of this cluster can do that");
+    assert_eq!(response, "Forbidden: only the owner and administrators can do that");
     let mut response = |feature: GetCensus| {
         let request = world.request();
         world.submit(ann, kit::feature_request(request, Mid::default(), &feature));

@@ -52,6 +52,24 @@ fn lifting_a_suspension_does_not_claim_to_undo_an_end_date() {
 }
 
 #[test]
+fn scheduled_mention_follows_a_user_whose_name_another_has_taken() {
+    let (mut cluster, owner) = Cluster::new();
+    let [gina, eve] = ["gina", "eve"].map(|nick| cluster.guest(0, nick));
+    for user in [&owner, &gina, &eve] {
+        cluster.join_room(user, "lobby");
+    }
+    let at_ms = cluster.servers.now.wall_ms + 60_000;
+    let text = "@Gina, call a@gina or `@gina`. Thanks, @gina!";
+    cluster.succeeds(&owner, &ScheduleMessage::new(room("lobby"), text.into(), at_ms, None, false));
+    for (user, nick) in [(&gina, "regina"), (&eve, "gina")] {
+        cluster.request(user, |request, _| Nick { request, nick: nick.into() }.into());
+    }
+    cluster.pass(65_000);
+    let history = cluster.history(&owner, &room("lobby"));
+    assert!(history.contains("@regina, call a@gina or `@gina`. Thanks, @regina!"), "{history}");
+}
+
+#[test]
 fn scheduling_beyond_the_end_of_access_warns() {
     let (mut cluster, owner) = Cluster::new();
     let xan = cluster.guest(0, "xan");

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use super::administrators::{suspend, team};
+use super::administrators::{ban, suspend, team};
 use super::cluster::{Cluster, User, updates_of};
-use crate::chat::features::Kick;
 use crate::chat::features::admin::audit::{AuditPage, ReadAuditLog};
 use crate::chat::features::admin::suspend::Term;
 use crate::chat::features::moderation::admit::AdmitUser;
+use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::moderation::reports::Recipients::{Administrators, Both, Moderators};
 use crate::chat::features::moderation::reports::{
     CloseReports, GetReportRecipients, ListReports, OWN_REPORTS_MAX, PassOnReport,
@@ -17,8 +17,9 @@ use crate::chat::features::moderation::reports::{
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::user_ref::UserRef;
+use crate::chat::features::{Kick, Role};
 use crate::chat::registers::REPORT;
-use crate::types::event::{Identity, TEXT_BYTES_MAX};
+use crate::types::event::{Identity, Rank, TEXT_BYTES_MAX};
 use crate::types::id::RoomId;
 use crate::wire::session::Target;
 
@@ -268,4 +269,44 @@ fn report_that_nobody_receives_returns_to_its_reporter() {
     cluster.succeeds(&dee, &PassOnReport::new(message));
     assert_eq!(cluster.queue(&dee), []);
     assert_eq!(cluster.queue(&ada)[0].text, "rude words");
+}
+
+#[test]
+fn queue_follows_the_role_which_a_kick_or_a_ban_ends() {
+    let den = RoomId::public("den");
+    let removals: [fn(&mut Cluster, &User); 2] = [
+        |cluster, bob| {
+            cluster.request(bob, |request, _| {
+                Kick { request, room: "den".into(), nick: "cid".into(), reason: String::new() }
+                    .into()
+            });
+        },
+        |cluster, bob| {
+            cluster.succeeds(bob, &ban("den", "cid"));
+            cluster.succeeds(bob, &Ban { sentence: BanAction::Lifted, ..ban("den", "cid") });
+        },
+    ];
+    for remove in removals {
+        let (mut cluster, [_, _, bob, cid, dee]) = school();
+        cluster.succeeds(&cid, &FollowAccount {});
+        let message = cluster.post_to_report(&dee, &room("den"), "rude words");
+        cluster.succeeds(&cid, &report(message, Moderators, "unkind"));
+        let was_notified =
+            |cluster: &mut Cluster| !updates_of::<ReportsChanged>(&cluster.take(&cid)).is_empty();
+        cluster.take(&cid);
+
+        let appoint = |request, _| {
+            Role { request, room: "den".into(), nick: "cid".into(), rank: Rank::Op }.into()
+        };
+        cluster.request(&bob, appoint);
+        assert!(was_notified(&mut cluster));
+        assert_eq!(cluster.reported_reasons(&cid), ["unkind"]);
+
+        remove(&mut cluster, &bob);
+        assert!(was_notified(&mut cluster));
+        cluster.succeeds(&bob, &AdmitUser { room: den, whom: UserRef::Nick("cid".into()) });
+        cluster.join_room(&cid, "den");
+        assert_eq!(cluster.reported_reasons(&cid), [""; 0]);
+        assert!(cluster.request(&cid, appoint).starts_with("Forbidden: only moderators"));
+    }
 }

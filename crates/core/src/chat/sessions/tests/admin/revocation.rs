@@ -355,7 +355,7 @@ fn only_the_owner_names_the_chat_and_connected_users_are_notified() {
         std::slice::from_ref(&unnamed)
     );
     let refusal = submit(&mut setup.world, bob, &named("Mine"));
-    assert_eq!(refusal, "Forbidden: only the owner of this cluster can do that");
+    assert_eq!(refusal, "Forbidden: only the owner and administrators can do that");
     for invalid in ["a".repeat(65).as_str(), "a\u{1b}[2J", "a\u{202e}b", "\u{2800}"] {
         let refusal = submit(&mut setup.world, ann, &named(invalid));
         assert!(refusal.starts_with("Invalid: The chat's name can"), "{refusal}");
