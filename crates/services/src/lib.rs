@@ -25,6 +25,7 @@ pub mod identity;
 pub mod control;
 pub mod backup;
 mod backup_status;
+mod bind_failures;
 pub mod runtime;
 #[doc(hidden)]
 pub mod enrolment;

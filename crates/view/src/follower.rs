@@ -150,7 +150,9 @@ impl Follower {
             // first update describes earlier messages. The next server resends everything, and only
             // what the previous one did not know is new.
             let is_first = self.following != Following::Yes || is_awaited;
-            let is_news = is_known && (is_later || !is_first);
+            // A group conversation is listed by its first message, and again after it was closed.
+            let has_appeared = listing.room.is_conversation() && !is_first;
+            let is_news = has_appeared || is_known && (is_later || !is_first);
             let Some(newest) = listing.newest.filter(|_| is_news) else { continue };
             let notifies = match (preferences.is_silenced(conv, session), conv) {
                 (false, _) if preferences.notifies_all(conv, session) => is_later || has_more,

@@ -224,17 +224,18 @@ fn alert_is_open_again_once_its_acknowledgement_is_erased_with_an_account() {
     team.wait_for_states(&["firing"]);
     wait_for_open(1);
 
-    // Neither a group nor an open room is needed to end it.
+    // A revoked webhook's alert keeps its group, and can be ended in an archived room.
     team.ann.ok(&["paging", "revoke", &team.id]);
-    team.ann.ok(&["user-group", "remove", "on-call"]);
+    let remove = ["user-group", "remove", "team-leads"];
+    assert!(team.ann.refused(&remove).contains("acknowledge them first"));
     let terminal = Terminal::start(&team.ann);
-    terminal.send("/join alerts");
     terminal.wait_for_text("The site is down");
     terminal.send("/room archive");
     terminal.wait_for_text("archived");
     assert!(team.ann.refused(&["send", "alerts", "hello"]).contains("archived"));
     team.ann.ok(&["paging", "acknowledge", "alerts"]);
     team.wait_for_states(&["acknowledged"]);
+    team.ann.ok(&remove);
 }
 
 #[test]

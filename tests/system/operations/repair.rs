@@ -215,7 +215,7 @@ fn up_makes_a_cluster_whose_backups_have_the_keys_and_a_folder_of_them_is_restor
 }
 
 #[test]
-fn restart_and_health_report_a_web_port_that_another_program_has() {
+fn restart_reports_a_taken_web_port_and_a_full_disk() {
     let cluster = TestCluster::up(1);
     let s1 = cluster.server("s1");
     let other_program = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
@@ -225,6 +225,11 @@ fn restart_and_health_report_a_web_port_that_another_program_has() {
     let error = run(&s1, &["restart"]).unwrap_err();
     assert!(error.contains("s1 is running, but cannot serve the web app"), "{error}");
     assert!(advice(&cluster, &s1, "listen_failing").contains("correct `listen`"));
+
+    drop(other_program);
+    s1.edit_config("# disk_reserve_mib = 256", "disk_reserve_mib = 1000000000").unwrap();
+    let error = run(&s1, &["restart"]).unwrap_err();
+    assert!(error.contains("s1 is running, but is read only"), "{error}");
 }
 
 #[test]

@@ -508,6 +508,7 @@ ntfy-token-invalid = das ist kein Zugriffstoken; die von ntfy beginnen mit tk_
 ntfy-not-set-up = du hast kein funktionierendes ntfy-Thema; richte zuerst eines ein
 ntfy-unreachable = der Server erreicht ntfy nicht oder vertraut dessen Zertifikat nicht; bitte den Betreiber, sein Protokoll zu lesen
 ntfy-rejected = ntfy hat das abgelehnt; prüfe das Thema und das Zugriffstoken
+paging-alerts-open = offene Alarme rufen diese Gruppe noch; bestätige sie zuerst
 paging-would-stop = das würde die Alarmierung durch den Webhook { $id } beenden; widerrufe ihn zuerst
 alert-not-yours = nur wer alarmiert wird oder als Vollmitglied hier schreiben darf, kann einen Alarm bestätigen
 paging-forbidden = nur Administratoren und die Bearbeiter einer Gruppe können sie von einem Webhook alarmieren lassen

@@ -261,6 +261,7 @@ view-event-left = { $name } hat den Raum verlassen
 view-event-banned = { $name } hat { $target } gebannt
 view-event-removed = { $name } hat { $target } entfernt
 view-event-demoted = { $name } hat { $target } die Moderatorrolle entzogen
+view-event-founder = { $name } hat { $target } die Raumleitung übertragen
 view-event-promoted = { $name } hat { $target } die Moderatorrolle gegeben
 view-event-topic-cleared = { $name } hat das Thema entfernt
 view-event-topic = { $name } hat das Thema festgelegt: { $topic }

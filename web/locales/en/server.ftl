@@ -557,6 +557,7 @@ ntfy-token-invalid = that is not an access token; those of ntfy start with tk_
 ntfy-not-set-up = you have no working ntfy topic; set one up first
 ntfy-unreachable = the server can't reach ntfy, or doesn't trust its certificate; ask the operator to read its log
 ntfy-rejected = ntfy has rejected it; check the topic and the access token
+paging-alerts-open = open alerts still page that group; acknowledge them first
 paging-would-stop = that would stop the pages of the webhook { $id }; revoke it first
 alert-not-yours = only someone who is paged, or a full member who can post here, can acknowledge an alert
 paging-forbidden = only an administrator or one of a group's editors can make a webhook page it

@@ -269,6 +269,7 @@ view-event-left = { $name } left
 view-event-banned = { $name } banned { $target }
 view-event-removed = { $name } removed { $target }
 view-event-demoted = { $name } changed a role: { $target } is no longer a moderator
+view-event-founder = { $name } changed a role: { $target } is now the founder
 view-event-promoted = { $name } changed a role: { $target } is now a moderator
 view-event-topic-cleared = { $name } cleared the topic
 view-event-topic = { $name } set the topic: { $topic }

@@ -532,6 +532,7 @@ ntfy-token-invalid = eso no es un token de acceso; los de ntfy empiezan por tk_
 ntfy-not-set-up = no tienes un tema de ntfy que funcione; configura uno primero
 ntfy-unreachable = el servidor no llega a ntfy o no confía en su certificado; pide al operador que lea su registro
 ntfy-rejected = ntfy lo ha rechazado; comprueba el tema y el token de acceso
+paging-alerts-open = aún hay alertas abiertas que avisan a ese grupo; confírmalas primero
 paging-would-stop = eso detendría los avisos del webhook { $id }; revócalo primero
 alert-not-yours = solo puede confirmar una alerta quien recibe el aviso o un miembro pleno que pueda escribir aquí
 paging-forbidden = solo un administrador o un editor de un grupo puede hacer que un webhook lo avise

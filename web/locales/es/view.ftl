@@ -268,6 +268,7 @@ view-event-left = { $name } salió
 view-event-banned = { $name } vetó a { $target }
 view-event-removed = { $name } expulsó a { $target }
 view-event-demoted = { $name } quitó el rol de moderador a { $target }
+view-event-founder = { $name } nombró responsable de la sala a { $target }
 view-event-promoted = { $name } dio el rol de moderador a { $target }
 view-event-topic-cleared = { $name } borró el tema
 view-event-topic = { $name } cambió el tema: { $topic }

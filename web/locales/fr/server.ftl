@@ -512,6 +512,7 @@ ntfy-token-invalid = ce n’est pas un jeton d’accès ; ceux de ntfy commencen
 ntfy-not-set-up = vous n’avez aucun sujet ntfy actif ; configurez-en un d’abord
 ntfy-unreachable = le serveur ne joint pas ntfy, ou ne se fie pas à son certificat ; demandez à l’opérateur de lire son journal
 ntfy-rejected = ntfy l’a refusé ; vérifiez le sujet et le jeton d’accès
+paging-alerts-open = des alertes ouvertes appellent encore ce groupe ; prenez-les d’abord en compte
 paging-would-stop = cela arrêterait les appels du webhook { $id } ; révoquez-le d’abord
 alert-not-yours = seule une personne appelée, ou un membre à part entière qui peut écrire ici, peut prendre en compte une alerte
 paging-forbidden = seul un administrateur ou un éditeur d’un groupe peut le faire appeler par un webhook

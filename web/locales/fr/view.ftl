@@ -277,6 +277,7 @@ view-event-left = { $name } a quitté le salon
 view-event-banned = { $name } a banni { $target }
 view-event-removed = { $name } a exclu { $target }
 view-event-demoted = { $name } a retiré le rôle de modérateur à { $target }
+view-event-founder = { $name } a nommé { $target } responsable du salon
 view-event-promoted = { $name } a donné le rôle de modérateur à { $target }
 view-event-topic-cleared = { $name } a effacé le sujet
 view-event-topic = { $name } a défini le sujet : { $topic }

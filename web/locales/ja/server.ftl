@@ -520,6 +520,7 @@ ntfy-token-invalid = アクセストークンではありません。ntfy のト
 ntfy-not-set-up = 有効な ntfy トピックがありません。先に設定してください
 ntfy-unreachable = サーバーが ntfy に接続できないか、その証明書を信頼していません。運用者にログの確認を依頼してください
 ntfy-rejected = ntfy に拒否されました。トピックとアクセストークンを確認してください
+paging-alerts-open = 未確認のアラートがまだこのグループを呼び出しています。先に確認してください
 paging-would-stop = Webhook { $id } の呼び出しが止まります。先に取り消してください
 alert-not-yours = アラートを確認できるのは、呼び出された人か、ここに投稿できる正規メンバーだけです
 paging-forbidden = Webhook でグループを呼び出せるようにできるのは、管理者かそのグループの編集者だけです

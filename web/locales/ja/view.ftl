@@ -248,6 +248,7 @@ view-event-left = { $name }さんが退出しました
 view-event-banned = { $name }さんが{ $target }さんを参加禁止にしました
 view-event-removed = { $name }さんが{ $target }さんを退出させました
 view-event-demoted = { $name }さんが{ $target }さんのモデレーター権限を解除しました
+view-event-founder = { $name }さんが{ $target }さんをルームの責任者に任命しました
 view-event-promoted = { $name }さんが{ $target }さんをモデレーターに任命しました
 view-event-topic-cleared = { $name }さんがトピックを削除しました
 view-event-topic = { $name }さんがトピックを設定しました：{ $topic }

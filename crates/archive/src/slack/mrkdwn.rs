@@ -112,6 +112,15 @@ impl<'a> Converter<'a> {
         Some((format!("{before}{FENCE}\n{code}\n{FENCE}{after}"), length))
     }
 
+    /// The mention of a user group.
+    pub(super) fn group(&mut self, id: &str, label: &str) -> String {
+        match self.names.users.get(id) {
+            Some(name) => format!("@{name}"),
+            None if label.is_empty() => self.unnamed_group(),
+            None => label.to_owned(),
+        }
+    }
+
     /// Code as it was typed. Slack escapes it, and marks the links in it.
     fn literal(&mut self, mut code: &str) -> String {
         let mut out = String::new();
@@ -139,13 +148,7 @@ impl<'a> Converter<'a> {
             ("!", command @ ("here" | "channel" | "everyone")) => format!("@{command}"),
             ("!", "group") => "@channel".to_owned(),
             ("!", command) if command.starts_with("subteam^") => {
-                if let Some(name) = self.names.users.get(&command["subteam^".len()..]) {
-                    format!("@{name}")
-                } else if label.is_empty() {
-                    self.unnamed_group()
-                } else {
-                    label
-                }
+                self.group(&command["subteam^".len()..], &label)
             }
             _ if target.contains(char::is_whitespace) => return None,
             ("@", id) => self.user(id, &label),

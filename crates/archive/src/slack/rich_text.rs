@@ -135,7 +135,7 @@ impl Converter<'_> {
             "text" => label.to_owned(),
             "user" => self.user(text(span, "user_id"), ""),
             "channel" => self.channel(text(span, "channel_id"), ""),
-            "usergroup" => self.unnamed_group(),
+            "usergroup" => self.group(text(span, "usergroup_id"), ""),
             "broadcast" => format!("@{}", text(span, "range")),
             "date" if label.is_empty() => self.date(span["timestamp"].as_i64()),
             "emoji" => {

@@ -166,6 +166,16 @@ fn every_block_is_shown_or_noted() {
     }
 }
 
+#[test]
+fn rich_text_names_a_known_user_group() {
+    let mut names = mrkdwn::Names::default();
+    names.users.insert("S1".into(), "crew".into());
+    let group = json!({"type": "usergroup", "usergroup_id": "S1"});
+    let section = json!({"type": "rich_text_section", "elements": [group]});
+    let message = json!({"blocks": [{"type": "rich_text", "elements": [section]}]});
+    assert_eq!(mrkdwn::Converter::new(&names).message(&message), "@crew");
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 

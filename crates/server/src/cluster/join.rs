@@ -128,6 +128,13 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
         members::set_client_address(&config, config.name.clone(), address)?;
     }
     members::print_web_advice(&config)?;
+    for failure in control::links(&config).map(|links| links.bind_failures).unwrap_or_default() {
+        print_err(format!(
+            "warning: {} {failure}. Stop the program that has the port, or change `listen` in {} and restart.",
+            config.name,
+            config.file.display()
+        ));
+    }
     Ok(print_out(format!("{} has joined at {}. {summary}", config.name, config.address()))?)
 }
 

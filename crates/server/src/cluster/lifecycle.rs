@@ -127,7 +127,10 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
                 print_err(format!("{name} has no link to the main site, and goes on without it."));
             }
             std::thread::sleep(SETTLE_TIME);
-            let failures = control::links(&config)?.bind_failures.join("; ");
+            let settled = control::links(&config)?;
+            let read_only = settled.is_read_only.then(|| "is read only".to_owned());
+            let failures =
+                Vec::from_iter(read_only.into_iter().chain(settled.bind_failures)).join("; ");
             if !failures.is_empty() {
                 return Err(format!("{name} is running, but {failures}; restart no other server until `chatty health` passes").into());
             }

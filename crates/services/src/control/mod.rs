@@ -158,6 +158,9 @@ pub struct LinkSummary {
     /// Servers before 0.5.0 name none.
     #[serde(default)]
     pub versions: std::collections::BTreeMap<Slot, String>,
+    /// Whether it rejects writes. Servers before 0.5.0 don't say.
+    #[serde(default)]
+    pub is_read_only: bool,
     /// Why TCP listeners are not bound. Servers before 0.5.0 name none.
     #[serde(default)]
     pub bind_failures: Vec<String>,

@@ -2,8 +2,6 @@
 //! which has a translator between its connections and their sessions.
 
 mod irc;
-mod retry;
 pub mod web;
 
 pub(crate) use irc::IrcGateway;
-pub(crate) use retry::BindFailures;

@@ -28,9 +28,9 @@ use prometheus_client::metrics::gauge::Gauge;
 use tokio::sync::watch;
 
 use crate::backup_status::BackupStatus;
+use crate::bind_failures::BindFailures;
 use crate::config::Config;
 use crate::email::LastFailure;
-use crate::gateway::BindFailures;
 use crate::local_state::FormerServers;
 use crate::push::Rejections;
 use crate::search::SearchIndex;

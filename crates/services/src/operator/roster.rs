@@ -271,6 +271,7 @@ pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
         is_rolled_back: server.disk_health == Standing::RolledBack,
         has_forks: server.has_forks,
         versions,
+        is_read_only: server.state == ServerState::ReadOnly,
         bind_failures: Vec::new(),
     }
 }

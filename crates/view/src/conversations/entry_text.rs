@@ -264,7 +264,13 @@ fn describe_event(body: Body, actor: AccountId, is_ban: bool) -> Option<(String,
                 name,
                 target = body.account_nick
             ),
-            Rank::Op | Rank::Founder => tr!(
+            Rank::Founder => tr!(
+                "view-event-founder",
+                "{name} changed a role: {target} is now the founder",
+                name,
+                target = body.account_nick
+            ),
+            Rank::Op => tr!(
                 "view-event-promoted",
                 "{name} changed a role: {target} is now a moderator",
                 name,

@@ -1,6 +1,5 @@
 //! Tells the user why a room was closed for them, and how to get back in if they can.
 
-use chatty_protocol::event::Rank;
 use chatty_protocol::features::cause::Cause;
 use chatty_protocol::features::moderation::removed::Rejoin;
 use chatty_protocol::features::room::naming::DELETED_REASON;
@@ -84,10 +83,9 @@ impl Conversations {
     }
 }
 
-/// How a user gets back into a room that they left. Only moderators can rejoin a private room on their own.
+/// How a user gets back into a room that they left. Leaving a private room also gives up a role there.
 pub(crate) fn advice_after_leaving(conversation: &Conversation, session: &Session) -> String {
-    let is_locked = conversation.join_policy == Door::Invited && conversation.rank < Some(Rank::Op);
-    if is_locked || session.external.is_some() {
+    if conversation.join_policy == Door::Invited || session.external.is_some() {
         return needs_invitation();
     }
     join_again(&conversation.name)

@@ -112,8 +112,11 @@ impl Cache {
         let Some(Record::List(list)) = lists.pop() else { return (cache, Vec::new()) };
         session.assume_account(list.account);
         for listing in list.conversations {
-            let conversation = conversations.get_or_insert(listing.id.clone().into(), "");
-            listing.restore(conversation);
+            let conv = listing.id.clone().into();
+            // The stored list can be older than the closing.
+            if !conversations.closed().contains(&conv) {
+                listing.restore(conversations.get_or_insert(conv, ""));
+            }
         }
         for record in others {
             match record {

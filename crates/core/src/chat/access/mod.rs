@@ -211,7 +211,12 @@ pub(crate) fn check_permission(
     uncommitted: Option<Removal>,
     permission: Permission,
 ) -> Result<(), Denied> {
-    if permission != Permission::Find && rooms.is_cut_off(room, by) {
+    let is_cut_off = match permission {
+        Permission::Find => false,
+        Permission::Say => rooms.lacks_shared_room(room, by),
+        _ => rooms.is_cut_off(room, by),
+    };
+    if is_cut_off {
         return Err(Denied::CutOff);
     }
     let rules = rules_for(rooms, room, by);

@@ -2,6 +2,7 @@
 
 use chatty_protocol::features::admin::external::External;
 
+use super::imported_direct::{is_group_direct, peer};
 use super::members::has_unused_admission;
 use super::{Refusal, Rooms};
 use crate::bugs::bug;
@@ -44,17 +45,25 @@ impl Rooms {
         rooms.filter(move |room| self.is_member(*room, one) && self.name(*room).is_some())
     }
 
-    /// Whether two users can exchange messages outside rooms. A group conversation doesn't count as a shared room, because nobody can be removed from it.
+    /// Whether two users can exchange messages outside rooms. A group conversation doesn't count as a shared room, because nobody
+    /// can be removed from it. Nor does an imported conversation.
     pub(crate) fn can_converse(&self, one: AccountId, other: AccountId) -> bool {
         one == other
             || !(self.is_external(one) || self.is_external(other))
-            || self.shared_rooms(one, other).any(|room| !room.is_conversation())
+            || self.shared_rooms(one, other).any(|room| !is_group_direct(self, room))
     }
 
     /// Whether this is a group conversation with someone with whom an external member no longer shares a room.
     pub(crate) fn is_cut_off(&self, room: RoomId, account: AccountId) -> bool {
-        room.is_conversation()
+        // Like any direct conversation, an imported one between two people stays readable.
+        self.lacks_shared_room(room, account) && peer(self, room, account).is_none()
+    }
+
+    /// The same for a group conversation or any imported conversation.
+    pub(crate) fn lacks_shared_room(&self, room: RoomId, account: AccountId) -> bool {
+        (room.is_conversation() || room.is_group())
             && self.is_external(account)
+            && is_group_direct(self, room)
             && self.is_member(room, account)
             && self.members(room).any(|other| !self.can_converse(account, other))
     }

@@ -130,13 +130,16 @@ fn permit(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> Option<Writable> {
     permit.or_else(|| Writable::unchecked(room, plan.content.to))
 }
 
-fn body(chat: &Chat, plan: &FoundScheduled) -> Body {
-    let nick = chat.nick_of(plan.message.account);
+/// A scheduled message's text, with the current nicknames of those whom it mentions.
+pub(crate) fn current_text(chat: &Chat, plan: &FoundScheduled) -> String {
     let recorded = plan.content.extensions.mentioned();
     let renamed = recorded.map(|users| with_current_nicks(&plan.content.text, &users, &chat.rooms));
-    let text = renamed
-        .filter(|text| text.len() <= TEXT_BYTES_MAX)
-        .unwrap_or_else(|| plan.content.text.clone());
+    renamed.filter(|text| text.len() <= TEXT_BYTES_MAX).unwrap_or_else(|| plan.content.text.clone())
+}
+
+fn body(chat: &Chat, plan: &FoundScheduled) -> Body {
+    let nick = chat.nick_of(plan.message.account);
+    let text = current_text(chat, plan);
     match plan.content.to {
         Some(to) => Body::Direct(Direct { nick, to, to_nick: chat.nick_of(to), text }),
         None => Body::Msg(Msg { nick, text }),

@@ -10,7 +10,7 @@ use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
 use super::{IrcGateway, Peer, Transport};
-use crate::gateway::BindFailures;
+use crate::bind_failures::BindFailures;
 use crate::gateway::web::{self, Certificates, TLS_HANDSHAKE};
 
 /// The delay after a failure to accept, for example with too many open files.
@@ -31,7 +31,8 @@ pub(super) async fn run(
     address: SocketAddr,
     bound: io::Result<StdListener>,
 ) {
-    let listener = failures.listen("IRC", address, &gateway.0.config.listen, bound).await;
+    let bind = || web::bind(address, &gateway.0.config.listen);
+    let listener = failures.listen("IRC", address, bound, bind).await;
     loop {
         match listener.accept().await {
             Ok((stream, from)) => {

@@ -74,7 +74,7 @@ impl IrcGateway {
     pub(super) fn start_listening(
         &self,
         certificates: &Certificates,
-        failures: &super::BindFailures,
+        failures: &crate::bind_failures::BindFailures,
         tasks: &mut JoinSet<()>,
     ) {
         for address in &self.0.config.listen {

@@ -101,7 +101,7 @@ async fn listen(
     bound: io::Result<StdListener>,
 ) -> TcpListener {
     let failures = &gateway.0.monitor.bind_failures;
-    failures.listen("the web app", address, &gateway.0.web.listen, bound).await
+    failures.listen("the web app", address, bound, || bind(address, &gateway.0.web.listen)).await
 }
 
 /// Sets the options that every accepted connection has.

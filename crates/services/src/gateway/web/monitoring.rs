@@ -78,7 +78,8 @@ fn stopping() -> HttpResponse {
 pub(crate) async fn serve_monitoring(config: Monitoring, gateway: WebGateway) {
     let Some(address) = config.listen else { return };
     let failures = &gateway.0.monitor.bind_failures;
-    let listener = failures.listen("monitoring", address, &[], bind(address, &[])).await;
+    let attempt = || bind(address, &[]);
+    let listener = failures.listen("monitoring", address, attempt(), attempt).await;
     let mut connections = JoinSet::new();
     loop {
         let Ok((stream, from)) = listener.accept().await else {

@@ -195,7 +195,8 @@ pub async fn warn_about_group(chat: &Chat, group: &str) {
             None => continue,
         };
         let reaches_all = !all.is_empty() && all.iter().all(|member| member.reach.is_reachable());
-        if webhook.problem.is_some() || (webhook.room.is_some() && !reaches_all) {
+        let is_broken = webhook.problem.is_some_and(|problem| problem != PagingProblem::Revoked);
+        if is_broken || (webhook.room.is_some() && !reaches_all) {
             printer::note("Warning: not everyone in that group would be paged.");
             describe(&webhook).lines().for_each(printer::note);
         }

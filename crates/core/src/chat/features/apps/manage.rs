@@ -213,6 +213,11 @@ impl FeatureHandler for ReplaceAppTokens {
         {
             context.write_own_of(app, registers::api_token(app, old.id), &None)?;
         }
+        // The app's connection ends with its token, and so can't record that itself.
+        let mut socket = socket(context.rooms(), context.node, app);
+        if std::mem::take(&mut socket.is_open) {
+            context.write_own_of(app, registers::app_socket(app), &socket)?;
+        }
         context.change(registers::api_token(app, id), &new_token(context))?;
         context.rerun_when_settled();
         Ok(())

@@ -147,7 +147,7 @@ impl FeatureHandler for RemoveUserGroup {
                 text!("no-such-user-group", "no group is named {name:?}", name),
             ));
         }
-        paging::check_group_unused(context.rooms(), name)?;
+        paging::check_group_unused(context.chat, name)?;
         context.audit(Draft::new(AuditAction::UserGroupRemoved, account).detail(name));
         paging::forget_fallback(context, name)?;
         context.change_as(

@@ -61,11 +61,21 @@ pub(super) fn check_room_unused(rooms: &Rooms, room: RoomId) -> Result<(), Refus
 }
 
 /// Checks that a user group can be removed.
-pub(crate) fn check_group_unused(rooms: &Rooms, name: &str) -> Result<(), Refusal> {
+pub(crate) fn check_group_unused(chat: &crate::chat::Chat, name: &str) -> Result<(), Refusal> {
     let is_it = |other: &str| fold(other) == fold(name);
-    refuse_if_used(rooms, |_, group| {
-        is_it(group) || rooms.fallback(group).is_some_and(|fallback| is_it(&fallback.group))
-    })
+    let pages_it = |group: &str| {
+        is_it(group) || chat.rooms.fallback(group).is_some_and(|fallback| is_it(&fallback.group))
+    };
+    refuse_if_used(&chat.rooms, |_, group| pages_it(group))?;
+    // A revoked webhook's alerts still page.
+    if chat.pushes.open_alerts.by_webhook().keys().any(|source| pages_it(source.group)) {
+        let reason = text!(
+            "paging-alerts-open",
+            "open alerts still page that group; acknowledge them first"
+        );
+        return Err((Why::Conflict, reason));
+    }
+    Ok(())
 }
 
 /// Checks that the requester can end the pages of these groups for everyone.

@@ -11,7 +11,7 @@ use crate::chat::features::account::provider::expiry::renew_by_ms;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::activity::{self, requests::can_show};
-use crate::chat::scheduler::execute::check_author;
+use crate::chat::scheduler::execute::{check_author, current_text};
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::sessions::messages::mentions::mentioned_users;
 use crate::chat::sessions::request::context::MessageLookup;
@@ -294,7 +294,12 @@ impl FeatureHandler for ListPlans {
             bytes += more;
             bytes <= PAGE_BYTES_MAX
         };
-        for plan in found.scheduled.into_iter().filter(|plan| fits(plan.content.text.len())) {
+        for mut plan in found.scheduled {
+            // A client changes a message by scheduling this text again.
+            plan.content.text = current_text(context.chat, &plan);
+            if !fits(plan.content.text.len()) {
+                continue;
+            }
             let room = context
                 .name_of(plan.message.room)
                 .ok()

@@ -494,7 +494,8 @@ impl Chat {
 
     /// Acknowledges a locally stored event to waiters that asked for no more, or have timed out.
     fn answer_stored(&mut self, node: &mut Node, event: EventId) {
-        let replicas = self.replicas(node, event);
+        // This server's disk has it, even if the server has no vote and so isn't counted.
+        let replicas = self.replicas(node, event).max(1);
         for waiter in self.sessions.acks.take_stored_acks(event) {
             self.answer_sent(node, &waiter, Level::Stored, replicas);
         }

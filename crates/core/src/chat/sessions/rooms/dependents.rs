@@ -7,6 +7,7 @@ use crate::chat::access::reports::{is_returned, receives};
 use crate::chat::features::moderation::reports::ReportsChanged;
 use crate::chat::registers as kinds;
 use crate::chat::rooms::external::needs_shared_room;
+use crate::chat::rooms::imported_direct::is_group_direct;
 use crate::node::Node;
 use crate::types::event::{Change, Event, Join, Kick, Leave, Rank, Role};
 use crate::types::id::{AccountId, RoomId};
@@ -55,7 +56,7 @@ impl Chat {
         }));
         for account in affected {
             let conversations =
-                self.rooms.memberships(account).filter(|room| room.is_conversation());
+                self.rooms.memberships(account).filter(|room| is_group_direct(&self.rooms, *room));
             for room in Vec::from_iter(conversations) {
                 let reason =
                     ClosedWhy::Kicked { by: String::new(), reason: needs_shared_room().into() };

@@ -24,6 +24,7 @@ fn group_notifies_like_direct_messages_and_returns_after_it_is_closed() {
     let bob = team.restart(BOB);
     assert_eq!(group_of(&team, bob), None);
     team.types(ANN, "now");
+    assert_eq!(team.notified(bob), ["now"]);
     team.act(bob, Action::Open(group));
     assert_eq!(team.timeline(bob), ["lunch?", "now"]);
 }

@@ -9,7 +9,7 @@ use crate::chat::features::admin::external::{External, SetExternal};
 use crate::chat::features::admin::suspend::{Suspend, Term};
 use crate::chat::features::room::modes::{RoomMode, SetRoomMode};
 use crate::chat::features::timeline::plans::AccessEnd;
-use crate::chat::features::timeline::plans::ScheduleMessage;
+use crate::chat::features::timeline::plans::{ListPlans, Plans, ScheduleMessage};
 use crate::chat::sessions::tests::world::{guest, room};
 use crate::types::id::RoomId;
 use crate::types::secret::Secret;
@@ -64,6 +64,8 @@ fn scheduled_mention_follows_a_user_whose_name_another_has_taken() {
     for (user, nick) in [(&gina, "regina"), (&eve, "gina")] {
         cluster.request(user, |request, _| Nick { request, nick: nick.into() }.into());
     }
+    cluster.succeeds(&owner, &ListPlans::default());
+    assert!(cluster.update::<Plans>().scheduled[0].content.text.starts_with("@regina, "));
     cluster.pass(65_000);
     let history = cluster.history(&owner, &room("lobby"));
     assert!(history.contains("@regina, call a@gina or `@gina`. Thanks, @regina!"), "{history}");

@@ -77,15 +77,18 @@ fn again(world: &mut World, welcome: &Welcome, cursor: Vector) -> (SessionId, Ve
 #[test]
 fn redundant_change_writes_no_event() {
     let (mut world, ann, _) = lobby();
-    for request in [op, keep, kick] {
-        assert_eq!(world.exchange(ann, request).len(), 2, "it is shown and answered");
-    }
     let written = world.written.len();
-    let again = [tea, op, keep, kick];
-    let received: Vec<String> =
-        again.into_iter().flat_map(|request| world.exchange(ann, request)).collect();
-    assert_eq!(received, ["#7 topic of lobby: tea", "#8 done", "#9 done", "#10 done"]);
+    assert_eq!(world.exchange(ann, tea), ["#4 topic of lobby: tea"]);
     assert_eq!(world.written.len(), written);
+    // The kick also shows the end of Bob's role.
+    let changes: [(fn(u64) -> Request, usize); 3] = [(op, 1), (keep, 1), (kick, 2)];
+    for (request, shown) in changes {
+        assert_eq!(world.exchange(ann, request).len(), shown + 1, "it is shown and answered");
+        let written = world.written.len();
+        let again = world.exchange(ann, request);
+        assert!(matches!(&again[..], [only] if only.ends_with(" done")), "{again:?}");
+        assert_eq!(world.written.len(), written);
+    }
 }
 
 #[test]

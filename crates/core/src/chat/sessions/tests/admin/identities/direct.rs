@@ -67,6 +67,34 @@ fn history_follows_assignments_and_members() {
 }
 
 #[test]
+fn imported_conversation_is_no_shared_room_for_an_external_member() {
+    let (mut cluster, olga) = Cluster::new();
+    let [pia, dad] = ["pia", "dad"].map(|nick| cluster.guest(1, nick));
+    let group = room(Direct, "group", &["pia", "dad", "max"]);
+    let pair = room(Direct, "pair", &["pia", "dad"]);
+    cluster.import(0, &[&group, &pair]);
+    cluster.old_message(&group, "pia", "secret");
+    cluster.old_message(&pair, "pia", "then");
+    cluster.assign(&olga, "pia", &pia);
+    cluster.assign(&olga, "dad", &dad);
+    let rooms = cluster.converged();
+    let [group, pair] = [false, true].map(|is_pair| {
+        let mut all = rooms.memberships(dad.account);
+        let found = all.find(|room| (rooms.imported_members(*room).len() == 2) == is_pair);
+        Target::Room(rooms.name(found.unwrap()).unwrap().into())
+    });
+    assert!(cluster.history(&dad, &group).contains("secret"));
+
+    cluster.make_external(&olga, &dad, None);
+    assert!(cluster.history(&dad, &group).starts_with("Forbidden"));
+    for to in [&group, &pair, &Target::Account(pia.account)] {
+        let refusal = cluster.send(&dad, to, "hello");
+        assert!(refusal.contains("external members can only"), "{to:?}: {refusal}");
+    }
+    assert_eq!(newest(&mut cluster, &dad, &pia), "page pia: then");
+}
+
+#[test]
 fn notes_to_self_from_two_imports_page_without_gaps() {
     let (mut cluster, olga) = Cluster::new();
     let rooms = [room(Direct, "a", &["olga"]), room(Direct, "b", &["olga"])];

@@ -9,8 +9,6 @@ use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
-use super::web::bind;
-
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// The listeners that can't be bound now, each with its error. Clones share their state.
@@ -23,13 +21,13 @@ impl BindFailures {
         self.0.borrow().values().cloned().collect()
     }
 
-    /// Retries until `address`, which is one of `all`, is bound. `bound` is the result of the first attempt.
-    pub(super) async fn listen(
+    /// Retries `bind` until it succeeds. `bound` is the result of the first attempt.
+    pub(crate) async fn listen(
         &self,
         service: &'static str,
         address: SocketAddr,
-        all: &[SocketAddr],
         mut bound: io::Result<StdListener>,
+        bind: impl Fn() -> io::Result<StdListener>,
     ) -> TcpListener {
         loop {
             match bound.and_then(TcpListener::from_std) {
@@ -47,7 +45,7 @@ impl BindFailures {
                 }),
             }
             tokio::time::sleep(RETRY_DELAY).await;
-            bound = bind(address, all);
+            bound = bind();
         }
     }
 }
