@@ -1,4 +1,4 @@
-/** Takes the pictures of `docs/pictures`. `scripts/dev pictures` runs it. */
+/** Takes the pictures of `docs/pictures`, with the sample team. `scripts/dev pictures` runs it. */
 
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -6,11 +6,11 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
-import { ann, bob, cluster, folder, new_user, run, start_servers } from "./journey.js";
-import { create_room, set_up_the_chat } from "./team/rooms.js";
+import { ann, bob, cluster, folder, new_user, run } from "./journey.js";
 
 const PICTURES = fileURLToPath(new URL("../../docs/pictures", import.meta.url));
-const cid = await new_user("Cid Moreau", 1000);
+const ROOM = "dockyard";
+const clara = await new_user("Clara Weiß", 1000);
 const convert = (...args) => execFileSync("convert", args);
 
 async function capture(user, name) {
@@ -28,52 +28,58 @@ async function open_menu(user, text) {
   await (await user.read(text)).press("Enter");
 }
 
+async function dismiss_offers(user) {
+  const offers = user.page.locator(".banner").getByRole("button", { name: /^(Not now|No thanks)$/ });
+  while ((await offers.count()) > 0) await offers.first().click();
+}
+
 async function talk(user, text) {
   await user.send(text);
   for (const reader of [ann, bob]) await reader.read(text.slice(-15));
 }
 
 async function meet() {
-  const team = { ann, owner_link: start_servers() };
-  await set_up_the_chat(team, { checks: false });
-  await ann.page.setViewportSize({ width: 900, height: 640 });
-  await ann.click("Invite people", "Create link");
-  const second = await ann.top.getByLabel("Invitation link").inputValue();
-  await ann.click("Close");
-  for (const [user, link] of new Map([[bob, team.invitation]]).set(cid, second)) {
-    await user.visit(link);
-    await user.fill("Your name", user.name);
-    await user.click("Join");
-    await user.is_in("general");
+  cluster("up");
+  execFileSync(process.env.CHATTY_TEAM, ["--dir", join(folder, "chat")]);
+  for (const [nick, user] of Object.entries({ clara, ann, bob })) {
+    await user.visit("http://127.0.0.1:7400");
+    await (await user.find("form input")).fill(nick);
+    await (await user.find("[type=password]")).fill("correct horse");
+    await user.page.keyboard.press("Enter");
+    await user.find(".sidebar .rooms li, .conversation-header");
+    await user.open("general");
+    for (const room of ["canteen", ROOM]) {
+      await user.send(`/join ${room}`);
+      await user.is_in(room);
+    }
   }
-  await create_room(ann, "on-call", "Private");
-  await ann.open("general");
+  await ann.page.setViewportSize({ width: 900, height: 640 });
 }
 
 async function plan_the_week() {
-  await talk(cid, "The new pump arrives on **Friday**. Who can help to carry it in?");
+  await talk(clara, "The new pump arrives on **Friday**. Who can help to carry it in?");
   await talk(bob, "I can, from two o'clock.");
   await talk(ann, "Thanks! I'll book the van and bring the tools.");
-  for (const user of [ann, bob]) await user.click("Not now");
+  await dismiss_offers(ann);
   await open_menu(ann, "from two");
   await picture(ann, "menu");
   await ann.click("React with 👍");
-  await open_menu(cid, "book the van");
-  await cid.click("Reply in thread");
-  await cid.page.locator(".panel textarea").fill("We also need the long hose from the workshop.");
-  await cid.page.keyboard.press("Enter");
-  await cid.open("random");
-  await cid.send("@ann-lee is there any cake left?");
-  await ann.find(".rooms li button.unread", "random");
+  await open_menu(clara, "book the van");
+  await clara.click("Reply in thread");
+  await clara.page.locator(".panel textarea").fill("We also need the long hose from the workshop.");
+  await clara.page.keyboard.press("Enter");
+  await clara.open("canteen");
+  await clara.send("@ann is there any cake left?");
+  await ann.find(".rooms li button.unread", "canteen");
   await ann.read("1 reply");
   await bob.read("1 reply");
   await ann.lose(".message-alert button");
-  await ann.click("No thanks");
+  for (const user of [ann, bob]) await dismiss_offers(user);
   await picture(ann, "room");
   await picture(bob, "phone-room");
   await bob.home();
   await picture(bob, "phone-home");
-  await bob.open("general");
+  await bob.open(ROOM);
 }
 
 async function catch_up() {
@@ -84,7 +90,7 @@ async function catch_up() {
   await ann.find(".panel .message", "long hose");
   await picture(ann, "thread");
   await (await ann.find(".panel-header > :last-child")).click();
-  await ann.open("general");
+  await ann.open(ROOM);
 }
 
 async function survive_a_crash() {
@@ -112,7 +118,7 @@ async function survive_a_crash() {
   await bob.from_home("Connection details");
   await bob.find("dialog[open]", /s1\s*Connected/);
   await bob.page.keyboard.press("Escape");
-  await bob.open("general");
+  await bob.open(ROOM);
   await show_servers("Three servers. Both users are connected to s1.");
   await exchange(ann, "I'm about to pull the plug on our server.", "Both users are connected to s1.");
   cluster("kill", "s1");
