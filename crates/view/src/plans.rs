@@ -107,6 +107,10 @@ impl Plans {
         std::mem::take(&mut self.notifications)
     }
 
+    pub(crate) fn fail(&mut self, reason: String) {
+        self.status = RequestStatus::Failed(reason);
+    }
+
     pub(crate) fn clear_status(&mut self) {
         self.status = RequestStatus::default();
     }

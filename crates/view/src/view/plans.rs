@@ -36,7 +36,11 @@ impl View {
             }
             PlanAction::Replace(link, text, at_ms) => {
                 let conv = self.plans.conversation(&link).unwrap_or(NO_CONVERSATION);
-                let replacement = Some((self.prepare_and_warn(conv, &text), at_ms.unwrap_or(0)));
+                let prepared = self.prepare(conv, &text);
+                if let Some(warning) = prepared.warning {
+                    return self.plans.fail(warning);
+                }
+                let replacement = Some((prepared.text, at_ms.unwrap_or(0)));
                 self.composer.save_later(&self.session);
                 self.plans.cancel(&link, replacement, &self.conversations, &mut self.session);
             }
@@ -75,9 +79,12 @@ impl View {
         if self.session.client().server().is_none() {
             return Err(tr!("view-app-offline", "You are not connected, so nothing was sent."));
         }
+        // Nobody would be there to correct it when it is sent.
+        let prepared = self.prepare(conv, &text);
+        prepared.warning.map_or(Ok(()), Err)?;
         let request = ScheduleMessage::new(
             target_of(conv, &self.conversations),
-            self.prepare_and_warn(conv, &text),
+            prepared.text,
             at_ms,
             reply,
             options.is_thread_only,

@@ -34,7 +34,7 @@ export function ReportDialog({ current, reports: { choices, filing }, onClose }:
   const [entry] = useState(current);
   const isDeleted = current === undefined || current.is_placeholder;
   const isEdited = entry && current && summaryOf(current) !== summaryOf(entry);
-  const hasMoreThanText = entry?.file || entry?.quotation?.is_forward;
+  const hasMoreThanText = Boolean(entry?.file) || entry?.quotation?.is_forward === true;
   const [reason, setReason] = useState("");
   const [avoidsModerators, setAvoidsModerators] = useState(false);
   const [isSent, setSent] = useState(false);

@@ -65,7 +65,18 @@ impl Rooms {
             && self.is_external(account)
             && is_group_direct(self, room)
             && self.is_member(room, account)
-            && self.members(room).any(|other| !self.can_converse(account, other))
+            && self
+                .members(room)
+                .chain(self.unclaimed_members(room))
+                .any(|other| !self.can_converse(account, other))
+    }
+
+    /// The imported members of a room who may still join, and then read what was written to them.
+    fn unclaimed_members(&self, room: RoomId) -> impl Iterator<Item = AccountId> {
+        let imported = self.imported_members(room).into_iter();
+        imported.filter(|identity| {
+            self.identity_holder(*identity).is_none() && !self.is_account_deleted(*identity)
+        })
     }
 
     /// Whether a user must be treated as nonexistent for a viewer.

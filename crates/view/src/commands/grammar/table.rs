@@ -62,7 +62,7 @@ commands! {
     row("Talk", "//text", "send text starting with a slash", "//join is a command", &[]),
     /// Also switches to it.
     row("Rooms", "/join ROOM [KEY]", "join or create a room", "/join tea", &[("j", "join"), ("open", "join")]),
-    /// You leave a room on all your devices. A direct or group conversation is only hidden on this one, until someone else writes in it.
+    /// You leave a room on all your devices. A direct or group conversation is only hidden in this tab or terminal, until its next unread message.
     row("Rooms", "/leave [ROOM]", "leave a room", "/leave tea",
         &[("part", "leave"), ("close", "leave"), ("wc", "leave")]),
     /// The new room is public.

@@ -125,7 +125,7 @@ const fn explain(problem: PagingProblem) -> &'static str {
     match problem {
         PagingProblem::NobodyReachable => "nobody can be reached",
         PagingProblem::Paused => {
-            "it is paused, because its creator is removed, read-only or suspended"
+            "it is paused, because its creator is removed, read-only, suspended or an external member"
         }
         PagingProblem::RoomGone => "its room was deleted or archived",
         PagingProblem::GroupGone => "its group was removed",
@@ -145,7 +145,7 @@ fn members(all: &[OnCall]) -> String {
             Reach::Session => "only while connected",
             Reach::Failing => "unreachable: sending to their phone fails",
             Reach::Silenced => "unreachable: has silenced it",
-            Reach::NotInRoom => "unreachable: not in the room, or not active",
+            Reach::NotInRoom => "unreachable: not in the room, not active, or not a person",
             Reach::NtfyEnded => {
                 "unreachable: their ntfy topic has ended with its login, or is no longer allowed"
             }
@@ -154,7 +154,8 @@ fn members(all: &[OnCall]) -> String {
         format!("{} ({reach})", member.nick)
     };
     if all.is_empty() {
-        "no members".into()
+        // An external member is shown only their own reach.
+        "no members that you can see".into()
     } else {
         Vec::from_iter(all.iter().map(describe)).join(", ")
     }

@@ -149,7 +149,7 @@ fn line(info: &WebhookInfo, pages: Option<&str>) -> String {
     let WebhookInfo { id, name, creator, .. } = info;
     let created = format_time(info.created_ms);
     let paused = if info.is_paused {
-        " (paused: its creator is removed, read-only or suspended)"
+        " (paused: its creator is removed, read-only, suspended or an external member)"
     } else {
         ""
     };

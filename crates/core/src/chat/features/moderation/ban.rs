@@ -110,7 +110,6 @@ fn write_ban(
         max = BANS_STORED_MAX
     );
     context.require_capacity(registers::ban(request.room, account), BANS_STORED_MAX, full)?;
-    super::kick::end_role(context, request.room, account)?;
     let kick = kick_event(context, account, reason);
     let member = RegisterKey::Member(request.room, account);
     // New accounts from the same address are also excluded for a while: see
@@ -126,7 +125,7 @@ fn write_ban(
         context.write(member, request.room, kick.as_ban())?;
     }
     context.record_pending_ban(request.room, kick, for_ms);
-    Ok(())
+    super::kick::end_role(context, request.room, account)
 }
 
 fn lift(

@@ -38,13 +38,13 @@ impl FeatureHandler for Kick {
         let room = context.room(&self.room)?;
         let account = context.account_named(&self.nick)?;
         check_kickable(context, room, account)?;
-        end_role(context, room, account)?;
         // This may be a retry after a failover. A user who was admitted since must still be kicked,
         // or they could join.
         let membership = context.rooms().membership(room, account);
         let is_kicked = matches!(membership, Some((_, Membership::Kicked { .. })))
             && !has_unused_admission(context.rooms(), room, account);
         if is_kicked && context.is_caught_up() {
+            end_role(context, room, account)?;
             context.done();
             return Ok(());
         }
@@ -68,12 +68,14 @@ impl FeatureHandler for Kick {
         let kick = kick_event(context, account, &self.reason);
         context.write(RegisterKey::Member(room, account), room, &Body::Kick(kick.clone()))?;
         context.record_pending_kick(room, kick);
+        end_role(context, room, account)?;
         context.done();
         Ok(())
     }
 }
 
 /// Someone who is removed must not come back as a moderator. The removal's audit entry covers this.
+/// Call it after the removal, because the first of the two events closes the room and gives the reason.
 pub(crate) fn end_role(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -88,7 +90,7 @@ pub(crate) fn end_role(
         account_nick: context.nick_of(account),
         role: Rank::Member,
     };
-    // Without the request's ID, so that a retry after a crash still removes the user.
+    // The removal has the request's ID.
     let write = RegisterWrite { register: RegisterKey::Role(room, account), room, mid: None };
     context.chat.write(context.node, context.now, context.id, write, &Body::Role(role))
 }

@@ -18,6 +18,7 @@ use crate::chat::notifications::activity;
 use crate::chat::registers;
 use crate::chat::registers::ACTIVITY_USED;
 use crate::chat::rooms::account_kinds::Ability;
+use crate::chat::rooms::imported_direct::is_group_direct;
 use crate::node::Node;
 use crate::text;
 use crate::types::attention::{Attention, GroupMention, RoomMention};
@@ -70,7 +71,7 @@ impl Draft<'_> {
                     recipients =
                         at_mentions(text, |name| chat.rooms.account(name).filter(is_mentionable));
                 }
-                if room.is_conversation() && !self.is_from_bot() {
+                if is_group_direct(&chat.rooms, room) && !self.is_from_bot() {
                     let cut_off = |name: &str| {
                         chat.rooms.account(name).filter(|user| chat.rooms.is_cut_off(room, *user))
                     };

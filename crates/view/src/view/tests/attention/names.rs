@@ -47,6 +47,18 @@ fn shared_first_name_is_asked_about() {
 }
 
 #[test]
+fn message_with_a_shared_first_name_stays_a_draft_instead_of_being_scheduled() {
+    let mut team = Team::new();
+    named(&mut team, "cw", "Clara Weiß");
+    named(&mut team, "co", "Clara Ortiz");
+    let at_ms = team.servers.now.wall_ms + 3_600_000;
+    team.act(ANN, Action::SetDraft("@Clara tea?".into()));
+    team.act(ANN, Action::Plans(crate::model::PlanAction::SendLater(at_ms)));
+    assert!(team.last_text(ANN).contains("@cw (Clara Weiß)"));
+    assert_eq!(team.active(ANN).draft, "@Clara tea?");
+}
+
+#[test]
 fn search_finds_an_author_by_their_name() {
     let mut team = Team::new();
     let clara = named(&mut team, "cw", "Clara Weiß");

@@ -109,7 +109,7 @@ impl StoredWebhook {
             }
             Some(webhook) if webhook.is_paused(rooms, now_ms) && !bug!(PausedWebhookPosts) => (
                 Why::Forbidden,
-                "this webhook is paused, because its creator was removed from the room, made read-only or suspended",
+                "this webhook is paused, because its creator was removed from the room, made read-only or suspended, or is an external member",
             ),
             Some(webhook) if rooms.name(webhook.room).is_some() => return Ok(webhook),
             _ if bug!(MissingWebhookUnknown) => (Why::Unknown, ""),

@@ -81,8 +81,7 @@ fn redundant_change_writes_no_event() {
     assert_eq!(world.exchange(ann, tea), ["#4 topic of lobby: tea"]);
     assert_eq!(world.written.len(), written);
     // The kick also shows the end of Bob's role.
-    let changes: [(fn(u64) -> Request, usize); 3] = [(op, 1), (keep, 1), (kick, 2)];
-    for (request, shown) in changes {
+    for (request, shown) in [op, keep, kick].into_iter().zip([1, 1, 2]) {
         assert_eq!(world.exchange(ann, request).len(), shown + 1, "it is shown and answered");
         let written = world.written.len();
         let again = world.exchange(ann, request);

@@ -34,7 +34,7 @@ use crate::wire::session::{Item, Mode, Request, check_nick};
 
 const POSTED: &str = "replicated on 1";
 const PAUSED: &str = "Forbidden: this webhook is paused, because its creator was removed from the \
-                      room, made read-only or suspended";
+                      room, made read-only or suspended, or is an external member";
 
 fn ops() -> RoomId {
     RoomId::public("ops")

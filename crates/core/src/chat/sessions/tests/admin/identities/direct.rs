@@ -75,7 +75,6 @@ fn imported_conversation_is_no_shared_room_for_an_external_member() {
     cluster.import(0, &[&group, &pair]);
     cluster.old_message(&group, "pia", "secret");
     cluster.old_message(&pair, "pia", "then");
-    cluster.assign(&olga, "pia", &pia);
     cluster.assign(&olga, "dad", &dad);
     let rooms = cluster.converged();
     let [group, pair] = [false, true].map(|is_pair| {
@@ -86,12 +85,24 @@ fn imported_conversation_is_no_shared_room_for_an_external_member() {
     assert!(cluster.history(&dad, &group).contains("secret"));
 
     cluster.make_external(&olga, &dad, None);
-    assert!(cluster.history(&dad, &group).starts_with("Forbidden"));
-    for to in [&group, &pair, &Target::Account(pia.account)] {
-        let refusal = cluster.send(&dad, to, "hello");
-        assert!(refusal.contains("external members can only"), "{to:?}: {refusal}");
+    for has_pia_joined in [false, true] {
+        if has_pia_joined {
+            cluster.assign(&olga, "pia", &pia);
+        }
+        assert!(cluster.history(&dad, &group).starts_with("Forbidden"));
+        for to in [&group, &pair] {
+            let refusal = cluster.send(&dad, to, "hello");
+            assert!(refusal.contains("external members can only"), "{to:?}: {refusal}");
+        }
     }
+    let refusal = cluster.send(&dad, &Target::Account(pia.account), "hello");
+    assert!(refusal.contains("external members can only"), "{refusal}");
+    assert!(cluster.send(&pia, &group, "@dad hello").contains("dad can't read this conversation"));
     assert_eq!(newest(&mut cluster, &dad, &pia), "page pia: then");
+
+    let shared = room(Private, "class", &["pia", "dad", "max"]);
+    cluster.import(0, &[&shared]);
+    assert!(cluster.history(&dad, &group).contains("secret"), "Max need not have joined");
 }
 
 #[test]

@@ -1,1 +1,0 @@
-import{t as a,u as b}from"./part-chunk-4U77N73B.js";import"./part-chunk-KHJV7TUF.js";import"./part-chunk-ZRJ2BFHU.js";import"./part-chunk-NGQUIZR4.js";import"./part-chunk-YOCX4KFE.js";export{b as App,a as renderFirstScreen};
