@@ -29,9 +29,9 @@ export async function decline_both_ways([ann, bob]) {
   await bob.click("Decline");
   await ann.find(".banner", "declined");
   await releases_microphone(ann);
-  await ann.find(".call-ending", "No answer");
+  await ann.find(".call-ending", "Declined");
   await bob.page.locator("nav").getByText(ann.name).first().click();
-  await bob.find(".call-ending", "Missed call");
+  await bob.find(".call-ending", "Declined");
   await ring(bob, ann);
   await ann.click("Decline");
   await releases_microphone(bob);

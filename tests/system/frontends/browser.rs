@@ -358,6 +358,8 @@ mod long {
             for nth in 1..=3 {
                 for (tab, name) in tabs.iter().zip(["left", "right"]) {
                     lines.push(format!("{name} {when} {nth}"));
+                    // Tabs share a draft. These never lose the focus, which would share its end at once.
+                    tab.wait_for_text("▏Message lobby");
                     tab.send(&lines[lines.len() - 1]);
                 }
             }

@@ -24,7 +24,7 @@ mod long {
         ann.click("Key, limit and bans");
         ann.fill("New key", "two words");
         ann.click("Save");
-        ann.wait_for_text("a key must be one word");
+        ann.wait_for_text("A key must be one word");
         ann.fill("New key", "hardtack");
         ann.click("Save");
         ann.wait_for_selector("[aria-label='Remove key hardtack']");
