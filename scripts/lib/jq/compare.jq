@@ -17,13 +17,14 @@ def figures:
       | {$name, window: (map(.window) | [min, max] | unique | map(tostring) | join(" to ")), values: map(.[$key])}]})
   | map(select(.systems != []));
 
+# The last column has the ratios within each round.
 def table:
   ["", systems[][1], "chatty ÷ JetStream"],
   [range(6) | "---"],
   (figures[] | (.key | IN("sends", "deliveries")) as $has_window
     | [.title,
        (.systems[] | (.values | median_and_range) + if $has_window then ", window \(.window)" else "" end),
-       ((.systems[0].values | median) / (.systems[1].values | median) | short)])
+       ([.systems[0, 1].values] | transpose | map(.[0] / .[1]) | median_and_range)])
   | "| \(join(" | ")) |";
 
 # One group of bars for each workload. A bar shows the median, and a line the range.
