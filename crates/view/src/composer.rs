@@ -186,6 +186,7 @@ impl Composer {
             flags,
             refused: Vec::new(),
             urgent: urgent.map(|(conv, _)| (*conv).into()).collect(),
+            notified_reminders: Vec::new(),
         }
     }
 }

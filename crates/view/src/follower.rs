@@ -70,9 +70,14 @@ impl Follower {
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
+        self.list_again(active, session);
+        self.watch(active, conversations, session);
+    }
+
+    /// Asks for the whole list. Its earlier messages cause no notifications.
+    pub(crate) fn list_again(&mut self, active: ConversationId, session: &mut Session) {
         self.following = Following::Requested;
         self.follow_account(active, session);
-        self.watch(active, conversations, session);
     }
 
     /// Follows the account, on behalf of the active or initial conversation.

@@ -49,8 +49,8 @@ pub(crate) struct Plans {
     /// It belongs to the list that follows it.
     next_access_end: Option<plans::AccessEnd>,
     reminders: Vec<(Identity, ReminderItem)>,
-    /// The due reminders of which the user has been told.
-    notified: BTreeSet<(Identity, u64)>,
+    /// The due reminders that have had their notification, also before a restart.
+    pub(crate) notified: BTreeSet<(Identity, u64)>,
     check_at: Option<Time>,
     is_loading: bool,
     /// Whether they have changed since that request.

@@ -3,6 +3,7 @@
 //!
 //! Unacknowledged messages are stored by the client state machine, in its journal.
 
+use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::flags::FlagChange;
 use chatty_protocol::id::{AccountId, Mid, RoomId};
 use chatty_protocol::types::message::Reply;
@@ -33,10 +34,12 @@ pub(crate) struct SavedState {
     pub(crate) closed_groups: Vec<RoomId>,
     /// What the user saved, followed or marked, and no server has accepted.
     pub(crate) flags: Vec<(RoomId, FlagChange)>,
-    /// Absent up to 0.4.0, like the next.
+    /// Absent up to 0.4.0, like the next two.
     pub(crate) refused: Vec<RefusedMessage>,
     /// The conversations whose drafts are urgent.
     pub(crate) urgent: Vec<SavedConversationId>,
+    /// The due reminders that have had their notification, each with its time.
+    pub(crate) notified_reminders: Vec<(Identity, u64)>,
 }
 
 /// A message that a server has refused, and that the user has neither retried nor discarded.
@@ -122,7 +125,8 @@ impl SavedState {
         let (opened_groups, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let (replies, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let ((closed_groups, flags), rest) = postcard::take_from_bytes(rest).unwrap_or_default();
-        let (refused, urgent) = postcard::from_bytes(rest).unwrap_or_default();
+        let ((refused, urgent), rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+        let notified_reminders = postcard::from_bytes(rest).unwrap_or_default();
         Self {
             active: active.map(|(conv, name)| (conv.into(), name)),
             drafts: drafts
@@ -137,6 +141,7 @@ impl SavedState {
             flags,
             refused,
             urgent,
+            notified_reminders,
         }
     }
 
@@ -155,6 +160,7 @@ impl SavedState {
             self.flags,
             self.refused,
             self.urgent,
+            self.notified_reminders,
         ))
     }
 }
@@ -178,6 +184,7 @@ mod tests {
             replies: vec![],
             refused: vec![],
             urgent: vec![person.into()],
+            notified_reminders: vec![],
         };
         assert_eq!(SavedState::read(&saved.clone().write()), saved);
     }

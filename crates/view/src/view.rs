@@ -389,6 +389,7 @@ impl View {
             &self.conversations,
             &self.session,
         );
+        saved.notified_reminders.extend(&self.plans.notified);
         if self.prompts.is_wanted {
             saved.refused = self.refused_messages();
         }
@@ -406,7 +407,9 @@ impl View {
     /// The entry of the user's last loaded message in the active conversation, if they can edit it. While a thread is
     /// open, only its messages count.
     pub fn last_editable(&self) -> Option<EntryId> {
-        self.messages.last_editable(&self.preferences, &self.conversations, &self.session)
+        self.last_unsent().or_else(|| {
+            self.messages.last_editable(&self.preferences, &self.conversations, &self.session)
+        })
     }
 
     /// Whether the user is a guest who has something to lose: they have sent a message, or own the chat.
@@ -464,7 +467,10 @@ impl View {
     /// Does what follows from an input.
     fn drain(&mut self) {
         self.process_client_outputs();
-        self.outputs.extend(self.plans.take_notifications().into_iter().map(Output::Notify));
+        for notification in self.plans.take_notifications() {
+            self.outputs.push_back(Output::Notify(notification));
+            self.composer.save_later(&self.session);
+        }
         self.advance_jump();
         if let Some(conv) = self.calls.take_linked(&self.conversations, &self.session) {
             self.changed = true;
@@ -551,6 +557,7 @@ impl View {
         for (room, change) in std::mem::take(&mut saved.flags) {
             self.attention.items.flags.set(room, change);
         }
+        self.plans.notified.extend(&saved.notified_reminders);
         let refused = std::mem::take(&mut saved.refused);
         self.conversations.restore(saved);
         refused.into_iter().for_each(|message| self.restore_refused(message));

@@ -109,6 +109,13 @@ impl Conversations {
         }
     }
 
+    /// Lets a server list these closed conversations again. Returns whether there were any.
+    pub(crate) fn reopen(&mut self, is_wanted: impl Fn(ConversationId) -> bool) -> bool {
+        let before = self.closed.len();
+        self.closed.retain(|conv| !is_wanted(*conv));
+        self.closed.len() < before
+    }
+
     pub(crate) const fn opened_groups(&self) -> &BTreeSet<RoomId> {
         &self.opened_groups
     }

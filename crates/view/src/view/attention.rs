@@ -14,6 +14,7 @@ use chatty_protocol::features::timeline::annotations::MessagesStale;
 use chatty_protocol::features::timeline::conversations::ConversationsUpdate;
 use chatty_protocol::features::timeline::flags::FlagChange;
 use chatty_protocol::features::timeline::urgent::MissingSites;
+use chatty_protocol::id::RoomId;
 use chatty_protocol::session::{Fact, Line};
 use chatty_protocol::types::message::{MessageRef, MessageUpdate};
 
@@ -186,7 +187,9 @@ impl View {
             if let Some(panel) = panel {
                 panel.on_update(&update);
             }
+            let rooms = Vec::from_iter(update.rooms.iter().map(|activity| activity.room));
             attention.items.on_update(update);
+            self.reopen_if_unread(&rooms);
         } else if let Some(ThreadSummaries { threads, .. }) = ThreadSummaries::read(update) {
             for summary in threads {
                 let (room, root) = (summary.root.room, MessageRef::from(summary.root));
@@ -228,6 +231,20 @@ impl View {
             } else if let Some(list) = ConversationsUpdate::read(update) {
                 list.gone.into_iter().for_each(|room| panel.forget(room));
             }
+        }
+    }
+
+    /// A reply in a thread doesn't change its conversation's unread count, so the conversation list would not bring back
+    /// one that the user has closed.
+    fn reopen_if_unread(&mut self, rooms: &[RoomId]) {
+        let has_reopened = self.conversations.reopen(|conv| {
+            let room = room_of(conv, self.session.me());
+            rooms.contains(&room) && self.attention.items.unread(room).next().is_some()
+        });
+        if has_reopened {
+            let active = self.navigation.active_or_landing(&self.conversations);
+            self.follower.list_again(active, &mut self.session);
+            self.composer.save_later(&self.session);
         }
     }
 

@@ -182,24 +182,11 @@ impl View {
                     self.composer.save_later(&self.session);
                 }
             }
-            Action::StartEdit(id) if self.unsent(id).is_some() => self.start_unsent_edit(id),
-
             Action::DeleteMessage(id) if self.unsent(id).is_some() => self.withdraw_unsent(id),
-            Action::StartEdit(id) => {
-                self.composer.start_edit(id, &self.messages, &mut self.conversations, &self.session)
-            }
+            Action::StartEdit(id) => self.start_edit(id),
             Action::StartEditLast => {
-                if let Some(id) = self.messages.last_editable(
-                    &self.preferences,
-                    &self.conversations,
-                    &self.session,
-                ) {
-                    self.composer.start_edit(
-                        id,
-                        &self.messages,
-                        &mut self.conversations,
-                        &self.session,
-                    );
+                if let Some(id) = self.last_editable() {
+                    self.start_edit(id);
                 }
             }
             Action::StartReply(id) => {

@@ -39,6 +39,14 @@ impl View {
         text
     }
 
+    pub(super) fn start_edit(&mut self, id: EntryId) {
+        if self.unsent(id).is_some() {
+            self.start_unsent_edit(id);
+        } else {
+            self.composer.start_edit(id, &self.messages, &mut self.conversations, &self.session);
+        }
+    }
+
     /// Returns whether the text was accepted. If not, it shows an error.
     pub(super) fn edit(&mut self, id: EntryId, typed: &str) -> bool {
         let text = self.prepare_and_warn(self.conversations.active_id().unwrap_or_default(), typed);

@@ -3,6 +3,7 @@
 
 use chatty_protocol::client::Ticket;
 use chatty_protocol::event::TEXT_BYTES_MAX;
+use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message::MessageRef;
 
 use crate::composer::modes::Mode;
@@ -19,6 +20,16 @@ impl View {
         let is_waiting = self.session.is_offline() && self.session.client().is_unsent(ticket);
         // An upload is cancelled instead.
         (is_waiting && entry.file.is_none()).then_some((ticket, entry))
+    }
+
+    /// The last outgoing message of the open thread or else of the room, if it can be edited in place.
+    pub(super) fn last_unsent(&self) -> Option<EntryId> {
+        let conversation = self.conversations.active()?;
+        let last = conversation.timeline.outgoing().rfind(|entry| match &conversation.thread {
+            Some(thread) => entry.reply.is_some_and(|reply| reply.root == thread.root),
+            None => self.preferences.is_wanted(entry),
+        })?;
+        (last.message_kind == Kind::Text && self.unsent(last.id).is_some()).then_some(last.id)
     }
 
     /// The number of replies in a thread that wait for a server. Without it, nothing in the room might lead to them.

@@ -37,18 +37,12 @@ impl View {
         match command {
             MessageCommand::Edit(text) => {
                 let id = self
-                    .messages
-                    .last_editable(&self.preferences, &self.conversations, &self.session)
+                    .last_editable()
                     .ok_or_else(|| tr!("view-nothing-to-edit", "There is no message of yours here that you can edit, or it is still being sent."))?;
                 if !text.is_empty() {
                     return Ok(self.edit(id, &text));
                 }
-                self.composer.start_edit(
-                    id,
-                    &self.messages,
-                    &mut self.conversations,
-                    &self.session,
-                );
+                self.start_edit(id);
             }
             MessageCommand::Delete { words } => {
                 let id = message_to_delete(

@@ -30,6 +30,36 @@ fn group_notifies_like_direct_messages_and_returns_after_it_is_closed() {
 }
 
 #[test]
+fn reply_in_a_thread_reopens_a_closed_conversation() {
+    for (bob_opens, ann_opens) in [("/group ann cid", "/group bob cid"), ("/msg ann", "/msg bob")] {
+        for is_offline in [false, true] {
+            let mut team = Team::new();
+            team.add("cid", Vec::new(), true);
+            team.types(BOB, bob_opens);
+            team.types(BOB, "lunch?");
+            let conv = team.active(BOB).id;
+            let badge = |team: &Team| {
+                let rows = team.snapshot(BOB).conversations;
+                rows.iter().find(|row| row.id == conv).map(|row| row.mentions)
+            };
+            team.types(BOB, "/leave");
+            team.set_offline(BOB, is_offline);
+            assert_eq!(badge(&team), None);
+
+            for text in [ann_opens, "/thread lunch?", "yes"] {
+                team.types(ANN, text);
+            }
+            if is_offline {
+                team.set_offline(BOB, false);
+            } else {
+                assert_eq!(team.notified(BOB), ["yes"]);
+            }
+            assert_eq!(badge(&team), Some(1), "{bob_opens}, offline: {is_offline}");
+        }
+    }
+}
+
+#[test]
 fn notes_to_self_reach_the_users_other_devices_without_notifying() {
     let mut team = Team::new();
     let phone = team.add_device(ANN);

@@ -87,6 +87,22 @@ fn reminder_that_was_due_while_offline_waits_until_it_is_done() {
 }
 
 #[test]
+fn reminders_that_are_due_together_notify_once_and_not_again_after_a_restart() {
+    let mut team = Team::on_the_web();
+    let due_ms = team.snapshot(ANN).clock_ms + 20_000;
+    for text in ["tea", "cake"] {
+        team.types(ANN, text);
+        let link = team.entry(ANN, text).link.unwrap();
+        team.act(ANN, Action::Plans(PlanAction::Remind(link, Some(due_ms))));
+    }
+    team.pass(20_000);
+    assert_eq!(team.notified(ANN), ["Reminder: tea · Reminder: cake"]);
+    let ann = team.restart(ANN);
+    assert_eq!(team.unread_items(ann), 2);
+    assert_eq!(team.notified(ann), [""; 0]);
+}
+
+#[test]
 fn failed_scheduled_message_waits_until_it_is_deleted() {
     let mut team = Team::on_the_web();
     team.act(BOB, Action::Open(deck()));

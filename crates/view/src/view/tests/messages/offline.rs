@@ -413,6 +413,21 @@ fn unsent_message_is_edited_or_deleted_in_place_and_edited_normally_once_it_is_s
 }
 
 #[test]
+fn last_message_can_be_edited_while_it_waits_for_a_server() {
+    let mut device = Device::filled(&[]).restart();
+    for text in ["first", "secnod", "/edit second", "thrid"] {
+        device.act_offline(Action::SetDraft(text.into()));
+        device.act_offline(Action::Submit);
+    }
+    for action in [Action::StartEditLast, Action::SetDraft("third".into()), Action::Submit] {
+        device.act_offline(action);
+    }
+    device.connect(&[]);
+    let sent = Vec::from_iter(device.app.sent.iter().map(|message| &message.text));
+    assert_eq!(sent, ["first", "second", "third"]);
+}
+
+#[test]
 fn sidebar_keeps_its_sections_offline_and_forgets_a_group_that_was_left() {
     let (mut device, galley) =
         (Device::filled(&[]), RoomId::conversation(&[ME, COOK, MATE].into()));
