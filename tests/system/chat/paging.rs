@@ -133,6 +133,8 @@ fn alert_changes_in_place_and_health_says_when_nobody_can_be_paged() {
 
     assert_eq!(team.post(0, r#"{"status":"resolved","alerts":[]}"#).status, 400);
 
+    let taken = team.ann.refused(&["user-group", "set", "bob", "cid"]);
+    assert!(taken.contains("choose another name for the group"), "{taken}");
     let forbidden = team.bob.refused(&["user-group", "set", "on-call", "--no-fallback"]);
     assert!(forbidden.contains("only the owner"), "{forbidden}");
     for command in [&["user-group", "remove", "team-leads"][..], &["delete", "alerts"]] {

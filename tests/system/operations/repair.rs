@@ -154,6 +154,19 @@ fn restart_upgrades_a_released_server_and_refuses_while_another_is_down() {
 }
 
 #[test]
+fn repair_warns_of_the_options_that_it_does_not_apply() {
+    let cluster = TestCluster::up(2);
+    let link = run(&cluster.server("s1"), &["invite"]).unwrap();
+    let arguments = ["join", link.trim(), "--web-port", "8444", "--proxy", "127.0.0.1"];
+    let result = cluster.server("s2").command(&arguments).output().unwrap();
+    let warnings = String::from_utf8_lossy(&result.stderr);
+    assert!(result.status.success(), "{warnings}");
+    for option in ["--web-port", "--proxy"] {
+        assert!(warnings.contains(&format!("{option} had no effect")), "{warnings}");
+    }
+}
+
+#[test]
 fn new_server_takes_over_the_proxy_and_clients_get_their_own_address() {
     let cluster = TestCluster::down(2);
     let [s1, s2] = ["s1", "s2"].map(|name| cluster.server(name));

@@ -126,6 +126,21 @@ pub fn check_export(findings: &Findings, old: &TestCluster) {
     findings.wait("a vote replaces the imported one", || {
         plain.screen().contains("Tea, 1 vote: bob. 2. Coffee, 0 votes")
     });
+
+    let invitation = owner.ok(&["identity", "invite", "clara"]).remove(0);
+    let clara = new.user("clara");
+    clara.ok(&["accept", invitation["terminal_link"].as_str().unwrap(), "--yes"]);
+    let liked = || {
+        let mut messages = clara.ok(&["history", "kinds"]).into_iter();
+        messages.rfind(|message| message["reactions"][0]["emoji"] == "👍").unwrap()
+    };
+    let before = liked();
+    clara.ok(&["react", "kinds", before["mid"].as_str().unwrap(), "👍"]);
+    let after = liked();
+    findings.require(
+        after["reactions"][0]["count"] == 1,
+        format!("a reaction counts besides the imported one: {after}"),
+    );
 }
 
 /// A client's export marks suspended users and external members, or says that it can't.

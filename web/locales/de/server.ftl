@@ -273,6 +273,7 @@ external-needs-closed-chat = externe Mitglieder brauchen einen Chat, dem Fremde 
 external-not-possible = du kannst weder dich selbst noch eine App zum externen Mitglied machen
 external-forbidden = externe Mitglieder können das nicht; frag einen Administrator
 external-ended = dein Zugang ist abgelaufen; bitte einen Administrator, ihn zu verlängern
+user-group-name-taken = „{ $name }“ ist vergeben; wähle einen anderen Namen für die Gruppe
 user-group-visitor = { $nick } muss sich registrieren, um in einer Gruppe sein zu können
 no-such-user-group = keine Gruppe heißt „{ $name }“
 limit-user-group = wähle höchstens { $max } Personen

@@ -304,6 +304,7 @@ external-needs-closed-chat = external members need a chat that strangers can't j
 external-not-possible = you can't make yourself or an app an external member
 external-forbidden = external members can't do that; ask an administrator
 external-ended = your access has ended; ask an administrator to extend it
+user-group-name-taken = “{ $name }” is taken; choose another name for the group
 user-group-visitor = { $nick } must register before they can be in a group
 no-such-user-group = no group is named “{ $name }”
 limit-user-group = choose at most { $max } people

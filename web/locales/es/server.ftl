@@ -291,6 +291,7 @@ external-needs-closed-chat = los miembros externos necesitan un chat al que no p
 external-not-possible = no puedes convertirte a ti ni a una aplicación en miembro externo
 external-forbidden = los miembros externos no pueden hacer eso; pregunta a un administrador
 external-ended = tu acceso ha terminado; pide a un administrador que lo amplíe
+user-group-name-taken = “{ $name }” ya está en uso; elige otro nombre para el grupo
 user-group-visitor = { $nick } tiene que registrarse para poder estar en un grupo
 no-such-user-group = ningún grupo se llama “{ $name }”
 limit-user-group = elige como máximo { $max } personas

@@ -277,6 +277,7 @@ external-needs-closed-chat = les membres externes nécessitent un chat fermé au
 external-not-possible = vous ne pouvez faire un membre externe ni de vous-même ni d’une application
 external-forbidden = les membres externes ne peuvent pas faire cela ; demandez à un administrateur
 external-ended = votre accès a pris fin ; demandez à un administrateur de le prolonger
+user-group-name-taken = « { $name } » est déjà pris ; choisissez un autre nom pour le groupe
 user-group-visitor = { $nick } doit s’inscrire pour pouvoir faire partie d’un groupe
 no-such-user-group = aucun groupe ne s’appelle « { $name } »
 limit-user-group = choisissez au plus { $max } personnes

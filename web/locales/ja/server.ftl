@@ -279,6 +279,7 @@ external-needs-closed-chat = 外部メンバーを使うには、誰でも参加
 external-not-possible = 自分自身やアプリを外部メンバーにすることはできません
 external-forbidden = 外部メンバーはこの操作を行えません。管理者に依頼してください
 external-ended = アクセス期間が終了しました。管理者に延長を依頼してください
+user-group-name-taken = 「{ $name }」はすでに使われています。別のグループ名を選んでください
 user-group-visitor = グループに入るには、先に{ $nick }さんが登録する必要があります
 no-such-user-group = 「{ $name }」というグループはありません
 limit-user-group = 選択できるのは{ $max }人までです

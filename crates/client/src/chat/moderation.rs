@@ -83,15 +83,6 @@ impl Chat {
         self.request_feature(SetSection::new(room, section.to_owned())).await.map(drop)
     }
 
-    /// A room's section, if it has one.
-    ///
-    /// # Errors
-    /// See [`Failure`]. The user must be able to read the room.
-    pub async fn section(&self, room: &str) -> Result<Option<String>, Failure> {
-        let details = self.export_details(self.room_id(room).await?).await?;
-        Ok(Some(details.section).filter(|name| !name.is_empty()))
-    }
-
     /// Allows a user to join a private room.
     ///
     /// # Errors

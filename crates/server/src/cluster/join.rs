@@ -128,6 +128,7 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
         members::set_client_address(&config, config.name.clone(), address)?;
     }
     members::print_web_advice(&config)?;
+    warn_of_unused_options(join, &config);
     for failure in control::links(&config).map(|links| links.bind_failures).unwrap_or_default() {
         print_err(format!(
             "warning: {} {failure}. Stop the program that has the port, or change `listen` in {} and restart.",
@@ -136,6 +137,23 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
         ));
     }
     Ok(print_out(format!("{} has joined at {}. {summary}", config.name, config.address()))?)
+}
+
+/// A repair can keep the folder's configuration, whatever the options say.
+fn warn_of_unused_options(join: &Join, config: &Config) {
+    let warn = |option: &str, key: &str| {
+        print_err(format!(
+            "warning: {option} had no effect. Set `{key}` in the [web] section of {}, and restart.",
+            config.file.display()
+        ));
+    };
+    let listens_on = |port| config.web.listen.iter().any(|address| address.port() == port);
+    if join.web_port.is_some_and(|port| !listens_on(port)) {
+        warn("--web-port", "listen");
+    }
+    if join.proxy != ProxyOptions::default() && config.web.trusted_proxies.is_empty() {
+        warn("--proxy", "trusted_proxies");
+    }
 }
 
 /// Starts the folder's server as a member of the link's cluster. It keeps its identity if that cluster can still count on it.

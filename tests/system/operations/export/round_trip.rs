@@ -72,6 +72,7 @@ fn furnish(cluster: &TestCluster) -> [User<'_>; 3] {
     ann.ok(&["send", "attic", "dust"]);
     ann.ok(&["room", "attic", "--section", "Old things"]);
     ann.request(&SetArchived::new(RoomId::public("attic"), true));
+    assert_eq!(ann.ok(&["room", "attic"])[0]["archived"], true);
     let group = ann.ok(&["group", "bob", "cid"]).remove(0);
     ann.ok(&["send", text(&group["room"]), "the three of us"]);
     [ann, bob, cid]

@@ -2,6 +2,7 @@
 
 use chatty_client::{Chat, Failure, sanitize};
 use chatty_protocol::features::account::settings::Switch;
+use chatty_protocol::features::room::export_details::ExportDetails;
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, Writers};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
@@ -127,6 +128,8 @@ struct SettingsObject<'a> {
     invite_masks: &'a [String],
     #[serde(skip_serializing_if = "Option::is_none")]
     section: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    archived: bool,
 }
 
 pub async fn run(chat: &Chat, out: Printer, args: &RoomArgs) -> Result<(), Trouble> {
@@ -187,6 +190,11 @@ impl RestrictionArgs {
 async fn show(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
     let all = chat.restrictions(room).await?;
     let RoomRules { door: join_policy, listing, writers } = all.rules;
+    let details = match chat.export_details(chat.room_id(room).await?).await {
+        // The user is outside the room, or the server is too old.
+        Err(Failure::Refused(..)) => ExportDetails::default(),
+        details => details?,
+    };
     let object = SettingsObject {
         rules: rules_object(room, Some(join_policy), Some(listing), Some(writers)),
         key: all.key.as_deref(),
@@ -196,14 +204,14 @@ async fn show(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
         ban_masks: &all.ban_masks,
         except_masks: &all.except_masks,
         invite_masks: &all.invite_masks,
-        section: match chat.section(room).await {
-            // The user is outside the room, or the server is too old.
-            Err(Failure::Refused(..)) => None,
-            section => section?,
-        },
+        section: Some(details.section).filter(|name| !name.is_empty()),
+        archived: details.is_archived,
     };
     out.print(&object, |_| {
         let mut text = format!("{} is {}", sanitize::one_line(room), describe(&object.rules));
+        if object.archived {
+            text += "\n  archived: nobody can post until a moderator unarchives it";
+        }
         let section = object.section.iter().map(|name| format!("section: {name}"));
         for line in section.chain(all.lines()) {
             text += &format!("\n  {}", sanitize::one_line(&line));

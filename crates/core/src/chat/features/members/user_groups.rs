@@ -84,8 +84,18 @@ impl FeatureHandler for SetUserGroup {
         context.node.check_feature(USER_GROUP).map_err(|error| (Why::Forbidden, error))?;
         if is_new {
             validate_nick(name).map_err(|error| (Why::Invalid, error))?;
-            context.chat.require_free_nick(context.node, AccountId::new(0), name)?;
-
+            context.chat.require_free_nick(context.node, AccountId::new(0), name).map_err(
+                |(code, _)| {
+                    (
+                        code,
+                        text!(
+                            "user-group-name-taken",
+                            "{name:?} is taken; choose another name for the group",
+                            name
+                        ),
+                    )
+                },
+            )?;
             let full = text!(
                 "limit-user-groups",
                 "this chat has reached the limit of {max} groups; remove one",

@@ -254,10 +254,28 @@ impl FeatureHandler for React {
             );
             return Err((Why::Full, reason));
         }
+        if let Some(reaction) = same {
+            withdraw_imported_reaction(context, self.message, reaction)?;
+        }
         // It is written even if it changes nothing, because an earlier request may still arrive.
         let (emoji, added) = (same.map_or(&self.emoji, |same| &same.emoji).clone(), self.add);
         context.annotate(self.message, AnnotationKind::Reaction { emoji, added })
     }
+}
+
+/// Withdraws a reaction that the requester made before an import, so that it counts once and they can remove it.
+fn withdraw_imported_reaction(
+    context: &mut RequestContext<'_>,
+    message: Identity,
+    reaction: &Reaction,
+) -> Result<(), Refusal> {
+    let identities = context.rooms().identities_of(context.account());
+    for identity in Vec::from_iter(identities.filter(|identity| reaction.includes(*identity))) {
+        context.check_annotation(message.room)?;
+        let removal = AnnotationKind::Reaction { emoji: reaction.emoji.clone(), added: false };
+        context.annotate_as(identity, context.mid.unwrap_or_default(), message, removal)?;
+    }
+    Ok(())
 }
 
 impl FeatureHandler for ClearReaction {

@@ -67,7 +67,8 @@ impl Chat {
     }
 
     /// Notifies the reporters whose reports may have come back to them, or have found a recipient again. Also notifies
-    /// the moderators, because one may have joined or inherited the room.
+    /// the moderators, because one may have joined or inherited the room, and the administrators, because the author
+    /// may have been suspended or deleted.
     fn update_reports(&mut self, node: &mut Node, now: Now, reach: Reach) {
         let now_ms = node.clock.client_time_ms(now);
         let mut sessions = BTreeSet::new();
@@ -81,11 +82,26 @@ impl Chat {
                     && receives(&self.rooms, now_ms, *user, false, report.route)
             });
             sessions.extend(moderators.flat_map(|user| self.sessions.followers_of(user)));
+            if reach == Reach::Chat {
+                let administrators = self.rooms.administrators().filter(|user| {
+                    receives(
+                        &self.rooms,
+                        now_ms,
+                        *user,
+                        self.rooms.can_administer(*user),
+                        report.route,
+                    )
+                });
+                sessions.extend(administrators.flat_map(|user| self.sessions.followers_of(user)));
+            }
             let followers = self.sessions.followers_of(report.reporter);
             if followers.is_empty() {
                 continue;
             }
-            let sees_change = reach != Reach::Chat && self.rooms.is_member(room, report.reporter);
+            let sees_change = match reach {
+                Reach::Room(_) => self.rooms.is_member(room, report.reporter),
+                Reach::Chat => !self.rooms.is_external(report.reporter),
+            };
             if sees_change || is_returned(&self.rooms, now_ms, &report) {
                 sessions.extend(followers);
             }

@@ -310,3 +310,23 @@ fn queue_follows_the_role_which_a_kick_or_a_ban_ends() {
         assert!(cluster.request(&cid, appoint).starts_with("Forbidden: only moderators"));
     }
 }
+
+#[test]
+fn suspension_and_its_end_refresh_the_queues_that_they_change() {
+    let (mut cluster, [olga, ada, bob, cid, dee]) = school();
+    // Bob is the only moderator, so the first report returns to Dee while Bob is suspended.
+    for (recipients, suspended, reader) in [(Moderators, &bob, &dee), (Administrators, &cid, &ada)]
+    {
+        let message = cluster.post_to_report(&cid, &room("den"), "rude words");
+        cluster.succeeds(&dee, &report(message, recipients, "unkind"));
+        cluster.succeeds(reader, &FollowAccount {});
+        for term in [Term::ForGood, Term::Over] {
+            let before = cluster.queue(reader);
+            cluster.take(reader);
+            cluster.succeeds(&olga, &suspend(suspended, term));
+            let updates = updates_of::<ReportsChanged>(&cluster.take(reader));
+            assert!(!updates.is_empty(), "{recipients:?}, {term:?}");
+            assert_ne!(cluster.queue(reader), before);
+        }
+    }
+}
