@@ -1,1 +1,0 @@
-import{t as a,u as b}from"./part-chunk-P46WV4L5.js";import"./part-chunk-PBJWP2UZ.js";import"./part-chunk-F2TSSPDB.js";import"./part-chunk-FZUETJRC.js";import"./part-chunk-RKNYBDP2.js";export{b as App,a as renderFirstScreen};
