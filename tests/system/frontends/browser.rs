@@ -343,6 +343,18 @@ mod long {
         assert!(weights[1] < weights[0] + weights[0] / 4, "{weights:?}");
     }
 
+    /// Tabs share their drafts, so a half-typed one could reach another tab after the test has begun to type there.
+    fn send_without_a_draft(tab: &Page<'_>, text: &str) {
+        tab.evaluate(&format!(
+            "(() => {{
+                const field = document.querySelector('textarea');
+                field.value = {text:?};
+                field.dispatchEvent(new InputEvent('input', {{ bubbles: true }}));
+                field.dispatchEvent(new KeyboardEvent('keydown', {{ key: 'Enter', bubbles: true }}));
+            }})()"
+        ));
+    }
+
     #[test]
     #[ignore = "long"]
     fn two_tabs_survive_server_pause_and_laptop_suspend_without_loss_or_duplicates() {
@@ -358,9 +370,8 @@ mod long {
             for nth in 1..=3 {
                 for (tab, name) in tabs.iter().zip(["left", "right"]) {
                     lines.push(format!("{name} {when} {nth}"));
-                    // Tabs share a draft. These never lose the focus, which would share its end at once.
                     tab.wait_for_text("▏Message lobby");
-                    tab.send(&lines[lines.len() - 1]);
+                    send_without_a_draft(tab, &lines[lines.len() - 1]);
                 }
             }
             // No pending indicator is shown.
