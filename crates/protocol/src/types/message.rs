@@ -282,7 +282,7 @@ impl Annotations {
     }
 }
 
-/// The fields that follow [`Besides`] in a message. A new one is an extension.
+/// The fields that follow `Besides` in a message. A new one is an extension.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MessageDetails {

@@ -28,6 +28,7 @@ pub enum PagingCommand {
     /// Send your pages and urgent messages to an ntfy topic, until this device is logged out.
     Ntfy {
         /// The topic, such as https://ntfy.example.org/a-long-random-name.
+        #[allow(rustdoc::bare_urls, reason = "this is the text of --help")]
         #[arg(required_unless_present = "off")]
         url: Option<String>,
         /// A file with an ntfy access token.
