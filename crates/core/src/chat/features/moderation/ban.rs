@@ -7,7 +7,7 @@
 
 pub use chatty_protocol::features::moderation::ban::{BANS_STORED_MAX, Ban, BanAction};
 
-use super::kick::{check_kickable, kick_event};
+use super::kick::{check_kickable, complete_removal, end_role, is_removal_current, kick_event};
 use crate::chat::access::{Permission, removal_of};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
@@ -57,17 +57,21 @@ impl FeatureHandler for Ban {
         Ok(())
     }
 
-    /// Kicks the user if the requester banned them and they are still a member: a server may have
-    /// crashed between the two writes. This reads the stored ban, not the request, because a
+    /// Kicks the user and ends their role, if the requester banned them: a server may have
+    /// crashed between those writes. This reads the stored ban, not the request, because a
     /// different request can be mistaken for a retry.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Ok(account) = context.resolve_user(&self.whom) {
             let membership = context.rooms().membership(self.room, account);
             let is_joined = matches!(membership, Some((_, Membership::Joined)));
             let own = active_ban(self, context, account).filter(|ban| ban.by == context.account());
-            if let Some(ban) = own.filter(|_| is_joined) {
-                let kick = kick_event(context, account, &ban.reason).as_ban();
-                context.write(RegisterKey::Member(self.room, account), self.room, kick)?;
+            if let Some(ban) = own {
+                if is_joined {
+                    let kick = kick_event(context, account, &ban.reason).as_ban();
+                    context.write(RegisterKey::Member(self.room, account), self.room, kick)?;
+                }
+                let removal = registers::ban(self.room, account).raw();
+                complete_removal(context, self.room, account, &removal)?;
             }
         }
         context.done();
@@ -98,7 +102,8 @@ fn write_ban(
         for_ms => context.clock_ms().saturating_add(for_ms),
     };
     let is_same = |ban: &StoredBan| ban.until_ms == until_ms && ban.reason == reason;
-    if active_ban(request, context, account).as_ref().is_some_and(is_same) && context.is_caught_up()
+    if active_ban(request, context, account).as_ref().is_some_and(is_same)
+        && is_removal_current(context, request.room, account)
     {
         return Ok(());
     }
@@ -125,7 +130,7 @@ fn write_ban(
         context.write(member, request.room, kick.as_ban())?;
     }
     context.record_pending_ban(request.room, kick, for_ms);
-    super::kick::end_role(context, request.room, account)
+    end_role(context, request.room, account)
 }
 
 fn lift(

@@ -43,8 +43,7 @@ impl FeatureHandler for Kick {
         let membership = context.rooms().membership(room, account);
         let is_kicked = matches!(membership, Some((_, Membership::Kicked { .. })))
             && !has_unused_admission(context.rooms(), room, account);
-        if is_kicked && context.is_caught_up() {
-            end_role(context, room, account)?;
+        if is_kicked && is_removal_current(context, room, account) {
             context.done();
             return Ok(());
         }
@@ -72,6 +71,41 @@ impl FeatureHandler for Kick {
         context.done();
         Ok(())
     }
+
+    fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        if let Ok(room) = context.room(&self.room)
+            && let Ok(account) = context.account_named(&self.nick)
+            && let Some((_, Membership::Kicked { .. })) = context.rooms().membership(room, account)
+        {
+            complete_removal(context, room, account, &RegisterKey::Member(room, account))?;
+        }
+        context.done();
+        Ok(())
+    }
+}
+
+/// Whether a user's existing kick or ban can stand for this request. It can't if they have become a moderator since, because
+/// the end of that role needs an audit entry.
+pub(crate) fn is_removal_current(
+    context: &RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+) -> bool {
+    context.is_caught_up() && context.rooms().rank(room, account) != Rank::Op
+}
+
+/// Ends a role that is older than the kick or ban in the register `removal`. A server may have crashed between the two writes.
+pub(crate) fn complete_removal(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    account: AccountId,
+    removal: &RegisterKey,
+) -> Result<(), Refusal> {
+    let rooms = context.rooms();
+    if rooms.winner(&RegisterKey::Role(room, account)) > rooms.winner(removal) {
+        return Ok(());
+    }
+    end_role(context, room, account)
 }
 
 /// Someone who is removed must not come back as a moderator. The removal's audit entry covers this.

@@ -21,7 +21,7 @@ use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::timeline::annotations::DeleteMessage;
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Keep, Open, Role};
+use crate::chat::features::{Keep, Kick, Open, Role};
 use crate::types::event::{Identity, Rank, Retention};
 use crate::types::id::RoomId;
 use crate::wire::session::{Mode, Target};
@@ -208,4 +208,46 @@ fn accounts_are_searched_filtered_and_paged() {
     assert_eq!(names(list("@OL", AccountFilter::All, None)), ["olga"]);
     let next = list("", AccountFilter::All, None).next;
     assert_eq!(names(list("", AccountFilter::All, next)), ["user47", "user48", "user49"]);
+}
+
+/// Removes cid from the lobby, makes them its moderator, and removes them in the same way again.
+fn check_repeated_removal(remove: fn(&mut Cluster, &User), entry: &str) {
+    let (mut cluster, [olga, _, bob]) = team();
+    let cid = cluster.guest(0, "cid");
+    let appoint = |request, _| {
+        Role { request, room: "lobby".into(), nick: "cid".into(), rank: Rank::Op }.into()
+    };
+    cluster.join_room(&cid, "lobby");
+    remove(&mut cluster, &bob);
+    assert_eq!(cluster.request(&bob, appoint), "done");
+
+    remove(&mut cluster, &bob);
+    let log = cluster.audit_log(&olga);
+    assert!(log[0].starts_with(entry), "{log:?}");
+
+    remove(&mut cluster, &bob);
+    assert_eq!(cluster.audit_log(&olga), log, "a third removal changes nothing");
+
+    cluster.submit(&bob, &Ban { sentence: BanAction::Lifted, ..ban("lobby", "cid") });
+    cluster.join_room(&cid, "lobby");
+    assert!(cluster.request(&cid, appoint).starts_with("Forbidden: only moderators"));
+}
+
+#[test]
+fn repeated_kick_ends_a_new_role_with_an_audit_entry() {
+    let kick = |cluster: &mut Cluster, bob: &User| {
+        cluster.request(bob, |request, _| {
+            Kick { request, room: "lobby".into(), nick: "cid".into(), reason: String::new() }.into()
+        });
+    };
+    check_repeated_removal(kick, "bob removed cid from");
+}
+
+#[test]
+fn repeated_ban_ends_a_new_role_with_an_audit_entry() {
+    let ban_permanently = |cluster: &mut Cluster, bob: &User| {
+        let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
+        cluster.succeeds(bob, &Ban { sentence, ..ban("lobby", "cid") });
+    };
+    check_repeated_removal(ban_permanently, "bob banned cid from");
 }

@@ -111,6 +111,11 @@ fn revoked_device_is_not_written_again() {
     assert!(first > 0 && again == 0, "it writes {first}, and then {again}");
 }
 
+fn set_bobs_rank(rank: Rank) -> Request {
+    let request = RequestId(0);
+    Role { request, room: "tea".into(), nick: "bob".into(), rank }.with_mid(request, Mid::default())
+}
+
 /// Ann requests a change of this many events. Her server dies after another has received the first,
 /// and she retries there. Returns that server and the welcomes of ann and bob, who are in the room
 /// `tea`.
@@ -118,10 +123,20 @@ fn again_after_a_part(
     make_request: impl FnOnce(RequestId, Mid) -> Request,
     events: usize,
 ) -> (World, [Welcome; 2]) {
+    again_after_a_part_with_rank(Rank::Member, make_request, events)
+}
+
+/// The same, where bob starts with this rank.
+fn again_after_a_part_with_rank(
+    rank: Rank,
+    make_request: impl FnOnce(RequestId, Mid) -> Request,
+    events: usize,
+) -> (World, [Welcome; 2]) {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let users = ["ann", "bob"].map(|nick| world.guest(nick));
     users.iter().for_each(|(id, _)| drop(world.open(*id, "tea", Mode::Join)));
+    written(&mut world, users[0].0, &set_bobs_rank(rank));
     let mut other = with_disk_of(2, &world);
     let request = make_request(RequestId(50), Mid::at(WALL_MS, 50));
     world.submit(users[0].0, request.clone());
@@ -173,6 +188,38 @@ fn interrupted_ban_is_still_shown_to_room() {
     let membership = world.replica.rooms().membership(room, bob.account);
     let membership = membership.map(|(_, membership)| membership);
     assert_eq!(membership, Some(&Membership::Kicked { by, reason }));
+}
+
+fn kick_bob(request: RequestId, mid: Mid) -> Request {
+    Kick { request, room: "tea".into(), nick: "bob".into(), reason: String::new() }
+        .with_mid(request, mid)
+}
+
+fn ban_bob(request: RequestId, mid: Mid) -> Request {
+    let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
+    feature_request(request, mid, &Ban { room: RoomId::public("tea"), whom: whom("bob"), sentence })
+}
+
+#[test]
+fn interrupted_kick_or_ban_still_ends_the_role() {
+    let kicked = again_after_a_part_with_rank(Rank::Op, kick_bob, 2);
+    let banned = again_after_a_part_with_rank(Rank::Op, ban_bob, 3);
+    let ranks = [kicked, banned]
+        .map(|(world, [_, bob])| world.replica.rooms().rank(RoomId::public("tea"), bob.account));
+    assert_eq!(ranks, [Rank::Member; 2]);
+}
+
+#[test]
+fn retried_kick_or_ban_keeps_a_later_role() {
+    for remove in [kick_bob, ban_bob] {
+        let (mut world, ann, bob) = tea();
+        let bob = world.replica.chat.sessions.account(bob);
+        let mid = Mid::at(WALL_MS, 60);
+        world.submit(ann, remove(RequestId(60), mid));
+        written(&mut world, ann, &set_bobs_rank(Rank::Op));
+        world.submit(ann, remove(RequestId(61), mid));
+        assert_eq!(world.replica.rooms().rank(RoomId::public("tea"), bob), Rank::Op);
+    }
 }
 
 #[test]
