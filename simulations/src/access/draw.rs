@@ -204,9 +204,14 @@ impl Draw<'_> {
     }
 
     pub(super) fn room_name(&self) -> String {
-        let first = self.explorer.model.rooms.iter().find(|(_, room)| room.0 == self.room);
-        let name = self.knowledge().rooms().name(self.room).or(first.map(|(_, room)| &*room.1));
+        let name = self.knowledge().rooms().name(self.room).or(self.first_room_name());
         name.unwrap_or("nowhere").to_owned()
+    }
+
+    /// The name with which the room was created.
+    pub(super) fn first_room_name(&self) -> Option<&str> {
+        let mut rooms = self.explorer.model.rooms.iter().map(|(_, room)| room);
+        rooms.find(|(id, _)| *id == self.room).map(|(_, name)| name.as_str())
     }
 
     /// The room's name, which after a deletion may lead to another room. That one then becomes the subject.

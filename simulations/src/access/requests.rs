@@ -603,7 +603,7 @@ generators! { d;
     Api App SetAppStatus => Self::new(d.room, "is thinking".into());
     Api App CreateAppRoom => Self::new(format!("made{}", d.number()), d.flip());
     Api App ChangeAppRoom => {
-        if !d.name().contains("made") {
+        if !d.first_room_name().is_some_and(|name| name.contains("made")) {
             d.need = Need::Impossible;
         }
         d.newcomer();

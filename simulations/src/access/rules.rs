@@ -561,8 +561,11 @@ impl Explorer {
                 (&self.model.scheduled[index].1, self.knowledge(server));
             let is_outside = known.rooms().name(message.room).is_some()
                 && !known.is_inside(message.room, by.account);
-            // Setting a first password doesn't end a guest's scheduled messages.
-            let password = if by.kind == Kind::Guest { usize::MAX } else { by.password };
+            // Setting a first password doesn't end a guest's scheduled messages, even those of an approved device.
+            let is_guests_device =
+                by.kind == Kind::Login && by.password == 0 && !by.account.is_of_provider();
+            let password =
+                if by.kind == Kind::Guest || is_guests_device { usize::MAX } else { by.password };
             let objection = known
                 .objection(&Holder { password, ..by.clone() }, "a scheduled message is sent for");
             let objection = objection.or(is_outside
