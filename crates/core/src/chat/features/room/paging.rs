@@ -9,6 +9,8 @@ pub(crate) mod status;
 pub use chatty_protocol::features::room::paging::*;
 pub use status::PagingHealth;
 
+use std::collections::BTreeMap;
+
 use super::webhooks::{StoredWebhook, pay_scan};
 use crate::chat::access::Permission;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
@@ -17,13 +19,15 @@ use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::messages::format::require_format_7;
+use crate::chat::sessions::request::context::MessageLookup;
 use crate::chat::sessions::request::write::Author;
 use crate::text;
 use crate::types::annotation::AnnotationKind;
 use crate::types::attention::ACKNOWLEDGEMENT;
+use crate::types::event::Identity;
 use crate::types::id::{Mid, RoomId};
 use crate::types::strings::name::fold;
-use crate::wire::session::Why;
+use crate::wire::session::{Line, Why};
 
 /// The most paging webhooks that are not revoked. Every server checks each of them all the time.
 const WEBHOOKS_MAX: usize = 200;
@@ -241,6 +245,27 @@ pub(crate) fn forget_fallback(
     Ok(())
 }
 
+/// The latest state of a room's alerts that may be open. With `None`, the request runs again after a disk read.
+fn current_alerts(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+) -> Option<BTreeMap<Identity, Line>> {
+    let open = &context.chat.pushes.open_alerts;
+    let unread = Vec::from_iter(open.unread_in_room(room));
+    let lines = match &context.lookup {
+        MessageLookup::Several(lines) => lines.as_slice(),
+        _ if unread.is_empty() => &[],
+        _ => {
+            context.look_up_all(unread);
+            return None;
+        }
+    };
+    let known = open.in_room(room).map(|(message, alert)| (message, alert.line.clone()));
+    let mut alerts = BTreeMap::from_iter(known);
+    alerts.extend(lines.iter().filter_map(|line| Some((line.event.subject()?, line.clone()))));
+    Some(alerts)
+}
+
 impl FeatureHandler for AcknowledgeAlerts {
     const ACCESS: Access<Self> = Access::new(
         Scopes::API,
@@ -254,13 +279,14 @@ impl FeatureHandler for AcknowledgeAlerts {
 
     /// It runs again until none are left.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let open = &context.chat.pushes.open_alerts;
+        let Some(alerts) = current_alerts(context, self.room) else { return Ok(()) };
         let mut messages = Vec::new();
         let mut rejection = None;
-        for (message, alert) in
-            open.in_room(self.room).filter(|(_, alert)| alert.key() <= self.upto)
-        {
-            match authorize_acknowledgement(context, self.room, &alert.content.group) {
+        for (message, line) in alerts.into_iter().filter(|(_, line)| line.key() <= self.upto) {
+            let details = line.event.details();
+            let is_new = !details.is_acknowledged_by(context.account());
+            let Some(alert) = details.open_alert().filter(|_| is_new) else { continue };
+            match authorize_acknowledgement(context, self.room, &alert.group) {
                 Ok(()) => messages.push(message),
                 Err(error) => rejection = Some(error),
             }
@@ -273,7 +299,7 @@ impl FeatureHandler for AcknowledgeAlerts {
             // After a restore, what the user saw earlier never arrives.
             let may_lack_some = !context.is_caught_up()
                 && !context.chat.has_all_replicated(context.node, context.now);
-            if open.is_loading() || may_lack_some {
+            if context.chat.pushes.open_alerts.is_loading() || may_lack_some {
                 let reason = text!(
                     "syncing-messages",
                     "this server is still syncing recent messages; try again"

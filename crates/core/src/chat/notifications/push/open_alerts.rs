@@ -27,7 +27,7 @@ const REREAD_DELAY: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct OpenAlert {
-    pub(super) line: Line,
+    pub(crate) line: Line,
     pub(crate) content: AlertContent,
 }
 
@@ -85,6 +85,12 @@ impl OpenAlerts {
         let first = Identity { room, account: AccountId::new(0), mid: Mid::new(0) };
         let later = self.open.range(first..).map(|(message, alert)| (*message, alert));
         later.take_while(move |(message, _)| message.room == room)
+    }
+
+    /// The messages of a room whose latest state [`Self::in_room`] lacks. A request that changes alerts must read them.
+    pub(crate) fn unread_in_room(&self, room: RoomId) -> impl Iterator<Item = Identity> {
+        let reading = self.reading.iter().flat_map(|(_, messages)| messages).flatten();
+        self.changed.iter().chain(reading).copied().filter(move |message| message.room == room)
     }
 
     pub(crate) fn by_webhook(&self) -> BTreeMap<Source<'_>, Vec<&OpenAlert>> {

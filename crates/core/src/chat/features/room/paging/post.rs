@@ -240,7 +240,9 @@ fn candidates(
         messages.extend(ids.times_ms.iter().map(|time_ms| identity(ids.at(*time_ms))));
     }
     // These may have other IDs, because of retention or another start.
-    for (message, alert) in context.chat.pushes.open_alerts.in_room(webhook.room) {
+    let open = &context.chat.pushes.open_alerts;
+    messages.extend(open.unread_in_room(webhook.room).filter(|it| it.account == webhook.account));
+    for (message, alert) in open.in_room(webhook.room) {
         let is_named =
             reports.iter().any(|report| report.fingerprint == alert.content.report.fingerprint);
         if is_named && message.account == webhook.account {

@@ -11,3 +11,4 @@ mod modes;
 mod mode_updates;
 mod access_table;
 mod organising;
+mod paging;

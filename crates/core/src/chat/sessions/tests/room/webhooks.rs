@@ -47,7 +47,12 @@ pub(super) fn set_origins(world: &mut World, origins: &[Option<&str>]) {
     world.input(Input::WebAddresses(origins.iter().enumerate().map(server).collect()));
 }
 
-fn update_of<T: Tell>(world: &mut World, id: SessionId, mid: u64, request: &impl Feature) -> T {
+pub(super) fn update_of<T: Tell>(
+    world: &mut World,
+    id: SessionId,
+    mid: u64,
+    request: &impl Feature,
+) -> T {
     world.submit(id, numbered_request(mid, request));
     let items = world.take(id);
     let read = |item: &Item| if let Item::Fact(update) = item { T::read(update) } else { None };
