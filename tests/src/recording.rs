@@ -124,9 +124,15 @@ pub fn assert_snapshot(name: &str, look: impl Fn() -> String) {
         return std::fs::write(file, screen).expect("the repository can be written");
     }
     let expected = std::fs::read_to_string(file).unwrap_or_default();
-    eventually(&format!("the screen is as {name}.txt:\n{expected}"), SHORT, || {
+    eventually(&format!("the screen is as {name}.txt"), SHORT, || {
         let now = look();
-        if now == expected { Ok(()) } else { Err(format!("\n{now}")) }
+        if now == expected {
+            return Ok(());
+        }
+        // The difference comes first, because logs are often cut.
+        let same = now.lines().zip(expected.lines()).take_while(|(is, was)| is == was).count();
+        let [is, was] = [&now, &expected].map(|text| text.lines().nth(same).unwrap_or("(the end)"));
+        Err(format!("line {} is\n{is}\ninstead of\n{was}\nin\n{now}", same + 1))
     });
 }
 
