@@ -5,9 +5,10 @@
 records=$target/release-check
 
 # Tests run the commands in the manual, so its code blocks are inputs. Its prose and pictures are not, and neither is
-# the copy of the user guide in the web app.
+# the copy of the user guide in the web app. Only one part reads bugs.txt.
 hash_without_prose() { # PATH…
-  source_files "$@" | without '\.md$|^docs/pictures/|^web/built(\.sha256|/help\.html|/guide-)' | hash_files
+  source_files "$@" | without '\.md$|^docs/pictures/|^web/built(\.sha256|/help\.html|/guide-)' |
+    without '^simulations/bugs\.txt$' | hash_files
   # shellcheck disable=SC2016  # an awk program
   source_files "$@" | { grep -z '\.md$' || true; } |
     xargs -0r awk 'FNR == 1 { inside = 0 } /^ *```/ { inside = !inside } inside { print FILENAME, $0 }'
@@ -23,6 +24,7 @@ inputs_hash() { # PART
   esac
   {
     hash_without_prose "${paths[@]}"
+    [[ $1 != bugs ]] || source_files simulations/bugs.txt | hash_files
     rustc --version --verbose
     echo "$profile ${RUSTFLAGS-} ${CHATTY_PAGE-}"
     [[ -z $built ]] || cksum "$built"/{chatty,chatty-server}

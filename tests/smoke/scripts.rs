@@ -136,6 +136,7 @@ fn release_check_skips_a_part_that_has_passed_until_its_inputs_change() {
     };
     assert!(runs_after(r"printf 'Run:\n```sh\nchatty\n```\n' >docs/manual.md"));
     assert!(!runs_after("echo 'More prose.' >>docs/manual.md"));
+    assert!(!runs_after("echo >simulations/bugs.txt"));
     assert!(runs_after("sed -i s/chatty/chatty-server/ docs/manual.md"));
     assert!(runs_after("echo >crates/new.rs"));
 
