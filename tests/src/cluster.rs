@@ -41,17 +41,22 @@ pub fn programs() -> &'static Path {
     })
 }
 
-fn build_programs() -> PathBuf {
-    let lib = repository().join("scripts/lib/common.sh");
-    let mut bash = Command::new("bash");
+/// A command that may run Cargo.
+fn script_command(program: impl AsRef<std::ffi::OsStr>) -> Command {
+    let mut command = Command::new(program);
     // Cargo sets these for a test. Build scripts watch them, so passing them on would rebuild everything.
     for (name, _) in std::env::vars_os() {
         let text = name.to_string_lossy();
         if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
-            bash.env_remove(&name);
+            command.env_remove(&name);
         }
     }
-    let done = bash
+    command
+}
+
+fn build_programs() -> PathBuf {
+    let lib = repository().join("scripts/lib/common.sh");
+    let done = script_command("bash")
         .current_dir(repository())
         .args(["-c", "set -eu; source \"$1\"; build_programs; echo \"$programs\"", "build"])
         .arg(lib)
@@ -68,7 +73,7 @@ fn build_programs() -> PathBuf {
 /// # Panics
 /// If it cannot be run at all.
 pub fn run_script(script: &str, arguments: &[&str]) -> Output {
-    Command::new(repository().join("scripts").join(script))
+    script_command(repository().join("scripts").join(script))
         .args(arguments)
         .env(BUILT, programs())
         .stdin(Stdio::null())
