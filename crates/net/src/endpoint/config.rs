@@ -260,10 +260,8 @@ fn make_quiet(transport: &mut TransportConfig) -> &mut TransportConfig {
 }
 
 fn slow_transport() -> TransportConfig {
-    let mut transport = TransportConfig::default();
+    let mut transport = common_transport();
     make_quiet(&mut transport).initial_rtt(SLOW_ROUND_TRIP).mtu_discovery_config(None);
-    transport.stream_receive_window(STREAM_BYTES.into());
-    allow_datagrams(&mut transport);
     transport.congestion_controller_factory(Arc::new(BackgroundFactory::Link));
     transport
 }
@@ -314,25 +312,26 @@ fn transfer_transport(streams: u32, is_quiet: bool) -> Arc<TransportConfig> {
 }
 
 fn transport() -> TransportConfig {
-    let mut transport = TransportConfig::default();
+    let mut transport = common_transport();
     transport.max_idle_timeout(IDLE_MAX.try_into().ok());
     transport.keep_alive_interval(Some(KEEP_ALIVE));
-    transport.stream_receive_window(STREAM_BYTES.into());
     let mut acks = AckFrequencyConfig::default();
     acks.ack_eliciting_threshold((PACKETS_PER_ACK - 1).into());
     acks.reordering_threshold((REORDERED_PACKETS - 1).into());
-    transport.packet_threshold(REORDERED_PACKETS);
-    transport.time_threshold(REORDERED_ROUND_TRIPS);
     transport.ack_frequency_config(Some(acks));
-    allow_datagrams(&mut transport);
     transport
 }
 
-/// Only links read them, but a server doesn't know who is connecting when it has to choose.
-fn allow_datagrams(transport: &mut TransportConfig) {
+/// The settings that every kind of connection starts from.
+fn common_transport() -> TransportConfig {
+    let mut transport = TransportConfig::default();
+    transport.stream_receive_window(STREAM_BYTES.into());
+    transport.packet_threshold(REORDERED_PACKETS);
+    transport.time_threshold(REORDERED_ROUND_TRIPS);
+    // Only links read datagrams, but a server doesn't know who is connecting when it has to choose.
+    transport.datagram_receive_buffer_size(Some(DATAGRAM_BUFFER_BYTES));
+    transport.datagram_send_buffer_size(DATAGRAM_BUFFER_BYTES);
     transport
-        .datagram_receive_buffer_size(Some(DATAGRAM_BUFFER_BYTES))
-        .datagram_send_buffer_size(DATAGRAM_BUFFER_BYTES);
 }
 
 #[cfg(test)]
@@ -364,6 +363,15 @@ mod tests {
         });
 
         assert_eq!(resets.count(), clients as usize);
+    }
+
+    #[test]
+    fn every_kind_of_connection_tolerates_reordering() {
+        for transport in [&transport(), &slow_transport(), &transfer_transport(1, true)] {
+            // quinn has no other way to read the settings.
+            let settings = format!("{transport:?}");
+            assert!(settings.contains("packet_threshold: 128, time_threshold: 2.0"), "{settings}");
+        }
     }
 
     #[test]
