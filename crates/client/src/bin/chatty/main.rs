@@ -45,6 +45,9 @@ impl<E: std::error::Error> From<E> for Trouble {
 }
 
 fn main() -> ExitCode {
+    // With transparent huge pages, an upload needs about twice the memory. Failure is harmless.
+    #[cfg(target_os = "linux")]
+    let _ = nix::sys::prctl::set_thp_disable(true);
     let args = Args::parse();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let result = match runtime {
