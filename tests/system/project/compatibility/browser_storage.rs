@@ -6,16 +6,28 @@ use chatty_tests::{Browser, LONG, Page, Release, TestCluster, eventually};
 
 use super::ROOM;
 
-/// Replaces the service worker and its files with those of the server, without starting the app.
-const INSTALL_WORKER: &str = "(async () => {
+const REMOVE_WORKER: &str = "(async () => {
     await (await navigator.serviceWorker.getRegistration()).unregister();
     await Promise.all((await caches.keys()).map((name) => caches.delete(name)));
+})()";
+
+const INSTALL_WORKER: &str = "(async () => {
     const { installing } = await navigator.serviceWorker.register('/worker.js?upgraded');
     while (installing.state !== 'activated') {
         if (installing.state === 'redundant') throw new Error('the worker was not installed');
         await new Promise((changed) => (installing.onstatechange = changed));
     }
 })()";
+
+/// Replaces the service worker and its files with those of the server, without starting the app.
+fn replace_worker(browser: &Browser, address: &str) {
+    // The old worker stays alive while a tab uses it, and the new one may wait for it.
+    for step in [REMOVE_WORKER, INSTALL_WORKER] {
+        let page = browser.open("ann", &format!("{address}/live"));
+        page.evaluate(step);
+        page.close();
+    }
+}
 
 #[track_caller]
 fn wait_for_draft(page: &Page<'_>, field: &str) {
@@ -81,7 +93,7 @@ fn assert_storage_survives_an_upgrade(release: Release) {
     use_released_app(browser.open("ann", &address), &cluster);
 
     cluster.start_all();
-    browser.open("ann", &format!("{address}/live")).evaluate(INSTALL_WORKER);
+    replace_worker(&browser, &address);
     // Today's app first starts without a server, so all that it shows was stored by the released one.
     cluster.server("s1").stop_background();
     let page = browser.open("ann", &address);
