@@ -41,8 +41,9 @@ impl View {
                     return self.plans.fail(warning);
                 }
                 let replacement = Some((prepared.text, at_ms.unwrap_or(0)));
-                self.composer.save_later(&self.session);
                 self.plans.cancel(&link, replacement, &self.conversations, &mut self.session);
+                // To send it now, the server's copy is deleted first.
+                self.keep();
             }
             PlanAction::OpenThreadDraft(conv, link) => {
                 self.go_to(conv);
@@ -117,6 +118,8 @@ impl View {
                 if !self.send_with(conv, &next.text, options) {
                     self.return_to_draft(conv, &next.text);
                 }
+                // A restart must not bring a sent text back as a draft.
+                self.keep();
             }
             (PlanRequest::Replace(link), None)
                 if !self.plans.send_cancellation(

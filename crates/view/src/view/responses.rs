@@ -82,7 +82,8 @@ impl View {
                 {
                     conversation.draft =
                         join_drafts(std::mem::take(&mut conversation.draft), text.clone());
-                    self.composer.save_later(&self.session);
+                    // It has just left the stored queue.
+                    self.keep();
                 }
                 let text = if failure.is_certain() {
                     tr!(

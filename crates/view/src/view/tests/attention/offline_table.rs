@@ -11,7 +11,7 @@ use super::{ANN, BOB, Team, deck};
 use crate::offline::table::{Offline, ROWS};
 use crate::view::tests::room;
 use crate::{
-    Action, ActivityFilter, AttentionAction, Input, PlanAction, PollAction, PromptAction,
+    Action, ActivityFilter, AttentionAction, Input, Output, PlanAction, PollAction, PromptAction,
     ReportAction, ReportRecipients, RequestStatus,
 };
 
@@ -327,6 +327,20 @@ fn text_is_a_draft_again_after_a_reload_unless_it_was_scheduled() {
         let again = team.restart(ANN);
         assert_eq!(team.active(again).draft, if has_arrived { "" } else { "draft" });
     }
+}
+
+#[test]
+fn scheduled_text_that_is_sent_now_is_stored_only_while_it_is_being_cancelled() {
+    let mut team = scene();
+    let link = team.snapshot(ANN).plans.unwrap().scheduled[0].link.clone();
+    let send_now = Action::Plans(PlanAction::Replace(link, "at once".into(), None));
+    let has_text = |saved: &[u8]| String::from_utf8_lossy(saved).contains("at once");
+    let view = &mut team.users[ANN].view;
+    view.handle(team.servers.now.time, Input::Action(send_now));
+    assert!(view.outputs.iter().any(|it| matches!(it, Output::Keep(saved) if has_text(saved))));
+    team.pass(500);
+    assert!(team.timeline(BOB).contains(&"at once".to_owned()));
+    assert!(!has_text(&team.users[ANN].saved));
 }
 
 #[test]

@@ -347,6 +347,8 @@ fn refused_edit_is_undone_and_its_text_is_shown() {
     device.app.updates(&line, Annotations::deleted());
     device.app.item(refused(request, Code::Unknown));
     assert_eq!(device.app.texts(), ["Your edit was not saved (no): green tea"]);
+    let drafts = SavedState::read(&device.app.saved).drafts;
+    assert_eq!(drafts, [(room("deck"), "deck".into(), "green tea".into())], "stored at once");
     let timeline = &mut device.app.view.conversations.active_mut().unwrap().timeline;
     timeline.detach_at(line.key(), Default::default());
     assert!(device.app.texts().concat().contains("green tea"), "a jump keeps the text");

@@ -1,1 +1,0 @@
-import{t as a,u as b}from"./part-chunk-B5AE2QFV.js";import"./part-chunk-JTLSQ3QJ.js";import"./part-chunk-GI7ECBH3.js";import"./part-chunk-YRXARDYG.js";import"./part-chunk-LZ4DR4AD.js";export{b as App,a as renderFirstScreen};
