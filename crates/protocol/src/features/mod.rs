@@ -17,6 +17,7 @@ pub mod room;
 pub mod timeline;
 pub mod durability;
 pub mod invite;
+pub mod majority;
 pub mod refusal_detail;
 pub mod text_code;
 pub mod cause;

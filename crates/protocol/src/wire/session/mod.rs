@@ -27,7 +27,7 @@ pub use status::*;
 pub use validation::*;
 
 /// Minor version of the protocol between servers and clients; unknown kinds are skipped.
-pub const CLIENT_MINOR: u16 = 7;
+pub const CLIENT_MINOR: u16 = 8;
 /// From this minor version on a server knows [`Request::Feature`].
 pub const FEATURES_SINCE: u16 = 1;
 /// The first minor version in which a server accepts a room's id in place of its name. See
@@ -52,3 +52,5 @@ pub const TEXT_CODES_SINCE: u16 = 5;
 pub const CONVERSATIONS_SINCE: u16 = 6;
 /// The first version in which a request to send a message can end with extensions.
 pub const EXTENSIONS_SINCE: u16 = 7;
+/// The first minor version that reports whether a server has a majority, and in which restrictions travel with clients.
+pub const MAJORITY_SINCE: u16 = 8;

@@ -1,0 +1,21 @@
+//! Whether a client's server is part of a working majority.
+
+use chatty_derive::{New, update};
+use serde::{Deserialize, Serialize};
+
+use crate::types::id::Slot;
+
+/// What to show while the server has no majority and the client has found no better one.
+pub const CUT_OFF_NOTICE: &str = "Your server has lost contact with the others. You can keep \
+    writing; people on other servers will see it when the connection returns.";
+
+/// Whether the server is part of a working majority. It is sent when that changes, and after a `Welcome` if it is not.
+#[update(160)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct MajorityStatus {
+    /// Without a majority, the server's users and those of other servers may not see each other's messages.
+    pub has_majority: bool,
+    /// The servers that may have a majority without this one.
+    pub candidates: Vec<Slot>,
+}
