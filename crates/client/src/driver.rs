@@ -15,6 +15,7 @@ mod listeners;
 mod live_updates;
 mod state_machine;
 mod renewal;
+mod side_connections;
 
 use std::collections::VecDeque;
 use std::future::Future;
@@ -47,6 +48,7 @@ pub(crate) use live_updates::{LiveUpdate, Received};
 use outbox_writer::OutboxWriter;
 use quic_upgrade::QuicUpgrade;
 use renewal::Renewal;
+use side_connections::SideConnections;
 pub use state_machine::{Machine, Step};
 
 /// How many items are handled from one read before the deadlines are checked again.
@@ -78,13 +80,12 @@ pub struct Driver<M = Client> {
     started: Instant,
     /// The timer of [`Self::wait`], which is cheaper to postpone than to create for each message.
     timer: Option<Pin<Box<Sleep>>>,
-    /// Dials in progress. While there is a connection, only later ones are polled, which look for a nearer server.
+    /// Dials in progress. While there is a connection, only later ones are polled, which look for a better server.
     dials: Vec<(Conn, String, Dial)>,
     link: Option<Box<ServerConnection>>,
     /// The last dial that began without a connection.
     last_unconnected_dial: u64,
-    /// A connection to a nearer server and its address, until the state machine has left the current one.
-    nearer: Option<(Box<ServerConnection>, String)>,
+    side_connections: SideConnections,
     allows_background: bool,
     /// How long to wait for QUIC before also trying TCP.
     head_start: Duration,
@@ -106,6 +107,8 @@ type Dial = Pin<Box<dyn Future<Output = Result<Box<ServerConnection>, DialFailur
 enum Wakeup {
     Dialed(Conn, Result<Box<ServerConnection>, DialFailure>),
     Frame(Result<Option<RawFrame>, FrameError>),
+    /// A frame on a connection beside the session's, or why that has ended.
+    SideFrame(Conn, Result<RawFrame, String>),
     Flushed(Result<(), String>),
     Hint,
     Canary,
@@ -200,7 +203,7 @@ impl<M: Machine> Driver<M> {
             dials: Vec::new(),
             link: None,
             last_unconnected_dial: 0,
-            nearer: None,
+            side_connections: SideConnections::default(),
             allows_background: false,
             head_start: HEAD_START,
             quic_upgrade: QuicUpgrade::new(),
@@ -295,7 +298,8 @@ impl<M: Machine> Driver<M> {
         let happened = self.wait().await;
         // These wakeups come before the check for incoming frames, so timeouts wait for the next
         // call.
-        let looked = !matches!(happened, Wakeup::Flushed(_) | Wakeup::Kept(_));
+        let looked =
+            !matches!(happened, Wakeup::Flushed(_) | Wakeup::Kept(_) | Wakeup::SideFrame(..));
         self.handle_wakeup(happened);
         self.offer_quic_upgrade();
         let now = self.now();
@@ -384,13 +388,8 @@ impl<M: Machine> Driver<M> {
                 self.dials.retain(|(dialing, ..)| *dialing != conn);
                 if let Some(link) = self.link.take_if(|link| link.conn == conn) {
                     self.closed_endpoint = link.close("left");
-                    if let Some((link, addr)) = self.nearer.take() {
-                        self.quic_upgrade.take(&addr);
-                        self.reached = addr;
-                        self.on_connected(link);
-                    }
                 }
-                self.nearer.take_if(|(link, _)| link.conn == conn);
+                self.side_connections.close(conn, "left");
             }
         }
     }
@@ -410,7 +409,12 @@ impl<M: Machine> Driver<M> {
     }
 
     fn push(&mut self, conn: Conn, request: &Request) {
-        let Some(link) = self.link.as_mut().filter(|link| link.conn == conn) else { return };
+        if matches!(request, Request::Attach(_)) {
+            self.move_session_to(conn);
+        }
+
+        let current = self.link.as_deref_mut().filter(|link| link.conn == conn);
+        let Some(link) = current.or_else(|| self.side_connections.get_mut(conn)) else { return };
         if let (Some(renewal), Request::Attach(attach)) = (&mut self.renewal, request) {
             renewal.note_token(&attach.token);
         }
@@ -425,10 +429,26 @@ impl<M: Machine> Driver<M> {
         }
     }
 
+    /// Makes a side connection the session's. It does nothing for any other connection.
+    fn move_session_to(&mut self, conn: Conn) {
+        let Some((link, addr)) = self.side_connections.take(conn) else { return };
+
+        // Only the state machine hangs up, and it may still want the other connection.
+        if let Some(other) = self.link.take() {
+            self.side_connections.add(other, std::mem::take(&mut self.reached));
+        }
+
+        // Any upgrade that is under way leads to the previous server.
+        self.quic_upgrade.take(&addr);
+        self.reached = addr;
+        self.on_connected(link);
+    }
+
     fn disconnect(&mut self, conn: Conn, reason: String) {
         if let Some(link) = self.link.take_if(|link| link.conn == conn) {
             link.close(&reason);
         }
+        self.side_connections.close(conn, &reason);
         self.machine.handle(self.now(), Input::Disconnected(conn, reason));
     }
 
@@ -452,8 +472,10 @@ impl<M: Machine> Driver<M> {
                 None => std::future::pending().await,
             }
         };
+        let side_frame = self.side_connections.next_frame();
         let Some(link) = &mut self.link else {
             return tokio::select! {
+                (conn, frame) = side_frame => Wakeup::SideFrame(conn, frame),
                 dialed = dialing => dialed,
                 result = written => Wakeup::Kept(result),
                 () = until(&mut self.timer, deadline) => Wakeup::Timer,
@@ -473,6 +495,7 @@ impl<M: Machine> Driver<M> {
         tokio::select! { biased;
             flushed = flush => Wakeup::Flushed(flushed),
             result = written => Wakeup::Kept(result),
+            (conn, frame) = side_frame => Wakeup::SideFrame(conn, frame),
             frame = reader.next() => Wakeup::Frame(frame),
             () = transport.hint() => Wakeup::Hint,
             dialed = dialing => dialed,
@@ -489,7 +512,7 @@ impl<M: Machine> Driver<M> {
                     Ok(link) => {
                         let addr = done.map(|(_, addr, _)| addr).unwrap_or_default();
                         if self.link.is_some() {
-                            self.nearer = Some((link, addr));
+                            self.side_connections.add(link, addr);
                         } else {
                             self.reached = addr;
                             self.on_connected(link);
@@ -514,6 +537,8 @@ impl<M: Machine> Driver<M> {
                 let (conn, reason) = (link.conn, link.describe_close(none));
                 self.disconnect(conn, reason);
             }
+            Wakeup::SideFrame(conn, Ok(frame)) => self.on_side_frame(conn, &frame),
+            Wakeup::SideFrame(conn, Err(reason)) => self.disconnect(conn, reason),
             Wakeup::Flushed(flushed) => {
                 let Some(link) = &mut self.link else { return };
                 link.transport.postpone_canary();
@@ -560,6 +585,18 @@ impl<M: Machine> Driver<M> {
             LinkTransport::Quic(_) | LinkTransport::Tcp(_) => HEAD_START,
         };
         self.link = Some(link);
+    }
+
+    /// A side connection has no session, so its items are only for the state machine.
+    fn on_side_frame(&mut self, conn: Conn, frame: &RawFrame) {
+        let input = match Item::decode(frame.kind, &frame.body) {
+            Ok(item) => Input::Item(conn, item),
+            Err(DecodeError::Unknown(_)) => Input::Heard(conn),
+            Err(error @ DecodeError::Malformed(_)) => {
+                return self.disconnect(conn, error.to_string());
+            }
+        };
+        self.machine.handle(self.now(), input);
     }
 
     /// Handles a frame and those that arrived with it.

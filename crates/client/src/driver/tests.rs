@@ -11,9 +11,10 @@ use chatty_net::{
 use chatty_protocol::client::{Ask, Attached};
 use chatty_protocol::features::ListRooms;
 use chatty_protocol::features::admin::tcp_addresses::TcpAddresses;
-use chatty_protocol::id::{AccountId, ClusterId, Origin, ServerId, Slot};
+use chatty_protocol::id::{AccountId, ClusterId, Origin, RequestId, ServerId, Slot};
 use chatty_protocol::kit;
-use chatty_protocol::session::{Plain, Pong, RoomList, Welcome};
+use chatty_protocol::session::{Attach, Direct, Plain, Pong, RoomList, Welcome};
+use chatty_protocol::vector::Vector;
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -251,6 +252,104 @@ async fn custom_transport_replaces_built_in_ones() {
         _ = server.accept_tcp() => panic!("it came over TCP"),
     }
     soon(round_trip(&mut driver)).await;
+}
+
+/// A state machine that does what the test says, and reports its inputs.
+#[derive(Default)]
+struct Scripted(VecDeque<Step<Input>>);
+
+impl Machine for Scripted {
+    type Told = Input;
+
+    fn handle(&mut self, _: Time, input: Input) {
+        self.0.push_back(Step::Tell(input));
+    }
+
+    fn handle_timeout(&mut self, _: Time) {}
+
+    fn next_deadline(&self) -> Option<Time> {
+        None
+    }
+
+    fn poll(&mut self) -> Option<Step<Input>> {
+        self.0.pop_front()
+    }
+}
+
+const SESSION: Conn = Conn(1);
+const SIDE: Conn = Conn(2);
+
+impl Driver<Scripted> {
+    fn output(&mut self, output: Output) {
+        self.with(|machine, _| machine.0.push_back(Step::Do(output)));
+    }
+
+    /// Connects to a server over TCP, and returns the task that serves the connection.
+    async fn connect(&mut self, conn: Conn, server: &Server) -> JoinHandle<()> {
+        self.output(Output::Dial(conn, server.addr.to_string()));
+        let (serving, input) = soon(async { tokio::join!(server.accept_tcp(), self.next()) }).await;
+        assert_eq!(input, Input::Connected(conn));
+        serving
+    }
+
+    async fn assert_answers(&mut self, conn: Conn) {
+        let request = RequestId(1);
+        self.output(Output::Request(conn, Request::Ping(Plain { request })));
+        let pong = Item::Pong(Pong { request, clock_ms: 1 });
+        assert_eq!(soon(self.next()).await, Input::Item(conn, pong));
+    }
+}
+
+fn scripted(server: &Server) -> Driver<Scripted> {
+    let trust = Trust::pinned(server.authority.fingerprint()).unwrap();
+    let mut driver = Driver::of(Scripted::default(), Sockets::Own, trust);
+    driver.head_start = Duration::ZERO;
+    driver
+}
+
+#[tokio::test]
+async fn side_connection_answers_and_ends_without_disturbing_the_session() {
+    let server = Server::over_tcp_alone().await;
+    let mut driver = scripted(&server);
+    driver.connect(SESSION, &server).await;
+
+    let serving = driver.connect(SIDE, &server).await;
+    driver.assert_answers(SIDE).await;
+    driver.assert_answers(SESSION).await;
+
+    serving.abort();
+    let input = soon(driver.next()).await;
+    assert!(matches!(input, Input::Disconnected(SIDE, _)), "{input:?}");
+    driver.assert_answers(SESSION).await;
+
+    let serving = driver.connect(Conn(3), &server).await;
+    driver.output(Output::Hangup(Conn(3)));
+    driver.assert_answers(SESSION).await;
+    soon(serving).await.unwrap();
+}
+
+#[tokio::test]
+async fn session_moves_to_the_side_connection_that_it_attaches_on() {
+    let server = Server::over_tcp_alone().await;
+    let mut driver = scripted(&server);
+    let old = driver.connect(SESSION, &server).await;
+    driver.connect(SIDE, &server).await;
+    driver.connect(Conn(3), &server).await;
+
+    let attach = Attach {
+        minor: 0,
+        token: vec![],
+        nick: None,
+        cursor: Vector::new(),
+        rooms: vec![],
+        direct: Direct::Take,
+    };
+    driver.output(Output::Hangup(SESSION));
+    driver.output(Output::Request(SIDE, Request::Attach(attach)));
+
+    assert_eq!(soon(driver.next()).await, Input::Item(SIDE, Item::Welcome(welcome())));
+    assert_eq!(driver.link.as_ref().map(|link| link.conn), Some(SIDE));
+    soon(old).await.unwrap();
 }
 
 mod long {
