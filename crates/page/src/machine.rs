@@ -131,17 +131,19 @@ pub struct Machine {
     view: View,
     pages: Vec<String>,
     now: Time,
-    /// The open connections, newest last, each with its partial frame.
+    /// The open connections, each with its partial frame.
     open: Vec<(u32, FrameBuffer)>,
+    /// The connection that has the session, or is attaching. Others may be open beside it, to find a better server.
+    current: Option<u32>,
     /// `None` if storage is unavailable.
     outbox: Option<StoredOutbox>,
     token: Vec<u8>,
     token_at: Time,
     /// Until when timers run normally even in a hidden tab.
     busy_until: Time,
-    /// When anything last arrived.
+    /// When anything last arrived on the current connection.
     heard_at: Time,
-    /// When the newest connection opened.
+    /// When the current connection was first used.
     connected_at: Time,
     /// Until when resent messages may still be uploading, with pings stuck behind them. A browser cannot tell, and
     /// would otherwise abandon one server after another over the same long message.
@@ -200,6 +202,7 @@ impl Machine {
             pages,
             now: Time::default(),
             open: Vec::new(),
+            current: None,
             outbox: journal.map(StoredOutbox::new),
             token,
             token_at: Time::default(),
@@ -349,7 +352,7 @@ impl Machine {
         self.busy_until = now + ACTIVE_AFTER_INPUT;
         self.view.handle_timeout(now);
         if self.view.client().server().is_some()
-            && let Some(conn) = self.open.last().map(|(conn, _)| *conn)
+            && let Some(conn) = self.current
         {
             self.net(Input::Hint(Conn(conn.into())));
         }
@@ -358,7 +361,6 @@ impl Machine {
     /// Reports that a connection has opened.
     pub fn connected(&mut self, now_ms: f64, conn: u32) {
         self.busy_until = self.at(now_ms) + ACTIVE_AFTER_INPUT;
-        (self.connected_at, self.uploading_until) = (self.now, self.now);
         self.open.push((conn, FrameBuffer::default()));
         self.net(Input::Connected(Conn(conn.into())));
     }
@@ -372,7 +374,12 @@ impl Machine {
 
     /// Handles a WebSocket message. Before the connection is open, an empty one says that its server has answered.
     pub fn bytes_in(&mut self, now_ms: f64, conn: u32, bytes: &[u8]) {
-        self.heard_at = self.at(now_ms);
+        let now = self.at(now_ms);
+        let is_current = self.current == Some(conn);
+        if is_current {
+            self.heard_at = now;
+        }
+
         if let Some(frames) = self.frames(conn) {
             frames.add(bytes);
         }
@@ -385,7 +392,9 @@ impl Machine {
             };
             match item {
                 Ok(item) => {
-                    if matches!(&item, Item::Pong(pong) if Some(pong.request) == self.ping_behind) {
+                    if is_current
+                        && matches!(&item, Item::Pong(pong) if Some(pong.request) == self.ping_behind)
+                    {
                         self.uploading_until = self.now;
                     }
                     let item = self.with_web_addresses(item);
@@ -422,8 +431,8 @@ impl Machine {
     /// Fires every timer that is due. Calling early does nothing.
     pub fn timeout(&mut self, now_ms: f64) {
         let now = self.at(now_ms);
-        if let Some((conn, _)) = self.open.last().filter(|_| now < self.uploading_until) {
-            self.net(Input::Acknowledged(Conn((*conn).into())));
+        if let Some(conn) = self.current.filter(|_| now < self.uploading_until) {
+            self.net(Input::Acknowledged(Conn(conn.into())));
         }
         self.view.handle_timeout(now);
     }
@@ -486,6 +495,7 @@ impl Machine {
 
     fn close(&mut self, conn: u32) {
         self.open.retain(|(open, _)| *open != conn);
+        self.current.take_if(|current| *current == conn);
     }
 
     fn net(&mut self, input: Input) {
@@ -558,13 +568,17 @@ impl Machine {
     /// Sends a request. Consecutive requests share a WebSocket message while it has room.
     fn send(&mut self, conn: u32, request: &Request) {
         let Some(frame) = frame(request) else { return };
-        if let Request::Ping(ping) = request {
-            self.ping_behind.get_or_insert(ping.request);
-        } else if self.now < self.connected_at + RESENDING {
-            self.ping_behind = None;
-            let bytes = u32::try_from(frame.len()).unwrap_or(u32::MAX);
-            self.uploading_until = self.uploading_until.max(self.now) + SLOWEST_BYTE * bytes;
+
+        // The client hangs up on one server before it attaches to the next.
+        if self.current.is_none() {
+            self.current = Some(conn);
+            self.connected_at = self.now;
+            self.uploading_until = self.now;
         }
+        if self.current == Some(conn) {
+            self.estimate_upload(request, frame.len());
+        }
+
         if let Some(HostCommand::Send(to, message)) = self.todo.back_mut()
             && *to == conn
             && message.len() + frame.len() <= MESSAGE_BYTES_MAX
@@ -573,6 +587,17 @@ impl Machine {
         }
         let messages = frame.chunks(MESSAGE_BYTES_MAX);
         self.todo.extend(messages.map(|message| HostCommand::Send(conn, message.to_vec())));
+    }
+
+    /// Accounts for a request on the current connection in [`Self::uploading_until`].
+    fn estimate_upload(&mut self, request: &Request, bytes: usize) {
+        if let Request::Ping(ping) = request {
+            self.ping_behind.get_or_insert(ping.request);
+        } else if self.now < self.connected_at + RESENDING {
+            self.ping_behind = None;
+            let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
+            self.uploading_until = self.uploading_until.max(self.now) + SLOWEST_BYTE * bytes;
+        }
     }
 
     /// Clears the outbox. An unsent message of another account ends the session, and would end all

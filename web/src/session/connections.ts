@@ -10,7 +10,9 @@ import { t } from "../i18n";
 
 /** Receives connection events. `conn` is the connection's ID. */
 export interface ConnectionListener {
-  connected(conn: number, page: string): void;
+  connected(conn: number): void;
+  /** The session now uses the server at this address. Other connections only serve to look for a better one. */
+  moved(page: string): void;
   disconnected(conn: number, reason: string): void;
   /** An empty message before `connected` says that a slow server has answered. */
   message(conn: number, bytes: Uint8Array): void;
@@ -33,7 +35,9 @@ export class Connections {
   readonly #listener: ConnectionListener;
   readonly #network: Network;
   /** The connections that are open or opening. */
-  readonly #open = new Map<number, { stop: AbortController; socket?: WebSocket }>();
+  readonly #open = new Map<number, { page: string; stop: AbortController; socket?: WebSocket }>();
+  /** The connection that has the session, or is attaching. */
+  #current: number | undefined;
   /** Resolves when the next socket may be opened. */
   #queue: Promise<void> = Promise.resolve();
 
@@ -45,7 +49,7 @@ export class Connections {
   /** Connects to the server whose web address is `page`. */
   dial(conn: number, page: string): void {
     const stop = new AbortController();
-    this.#open.set(conn, { stop });
+    this.#open.set(conn, { page, stop });
     const began = performance.now();
     let ready_ms = 0;
     this.#ready(page, stop.signal)
@@ -63,14 +67,23 @@ export class Connections {
   }
 
   send(conn: number, message: Uint8Array<ArrayBuffer>): void {
-    const socket = this.#open.get(conn)?.socket;
-    if (socket !== undefined && socket.readyState === socket.OPEN) socket.send(message);
+    const connection = this.#open.get(conn);
+    if (connection?.socket === undefined) return;
+    const { page, socket } = connection;
+    if (socket.readyState === socket.OPEN) socket.send(message);
+
+    // The client hangs up on one server before it attaches to the next.
+    if (this.#current === undefined) {
+      this.#current = conn;
+      this.#listener.moved(page);
+    }
   }
 
   /** Closes a connection. No more events are reported for it. */
   hang_up(conn: number): void {
     const { stop, socket } = this.#open.get(conn) ?? {};
     this.#open.delete(conn);
+    if (this.#current === conn) this.#current = undefined;
     stop?.abort();
     socket?.close();
   }
@@ -131,7 +144,7 @@ export class Connections {
     let was_open = false;
     const opened = () => {
       was_open = true;
-      if (is_current()) this.#listener.connected(conn, page);
+      if (is_current()) this.#listener.connected(conn);
     };
     socket.onopen = opened;
     socket.onmessage = ({ data }: MessageEvent<unknown>) => {

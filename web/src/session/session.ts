@@ -104,7 +104,7 @@ export class Session {
   #account_json = "";
   #token: Uint8Array<ArrayBuffer> = new Uint8Array();
   #pages: string[] = [];
-  /** The address of the server that was connected to last. */
+  /** The address of the server that the session uses, or used last. */
   #page = "";
   /** The servers' addresses, while they include one that this tab didn't start with. */
   #new_pages: string[] | undefined;
@@ -127,17 +127,10 @@ export class Session {
     this.#env = tab;
     this.#connections = new Connections(
       {
-        connected: (conn, page) => {
-          if (this.#was_connected || page !== tab.origin) void this.#learn_pages(page);
-          void this.#take_over();
-          // A server that is stopping sends its users away while it still answers requests.
-          const may_be_stopping = this.#was_connected && this.#page === tab.origin && !this.#shares_name;
-          this.#was_connected = true;
+        moved: (page) => this.#on_moved(page),
+        connected: (conn) => {
           clearTimeout(this.#reload_timer);
           this.#reload_timer = undefined;
-          this.#page = page;
-          this.#is_origin_down = page !== tab.origin;
-          if (this.#is_origin_down && !may_be_stopping) void this.#fetch_pages(tab.origin);
           this.#drive((machine, now) => {
             machine.connected(now, conn);
           });
@@ -570,6 +563,20 @@ export class Session {
     } catch {
       return [];
     }
+  }
+
+  /** Points links and file transfers at the server that the session now uses. */
+  #on_moved(page: string): void {
+    const { origin } = this.#env;
+    if (this.#was_connected || page !== origin) void this.#learn_pages(page);
+    void this.#take_over();
+
+    // A server that is stopping, withdrawn or cut off loses its users while it still answers requests.
+    const has_left_origin = this.#was_connected && this.#page === origin && !this.#shares_name;
+    this.#was_connected = true;
+    this.#page = page;
+    this.#is_origin_down = page !== origin;
+    if (this.#is_origin_down && !has_left_origin) void this.#fetch_pages(origin);
   }
 
   /** Servers ask their clients to reconnect when one joins, so the list is fetched after each connection. */

@@ -231,6 +231,20 @@ fn starts_at_own_server_and_fails_over() {
 }
 
 #[test]
+fn waking_probes_the_session_although_another_connection_is_newer() {
+    let mut page = Page::default().open();
+    page.advance(100.0);
+    let now = page.at_ms;
+    page.machine().connected(now, 99);
+    page.work();
+
+    let pings = page.pings;
+    page.machine().woke(now);
+    page.work();
+    assert_eq!(page.pings, pings + 1);
+}
+
+#[test]
 fn unacknowledged_message_is_resent_once_by_next_tab() {
     let mut page = Page::default().open();
     page.types("anchor is out");

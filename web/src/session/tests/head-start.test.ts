@@ -15,14 +15,15 @@ async function connect_after(ms: number, state = 1) {
   const network = with_head_start({ fetch, socket, offline: () => undefined }, ORIGIN);
   await vi.advanceTimersByTimeAsync(ms);
   const connected = vi.fn();
-  new Connections({ connected, disconnected: vi.fn(), message: vi.fn() }, network).dial(7, ORIGIN);
+  const listener = { connected, moved: vi.fn(), disconnected: vi.fn(), message: vi.fn() };
+  new Connections(listener, network).dial(7, ORIGIN);
   await vi.runAllTimersAsync();
   return { first, socket, fetch, connected };
 }
 
 test("the session takes over the early socket without another request", async () => {
   const { first, socket, fetch, connected } = await connect_after(1000);
-  expect(connected).toHaveBeenCalledExactlyOnceWith(7, ORIGIN);
+  expect(connected).toHaveBeenCalledExactlyOnceWith(7);
   expect(fetch).toHaveBeenCalledTimes(2);
   expect(socket).toHaveBeenCalledOnce();
   expect(first.close).not.toHaveBeenCalled();
