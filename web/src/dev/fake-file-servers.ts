@@ -25,6 +25,8 @@ export class FakeFileServers {
   /** The requests that were answered in full. */
   served: FileRequest[] = [];
   fault: (request: FileRequest) => Fault | false | undefined = () => false;
+  /** The server that never reports a file as replicated. */
+  cutOff: number | undefined;
   /** Each file's parts, by its name. */
   readonly #files = new Map<string, Map<string, Buffer>>();
   readonly #servers = [0, 1].map((server) =>
@@ -54,6 +56,7 @@ export class FakeFileServers {
   reset(): void {
     this.#files.clear();
     this.served = [];
+    this.cutOff = undefined;
     this.fault = () => false;
   }
 
@@ -92,7 +95,8 @@ export class FakeFileServers {
       );
       const all = ["hashes", ...(kind === "thumbnail" ? [kind] : []), ...pieces];
       const missing = all.filter((part) => !parts.has(part));
-      response.end(JSON.stringify({ missing, state: missing.length > 0 ? "uploading" : "replicated" }));
+      const whenWhole = server === this.cutOff ? "stored" : "replicated";
+      response.end(JSON.stringify({ missing, state: missing.length > 0 ? "uploading" : whenWhole }));
     } else {
       const whole = part ? (parts.get(part) ?? Buffer.of()) : this.content(name);
       const rest = whole.subarray(request.offset);

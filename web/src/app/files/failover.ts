@@ -54,7 +54,12 @@ export async function onAnyServer<T>(transfer: Transfer, attempt: (url: string) 
   const { origins, ticket, signal } = transfer;
   for (let delay = RETRY_MS; ; delay = Math.min(2 * delay, RETRY_MAX_MS)) {
     let refusal: ServerError | undefined;
-    for (const origin of origins()) {
+
+    // The best server changes when the session moves, so each one is chosen when its turn comes.
+    const tried = new Set<string>();
+    const next = () => origins().find((origin) => !tried.has(origin));
+    for (let origin = next(); origin !== undefined; origin = next()) {
+      tried.add(origin);
       try {
         signal.throwIfAborted();
         return await attempt(fileUrl(origin, ticket()));

@@ -26,10 +26,17 @@ interface Status {
 /** Sends whatever the server lacks, so an upload that was interrupted doesn't start over. */
 export function upload(source: Source, transfer: Transfer): Promise<void> {
   return onAnyServer(transfer, async (url) => {
+    // A server that the session has left may be cut off. It would take the whole file, and never replicate it.
+    const [sessionOrigin] = transfer.origins();
+    const throwIfMoved = () => {
+      if (transfer.origins()[0] !== sessionOrigin) throw new ServerError();
+    };
+
     for (let query = ""; ; query = "?wait") {
       const { missing, state } = statusOf(await request(`${url}/status${query}`, transfer.signal));
       if (state === "replicated") return;
-      await sendParts(url, source, missing, transfer);
+      throwIfMoved();
+      await sendParts(url, source, missing, transfer, throwIfMoved);
       if (query) await pause(POLL_MS);
     }
   });
@@ -44,7 +51,13 @@ function statusOf(body: string): Status {
   }
 }
 
-async function sendParts(url: string, source: Source, parts: string[], transfer: Transfer): Promise<void> {
+async function sendParts(
+  url: string,
+  source: Source,
+  parts: string[],
+  transfer: Transfer,
+  throwIfMoved: () => void,
+): Promise<void> {
   const isPiece = (part: string) => /^\d+$/.test(part);
   const pieces = parts.filter(isPiece);
   let sent = pieces.reduce((left, part) => left - partOf(source, part).size, source.content.size);
@@ -57,6 +70,7 @@ async function sendParts(url: string, source: Source, parts: string[], transfer:
   const abort = () => stop.abort();
   const sendPieces = async () => {
     for (let part = pieces.shift(); part !== undefined; part = pieces.shift()) {
+      throwIfMoved();
       let counted = 0;
       await request(`${url}/${part}`, stop.signal, await read(partOf(source, part)), (bytes) => {
         transfer.onProgress((sent += bytes - counted));

@@ -125,6 +125,19 @@ test("sizes are written as in the core", () => {
   expect(sizes.map(formatSize).join()).toBe("0 B,999 B,1 kB,1.2 kB,9.9 kB,10 kB,999 kB,1 MB,100 MB,8.6 GB");
 });
 
+test("an upload that waits at a cut-off server follows the session to another", async () => {
+  servers.cutOff = 0;
+  const page = await open();
+  await send(page, file("log.bin", randomBytes(1000)));
+  await expect.poll(putParts).toContain("0");
+  expect(servers.served.filter(({ server }) => server === 1)).toEqual([]);
+
+  await update(page, { origins: [...servers.origins].reverse() });
+  await expect
+    .poll(() => sentActions(page))
+    .toContainEqual({ report_upload: [expect.anything(), "replicated"] });
+});
+
 test("several files are sent in order, and the draft becomes the first one's caption", async () => {
   const page = await open();
   await composer(page).fill("the log");
