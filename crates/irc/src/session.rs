@@ -172,7 +172,7 @@ impl<H: Host> Connection<H> {
             }
             Item::Leaving(_) => {
                 return Err(Error::Closing(
-                    "This server is stopping. Connect to another one.".into(),
+                    "This server is handing over its clients. Connect to another one.".into(),
                 ));
             }
             Item::Fact(update) => self.session.note_detail(update),

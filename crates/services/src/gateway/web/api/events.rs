@@ -174,8 +174,7 @@ impl EventStream {
                 erased.map(|account| self.event("erased", &Erased { account: account.to_string() }))
             }
             Item::Leaving(_) => {
-                let reason =
-                    "this server is stopping or the cluster has changed; reconnect to any server";
+                let reason = "this server is handing over its clients; reconnect to any server";
                 return Err(ApiError::unavailable(reason));
             }
             _ => None,

@@ -289,7 +289,7 @@ impl<'a> Socket<'a> {
             // A save was refused, so the next pong repeats it.
             Err(rejection) if rejection.cause == Why::Busy => self.has_news = true,
             Err(rejection) => return Err(rejection.into()),
-            Ok(Item::Leaving(_)) => return Err(closed("the server is stopping")),
+            Ok(Item::Leaving(_)) => return Err(closed("the server is handing over its clients")),
             Ok(Item::Moved(Moved { from, .. })) if self.cursor.covers(from.event()) => {}
             Ok(
                 Item::Event(Shown { line, .. })
