@@ -43,6 +43,9 @@ pub enum Event {
     /// One of this client's messages reached a new durability level.
     State(MessageState),
     /// One of this client's messages was refused.
+    ///
+    /// This can follow a [`Self::State`] or a receipt of [`Level::Stored`](crate::Level::Stored), with [`Failure::Unsure`]:
+    /// the message relied on a change of access that the next server lacks, so it was not sent there.
     Failed {
         /// The message's ticket.
         ticket: Ticket,

@@ -7,12 +7,15 @@ use chatty_protocol::session::Level;
 
 use crate::conversations::entry_text;
 use crate::conversations::state::Conversation;
+use crate::conversations::timeline::RawEntry;
 use crate::model::ConversationId;
 
 /// The outgoing messages, by the ticket in the client's events.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Outbox {
     pending: BTreeMap<Ticket, ConversationId>,
+    /// Copies of the messages that only one server has. They can still fail, after their timeline has evicted them.
+    stored: BTreeMap<Ticket, RawEntry>,
     /// Messages whose conversation was closed, as its name, a colon and the text.
     orphaned: Vec<(Ticket, String)>,
     abandoned: usize,
@@ -42,11 +45,22 @@ impl Outbox {
 
     /// Records a message's progress, and returns its conversation.
     pub(crate) fn acknowledge(&mut self, message: &MessageState) -> Option<ConversationId> {
-        self.take_orphaned(message.ticket);
-        match message.level {
-            Level::Stored => self.pending.get(&message.ticket).copied(),
-            Level::Replicated => self.pending.remove(&message.ticket),
+        if message.level == Level::Stored {
+            return self.pending.get(&message.ticket).copied();
         }
+
+        self.take_orphaned(message.ticket);
+        self.stored.remove(&message.ticket);
+        self.pending.remove(&message.ticket)
+    }
+
+    /// Keeps a copy of a stored message until it is replicated or has failed.
+    pub(super) fn keep_stored(&mut self, ticket: Ticket, entry: RawEntry) {
+        self.stored.insert(ticket, entry);
+    }
+
+    pub(super) fn take_stored(&mut self, ticket: Ticket) -> Option<RawEntry> {
+        self.stored.remove(&ticket)
     }
 
     /// Records a failure, and returns the conversation if the ticket is a message's.
@@ -67,7 +81,8 @@ impl Outbox {
     /// Remembers the messages of a conversation that was closed.
     pub(super) fn orphan(&mut self, conv: ConversationId, mut conversation: Conversation) {
         for (ticket, _) in self.pending.iter().filter(|(_, of)| **of == conv) {
-            if let Some(entry) = conversation.timeline.take_outgoing(*ticket) {
+            let stored = self.stored.remove(ticket);
+            if let Some(entry) = conversation.timeline.take_outgoing(*ticket).or(stored) {
                 let text = entry.labelled(&entry_text::as_typed(entry.kind, &entry.text));
                 self.orphaned.push((*ticket, format!("{}: {text}", conversation.name)));
             }
@@ -81,6 +96,7 @@ impl Outbox {
 
     pub(super) fn clear(&mut self) {
         self.pending.clear();
+        self.stored.clear();
         self.orphaned.clear();
     }
 }

@@ -1,7 +1,7 @@
 //! Outgoing messages: splitting a long text, and showing their delivery in the timeline.
 
 use chatty_protocol::client::{Failure, MessageState, Ticket};
-use chatty_protocol::event::TEXT_BYTES_MAX;
+use chatty_protocol::event::{Identity, TEXT_BYTES_MAX};
 use chatty_protocol::session::Level;
 use chatty_protocol::types::message::MessageRef;
 use chatty_protocol::types::message_style::Manner;
@@ -40,10 +40,14 @@ impl Conversations {
         let is_deleted = messages.deleted().contains(&session.identity(conv, sent));
         let has_annotations = session.has_annotations();
         let Some(conversation) = self.listed.get_mut(&conv) else { return };
+        let may_still_fail = message.level == Level::Stored;
         if is_deleted {
             conversation.timeline.take_outgoing(message.ticket);
         } else if let Some(stored) = conversation.timeline.message_mut(me, message.mid) {
             stored.state = state;
+            if may_still_fail {
+                self.outbox.keep_stored(message.ticket, stored.clone());
+            }
             // It is from an earlier run, and the echo arrived before the acknowledgement.
             conversation.timeline.take_outgoing(message.ticket);
         } else if let Some(key) = message.key
@@ -51,6 +55,9 @@ impl Conversations {
         {
             (entry.mid, entry.state, entry.time_ms) = (Some(message.mid), state, key.hlc.ms());
             entry.who = Some((me, nick));
+            if may_still_fail {
+                self.outbox.keep_stored(message.ticket, entry.clone());
+            }
             if conversation.timelines().all(|timeline| timeline.message(sent).is_none()) {
                 conversation.add_to_thread(key, &entry);
             }
@@ -62,6 +69,36 @@ impl Conversations {
             // It may have been accepted before an outage, and belong far before the loaded entries.
             conversation.timeline.insert_live(key, entry);
         }
+    }
+
+    /// Turns a message that has failed after one server had stored it back into an outgoing one, for
+    /// [`Self::on_send_failed`]. The current server lacks it. Returns its identity, if it was such a message.
+    pub(crate) fn revert_stored(
+        &mut self,
+        conv: ConversationId,
+        ticket: Ticket,
+        files: &mut Files,
+        messages: &Messages,
+        session: &Session,
+    ) -> Option<Identity> {
+        let copy = self.outbox.take_stored(ticket)?;
+        let message = MessageRef::new(session.me(), copy.mid?);
+        let identity = session.identity(conv, message);
+        if messages.deleted().contains(&identity) {
+            return None;
+        }
+
+        // The user may have edited the loaded one since.
+        let conversation = self.listed.get_mut(&conv)?;
+        let mut entry = conversation.message(message).cloned().unwrap_or(copy);
+        for timeline in conversation.timelines_mut() {
+            timeline.delete(message);
+        }
+
+        entry.key = None;
+        files.uploads.revert_stored(identity, ticket, &mut entry);
+        conversation.timeline.push_outgoing(ticket, entry);
+        Some(identity)
     }
 
     /// Handles a message that was not sent, or may not have been. It stays in place until it is
@@ -107,7 +144,7 @@ impl Conversations {
             // Its correction is urgent too.
             conversation.is_draft_urgent |=
                 entry.is_urgent && matches!(failure, Failure::Refused(..));
-            entry.mid = mid;
+            entry.mid = mid.or(entry.mid);
             // The journal still has the messages of a session that has ended.
             entry.has_unsaved_text = *failure != Failure::Ended
                 && (!session.client().is_ended() || session.has_given_up_journal());

@@ -126,6 +126,22 @@ impl Uploads {
         }
     }
 
+    /// Stops the upload of a stored message that has become an outgoing one again.
+    pub(crate) fn revert_stored(
+        &mut self,
+        message: Identity,
+        ticket: Ticket,
+        entry: &mut RawEntry,
+    ) {
+        let upload = self.pending.iter_mut().find(|upload| upload.message() == Some(message));
+        let Some(upload) = upload else { return };
+        upload.stage = Stage::Unsent(ticket, entry.id);
+        upload.sent_bytes = 0;
+
+        // A retry finds its upload by this pointer, which the server's echo has replaced.
+        entry.file = Some(upload.file.clone());
+    }
+
     pub(crate) fn on_message_failed(&mut self, ticket: Ticket, failure: &Failure) {
         if let Some(upload) = self.sent_with(ticket) {
             upload.error = Some(translate(&failure));

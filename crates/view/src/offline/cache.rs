@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use chatty_protocol::client::{Answer, ClientEvent, Failure, Ticket};
+use chatty_protocol::event::Identity;
 use chatty_protocol::features::Tell;
 use chatty_protocol::features::account::favourites::Favourites;
 use chatty_protocol::features::account::push::NotifyAllRooms;
@@ -220,6 +221,16 @@ impl Cache {
             _ => return,
         };
         self.on_change(change, session);
+    }
+
+    pub(crate) fn remove_message(
+        &mut self,
+        conv: ConversationId,
+        message: Identity,
+        session: &Session,
+    ) {
+        self.pages.remove_message(conv, message);
+        self.on_change(Change::Removal, session);
     }
 
     fn on_response(

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use chatty_protocol::client::{Answer, Ask, Failure, Ticket};
+use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::compare::{
     COMPARE_SINCE, ChangedRanges, CompareMessages, MessageRange, RANGES_MAX, digest,
 };
@@ -255,6 +256,12 @@ impl Pages {
             line.event = Arc::new(line.event.with_annotations(&update.annotations));
             // It may have grown.
             page.add(&[]);
+        }
+    }
+
+    pub(super) fn remove_message(&mut self, conv: ConversationId, message: Identity) {
+        if let Some(page) = self.live(conv) {
+            page.remove(|line| line.identity() == Some(message));
         }
     }
 

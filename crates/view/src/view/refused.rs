@@ -1,7 +1,7 @@
 //! Messages that a server has refused, even if another may have accepted them. With [prompts](View::with_prompts), the user learns of them wherever they are, and
 //! they survive a restart until they are retried or discarded.
 
-use chatty_protocol::client::Failure;
+use chatty_protocol::client::{Failure, Ticket};
 use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message::MessageRef;
 
@@ -17,6 +17,24 @@ use crate::translation::translate;
 const SAVED_MAX: usize = 1000;
 
 impl View {
+    /// Stops showing a failed message as sent, if a server had stored it.
+    pub(super) fn revert_stored(&mut self, conv: ConversationId, ticket: Ticket) {
+        let reverted = self.conversations.revert_stored(
+            conv,
+            ticket,
+            &mut self.files,
+            &self.messages,
+            &self.session,
+        );
+
+        // After a restart, a cached copy would pass for proof that it was sent, and its text would be dropped.
+        if let Some(message) = reverted
+            && let Some(cache) = &mut self.cache
+        {
+            cache.remove_message(conv, message, &self.session);
+        }
+    }
+
     /// Follows up on a failed message that is now in its conversation's timeline.
     pub(super) fn on_message_failed(&mut self, conv: ConversationId, failure: &Failure) {
         if !self.prompts.is_wanted || *failure == Failure::Ended {

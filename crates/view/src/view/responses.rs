@@ -442,6 +442,7 @@ impl View {
 
     pub(super) fn on_failed(&mut self, ticket: Ticket, failure: &Failure) {
         if let Some(conv) = self.conversations.outbox.fail(ticket, failure) {
+            self.revert_stored(conv, ticket);
             self.conversations.on_send_failed(
                 conv,
                 ticket,

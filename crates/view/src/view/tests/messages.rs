@@ -3,6 +3,7 @@
 mod changes;
 mod files;
 mod finding;
+mod held_back;
 mod offline;
 mod rooms;
 mod thread_composer;

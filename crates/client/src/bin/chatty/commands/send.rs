@@ -128,7 +128,8 @@ impl RestoredMessages {
                 Ok(true)
             }
             Event::Failed { ticket, failure } if ticket.is_restored() => {
-                if let Some(left) = self.open.remove(ticket) {
+                if let Some(left) = self.open.remove(ticket).or_else(|| self.stored.remove(ticket))
+                {
                     self.refused += 1;
                     let (text, room) = (&left.text, target_name(&left.to));
                     printer::print_error(&format!(
@@ -303,10 +304,11 @@ impl PendingLines {
                 }
                 print_receipt(out, line, &state)
             }
-            Event::Failed { ticket, failure } => match self.open.remove(&ticket) {
-                Some(line) => self.fail(out, line, Some(ticket), &failure),
-                None => Ok(()),
-            },
+            Event::Failed { ticket, failure } => {
+                // A line that only one server has stored can still fail.
+                let line = self.open.remove(&ticket).or_else(|| self.stored.remove(&ticket));
+                line.map_or(Ok(()), |line| self.fail(out, line, Some(ticket), &failure))
+            }
             Event::Ended(Some(failure)) => Err(failure.into()),
             event => {
                 printer::note_event(&event);

@@ -82,6 +82,24 @@ impl TestFrontEnd {
 }
 
 #[test]
+fn upload_of_a_message_that_fails_after_it_was_stored_waits_for_a_retry() {
+    let mut front_end = in_deck(&[]);
+    front_end.sends_file("at dawn");
+    let (request, mid, _) = *front_end.files.last().unwrap();
+    front_end.stores(request, mid);
+    assert!(front_end.view.uploads()[0].link.is_some());
+
+    front_end.holds_back(mid);
+    let upload = front_end.view.uploads().remove(0);
+    assert!(upload.link.is_none() && upload.error.is_some(), "{upload:?}");
+
+    front_end.act(Action::Retry(front_end.last_entry().id));
+    assert_eq!(front_end.files.len(), 2);
+    let uploads = front_end.view.uploads();
+    assert!(matches!(&uploads[..], [only] if only.error.is_none()), "{uploads:?}");
+}
+
+#[test]
 fn label_is_shown_only_where_the_file_is_not() {
     let photo = with_file(1, COOK, "at **dawn**");
     let mut front_end = in_deck(&[photo.clone(), message(2, COOK, "nice", Some(&photo))]);

@@ -121,6 +121,18 @@ fn only_in_thread(at: u64, text: &str, root: &Sent) -> Sent {
 }
 
 #[test]
+fn message_that_fails_after_it_was_stored_leaves_the_cache() {
+    let mut device = Device::filled(&[message(1, COOK, "tea", None)]);
+    let mid = device.app.sends_to_one_server("between us");
+    device.app.pass(1000);
+    assert!(device.stores("between us"));
+
+    device.app.holds_back(mid);
+    device.app.pass(0);
+    assert!(!device.stores("between us"));
+}
+
+#[test]
 fn next_start_shows_the_list_the_members_and_rooms_that_were_never_opened() {
     let mut device = Device::filled(&[message(1, ME, "tea", None)]);
     let cook = Person { account: COOK, nick: "cook".into(), rank: Rank::Op, state: State::Here };
