@@ -1798,6 +1798,8 @@ identity_offer: OfferedIdentity | null,
 renewal: Renewal | null,
 /** The state of the connection to the cluster. */
 connection: ConnectionState,
+/** Whether the server has lost contact with the others, and no better one was found. False while disconnected. */
+is_cut_off: boolean,
 /** The sites that are out of reach, which is normal. */
 sites_away: Array<SiteAway>,
 /** The cluster's servers, sorted by name. */

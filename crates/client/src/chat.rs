@@ -99,6 +99,7 @@ pub struct Chat {
     state: watch::Receiver<State>,
     refusals: watch::Receiver<Refusals>,
     removals: watch::Receiver<Removals>,
+    is_cut_off: watch::Receiver<bool>,
     patience: Duration,
     left: Arc<Vec<Left>>,
     keeps: bool,
@@ -276,6 +277,7 @@ impl Chat {
         let window = Arc::new(Semaphore::new(window.saturating_sub(drafts.len())));
         let task = Task::new(driver, account, state, refused, window.clone(), drafts);
         let removals = task.removals();
+        let is_cut_off = task.watch_cut_off();
         tokio::spawn(task.run(called, events));
         let tickets = Arc::new(AtomicU64::new(0));
         let timeout = options.patience;
@@ -288,6 +290,7 @@ impl Chat {
             state,
             refusals,
             removals,
+            is_cut_off,
             patience: timeout,
             left,
             keeps,
@@ -328,6 +331,20 @@ impl Chat {
         let mut state = self.state.clone();
         // An error means that the session has ended.
         let _ = state.wait_for(|state| state.server.is_none() || state.ended.is_some()).await;
+    }
+
+    /// Whether the server has lost contact with the others, and the session has found no better one. Messages are still
+    /// stored, but users of other servers only get them later. The session keeps looking, and moves by itself.
+    pub fn is_cut_off(&self) -> bool {
+        *self.is_cut_off.borrow()
+    }
+
+    /// Waits until [`Self::is_cut_off`] differs from `known`, and returns its new value. Returns `None` if the session
+    /// ends first. Cancel-safe.
+    pub async fn cut_off_changed(&self, known: bool) -> Option<bool> {
+        let mut watched = self.is_cut_off.clone();
+        let changed = watched.wait_for(|is_cut_off| *is_cut_off != known).await;
+        changed.ok().map(|is_cut_off| *is_cut_off)
     }
 
     /// A human-readable description of why no server was reached.

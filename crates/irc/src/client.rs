@@ -38,6 +38,8 @@ pub(crate) struct Client {
     pub(crate) monitored: Vec<String>,
     /// While a `MODE` command runs, its changes, which are echoed in one line.
     pub(crate) own_modes: Option<Vec<(RoomId, RoomMode)>>,
+    /// Whether the client has been told that the server has lost contact with the others.
+    pub(crate) is_cut_off: bool,
     /// The server's clock when the last input arrived, in Unix milliseconds.
     pub(crate) now_ms: u64,
 }
@@ -56,6 +58,7 @@ impl Client {
             read_markers: ReadMarkers::default(),
             monitored: Vec::new(),
             own_modes: None,
+            is_cut_off: false,
             now_ms: 0,
         }
     }

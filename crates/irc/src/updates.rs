@@ -3,6 +3,7 @@
 use chatty_protocol::event::{Body, Event};
 use chatty_protocol::features::Tell as _;
 use chatty_protocol::features::durability::{ChangeStatus, STORED_WARNING};
+use chatty_protocol::features::majority::{CUT_OFF_NOTICE, MajorityStatus};
 use chatty_protocol::features::members::activity::{RoomEntered, UserChange, UserChanged};
 use chatty_protocol::features::members::lookup::User;
 use chatty_protocol::features::room::entry::UserInvited;
@@ -15,6 +16,9 @@ use crate::client::{Client, away_text};
 use crate::host::Delivery;
 use crate::line::Message;
 use crate::names;
+
+/// What follows [`CUT_OFF_NOTICE`] when the server has a majority again.
+const CONTACT_RESTORED_NOTICE: &str = "Your server is in contact with the others again.";
 
 impl Client {
     /// Handles an item if it is such an update, and returns whether it was.
@@ -45,12 +49,26 @@ impl Client {
             if status.level == Some(Level::Stored) {
                 self.out.send(&self.server_line("NOTICE").param(self.nick()).text(STORED_WARNING));
             }
+        } else if let Some(status) = MajorityStatus::read(update) {
+            self.on_majority_status(&status);
         } else if let Some(invited) = UserInvited::read(update) {
             self.on_invited(&invited, login(invited.by.0));
         } else {
             return false;
         }
         true
+    }
+
+    fn on_majority_status(&mut self, status: &MajorityStatus) {
+        // The update is repeated when only its candidates change.
+        let is_cut_off = !status.has_majority;
+        if is_cut_off == self.is_cut_off {
+            return;
+        }
+
+        self.is_cut_off = is_cut_off;
+        let text = if is_cut_off { CUT_OFF_NOTICE } else { CONTACT_RESTORED_NOTICE };
+        self.out.send(&self.server_line("NOTICE").param(self.nick()).text(text));
     }
 
     fn on_event(&mut self, event: &Event, delivery: &Delivery) {
@@ -216,4 +234,35 @@ impl Client {
 
 fn with_reason(line: Message, reason: &str) -> Message {
     if reason.is_empty() { line } else { line.text(reason) }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::host::Settings;
+
+    #[test]
+    fn each_loss_of_the_majority_has_one_notice_at_its_start_and_one_at_its_end() {
+        let mut client = Client::new(Arc::new(Settings {
+            server_name: "s1.test".into(),
+            network: "test".into(),
+            version: "1",
+            allows_guests: true,
+            uses_tls: false,
+            web_address: None,
+        }));
+
+        for has_majority in [true, false, false, true, true, false] {
+            let update = MajorityStatus::new(has_majority, vec![]).to_fact();
+            let delivery = Delivery::new(Item::Fact(update), |_| unreachable!("it names no user"));
+            assert!(client.on_delivery(&delivery));
+        }
+
+        let written = String::from_utf8(client.out.take()).unwrap();
+        let expected = [CUT_OFF_NOTICE, CONTACT_RESTORED_NOTICE, CUT_OFF_NOTICE];
+        let expected = expected.map(|text| format!(":s1.test NOTICE * :{text}\r\n"));
+        assert_eq!(written, expected.concat());
+    }
 }

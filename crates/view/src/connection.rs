@@ -10,6 +10,9 @@ use crate::translation::translate;
 /// The maximum number of servers whose errors are remembered.
 const ERRORS_MAX: usize = 64;
 
+/// What a front end that can't remove the notice about a cut-off server prints when that is over.
+pub const CONTACT_RESTORED_NOTICE: &str = "Your server is in contact with the others again.";
+
 /// Describes a server's error, including its name.
 pub fn reason(server: &str, reason: &LostWhy) -> String {
     let reason = match reason {
@@ -37,6 +40,8 @@ pub(crate) struct ConnectionTracker {
     is_attached: bool,
     /// Whether an attempt to connect has failed since the last connection.
     dial_failed: bool,
+    /// Whether the client has last reported that it found no server with a majority.
+    lacks_majority: bool,
     /// Since when the client has been disconnected. `None` before the first attempt.
     since: Option<Time>,
     /// Each server's latest error, by name or address.
@@ -80,8 +85,17 @@ impl ConnectionTracker {
     }
 
     /// Whether what the last server reported about the others can no longer be trusted.
-    pub(crate) const fn is_cut_off(&self) -> bool {
+    pub(crate) const fn is_server_list_stale(&self) -> bool {
         self.dial_failed || self.ended.is_some()
+    }
+
+    pub(crate) const fn set_has_majority(&mut self, has_majority: bool) {
+        self.lacks_majority = !has_majority;
+    }
+
+    /// Whether to say that the server is cut off. Having no server at all has a notice of its own.
+    pub(crate) const fn is_cut_off(&self) -> bool {
+        self.lacks_majority && self.is_attached && self.ended.is_none()
     }
 
     fn add(&mut self, server: &str, cause: &LostWhy) {

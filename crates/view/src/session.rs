@@ -132,6 +132,14 @@ impl Session {
         self.connection.state(self.now)
     }
 
+    pub(crate) const fn set_has_majority(&mut self, has_majority: bool) {
+        self.connection.set_has_majority(has_majority);
+    }
+
+    pub(crate) const fn is_cut_off(&self) -> bool {
+        self.connection.is_cut_off()
+    }
+
     /// Whether this is the connection to the current server.
     pub(crate) fn is_current(&self, conn: Conn) -> bool {
         self.server().is_some_and(|server| server.conn == conn)
@@ -362,7 +370,7 @@ impl Session {
         }
         let seen = |ServerReachability { name, is_up }: &ServerReachability| ServerStatus {
             name: name.clone(),
-            is_up: (*is_up && !self.connection.is_cut_off()) || list == Some(name),
+            is_up: (*is_up && !self.connection.is_server_list_stale()) || list == Some(name),
             is_current: list == Some(name),
         };
         self.servers.iter().map(seen).collect()

@@ -61,6 +61,9 @@ shell-disconnected-because = Disconnected: { $reason }
 shell-reconnect = Reconnect
 shell-offline = You're offline. Messages, reactions, votes and reminders will be sent later.
 shell-reconnecting = Reconnecting… No server has responded for { $duration }.
+shell-cut-off-problem = Your server has lost contact with the others.
+# $problem is shell-cut-off-problem, in bold.
+shell-cut-off = { $problem } You can keep writing; people on other servers will see it when the connection returns.
 # $site is a location, such as a branch office or a ship.
 shell-site-away = No connection to { $site } since { $time }. Messages will be exchanged when it returns.
 shell-health = The servers need attention.

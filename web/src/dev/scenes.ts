@@ -49,6 +49,7 @@ function initialState(): State {
     identity_offer: null,
     renewal: null,
     connection: "connected",
+    is_cut_off: false,
     sites_away: [],
     servers: ["s1", "s2", "s3"].map((name) => ({ name, is_up: true, is_current: name === "s2" })),
     problems: [],

@@ -154,6 +154,7 @@ export class StubSession implements ChatSession {
     return structuredClone({
       ...{ me, chat, connection, servers, problems, push, search, activity, rooms, calls, apps },
       ...{ offers_password, identity_offer, renewal, sites_away, clock_ms, uploads, upload_checks },
+      is_cut_off: rest.is_cut_off,
       plans: rest.plans,
       reports: rest.reports,
       email: rest.email,

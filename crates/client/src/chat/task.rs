@@ -78,6 +78,7 @@ pub(super) struct Task {
     /// The reasons for the refusals that were reported to the program.
     refusals: watch::Sender<Refusals>,
     removals: watch::Sender<Removals>,
+    is_cut_off: watch::Sender<bool>,
     window: Arc<Semaphore>,
     /// Events that the program has not taken yet.
     waiting: VecDeque<Activity>,
@@ -113,6 +114,7 @@ impl Task {
             state,
             refusals,
             removals: watch::Sender::default(),
+            is_cut_off: watch::Sender::new(false),
             window,
             waiting: VecDeque::new(),
             decoder: ActivityDecoder::default(),
@@ -127,6 +129,10 @@ impl Task {
 
     pub(super) fn removals(&self) -> watch::Receiver<Removals> {
         self.removals.subscribe()
+    }
+
+    pub(super) fn watch_cut_off(&self) -> watch::Receiver<bool> {
+        self.is_cut_off.subscribe()
     }
 
     pub(super) async fn run(
@@ -170,6 +176,9 @@ impl Task {
                     }
                     Received::Update(update) if listening => {
                         self.waiting.push_back(self.decoder.update(update, self.driver.client()));
+                    }
+                    Received::Majority(status) => {
+                        self.is_cut_off.send_replace(!status.has_majority);
                     }
                     Received::Update(_) | Received::ChangeLevel => {}
                 },

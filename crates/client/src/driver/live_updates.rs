@@ -2,6 +2,7 @@
 
 use chatty_protocol::client::{ClientEvent, Output};
 use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::majority::MajorityStatus;
 use chatty_protocol::features::timeline::annotations::MessagesStale;
 use chatty_protocol::features::timeline::typing::Typing;
 use chatty_protocol::session::Fact;
@@ -31,6 +32,8 @@ pub(crate) enum Received {
     Update(LiveUpdate),
     /// The durability of the client's changes is not what it was.
     ChangeLevel,
+    /// The client is left with a server that has no majority, or no longer is.
+    Majority(MajorityStatus),
 }
 
 impl Driver {
@@ -39,10 +42,15 @@ impl Driver {
         loop {
             match self.machine.poll_output() {
                 Some(Output::Emit(event)) => return Received::Event(event),
-                Some(Output::Tell(payload)) => match LiveUpdate::read(&payload) {
-                    Some(update) => return Received::Update(update),
-                    None => self.perform(Output::Tell(payload)),
-                },
+                Some(Output::Tell(payload)) => {
+                    if let Some(update) = LiveUpdate::read(&payload) {
+                        return Received::Update(update);
+                    }
+                    if let Some(status) = MajorityStatus::read(&payload) {
+                        return Received::Majority(status);
+                    }
+                    self.perform(Output::Tell(payload));
+                }
                 Some(output) => self.perform(output),
                 None => {
                     let level = self.machine.change_level();

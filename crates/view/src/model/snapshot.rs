@@ -27,6 +27,8 @@ pub struct Snapshot {
     pub renewal: Option<Renewal>,
     /// The state of the connection to the cluster.
     pub connection: ConnectionState,
+    /// Whether the server has lost contact with the others, and no better one was found. False while disconnected.
+    pub is_cut_off: bool,
     /// The sites that are out of reach, which is normal.
     pub sites_away: Vec<SiteAway>,
     /// The cluster's servers, sorted by name.

@@ -8,6 +8,7 @@ use chatty_protocol::features::admin::external::ExternalStatus;
 use chatty_protocol::features::admin::identities::OwnIdentities;
 use chatty_protocol::features::admin::server_list::ServersUpdate;
 use chatty_protocol::features::durability::{ChangeStatus, STORED_WARNING};
+use chatty_protocol::features::majority::MajorityStatus;
 use chatty_protocol::features::members::member_list::MembersUpdate;
 use chatty_protocol::features::room::directory::DirectoryMarks;
 use chatty_protocol::features::room::imported_direct::ImportedDirect;
@@ -156,6 +157,8 @@ impl View {
             }
         } else if let Some(ServersUpdate { servers }) = ServersUpdate::read(update) {
             self.session.set_servers(servers);
+        } else if let Some(status) = MajorityStatus::read(update) {
+            self.session.set_has_majority(status.has_majority);
         } else if let Some(status) = ChangeStatus::read(update) {
             let text = match status.level {
                 Some(Level::Replicated) => tr!(

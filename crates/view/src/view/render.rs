@@ -43,6 +43,7 @@ impl View {
             identity_offer: self.account.claim.render(),
             renewal: self.account.renewal(self.session.clock_ms()),
             connection: self.session.connection_state(),
+            is_cut_off: self.session.is_cut_off(),
             servers: self.session.server_statuses(),
             sites_away: self.session.sites_away(),
             problems: self.account.state().problems.clone(),

@@ -1,6 +1,7 @@
-//! The server status shown while none responds.
+//! What is shown while no server responds, or the current one is cut off from the others.
 
 use chatty_protocol::features::admin::server_list::{ServerReachability, ServersUpdate};
+use chatty_protocol::features::majority::MajorityStatus;
 use chatty_protocol::session::Moving;
 
 use super::*;
@@ -35,4 +36,34 @@ fn when_the_last_server_shuts_down_none_is_shown_as_up() {
     }
     assert_eq!(servers_up(&front_end), [false, false]);
     assert!(matches!(front_end.screen().connection, ConnectionState::Connecting { .. }));
+}
+
+fn report_majority(front_end: &mut TestFrontEnd, has_majority: bool) {
+    front_end.view.on_update(&MajorityStatus::new(has_majority, vec![]).to_fact());
+}
+
+#[test]
+fn a_cut_off_server_is_shown_until_it_has_a_majority_and_still_takes_messages() {
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    assert!(!front_end.screen().is_cut_off);
+
+    report_majority(&mut front_end, false);
+    front_end.types("soup?");
+    assert!(front_end.screen().is_cut_off);
+    assert_eq!(front_end.sent.len(), 1);
+
+    report_majority(&mut front_end, true);
+    assert!(!front_end.screen().is_cut_off);
+}
+
+#[test]
+fn a_lost_server_is_not_also_shown_as_cut_off() {
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![], vec![]);
+    report_majority(&mut front_end, false);
+
+    let closed = Net::Disconnected(front_end.conn, "gone".into());
+    front_end.view.handle(front_end.now(), Input::Net(closed));
+
+    assert!(matches!(front_end.screen().connection, ConnectionState::Connecting { .. }));
+    assert!(!front_end.screen().is_cut_off);
 }

@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chatty_client::{Activity, Chat, Direct, Event, Events, MessageChange};
+use chatty_protocol::features::majority::CUT_OFF_NOTICE;
 use chatty_protocol::id::RoomId;
 use chatty_protocol::time::Key;
+use chatty_view::connection::CONTACT_RESTORED_NOTICE;
 use tokio::time::{Instant, sleep_until};
 
 use crate::Trouble;
@@ -143,9 +145,14 @@ impl Tail {
         stop: &mut StopSignals,
     ) -> Result<(), Trouble> {
         let mut mark = tokio::time::interval(MARK_INTERVAL);
+        let mut was_cut_off = false;
         loop {
             let until = self.idle.until;
             tokio::select! { biased;
+                Some(is_cut_off) = chat.cut_off_changed(was_cut_off) => {
+                    was_cut_off = is_cut_off;
+                    printer::note(if is_cut_off { CUT_OFF_NOTICE } else { CONTACT_RESTORED_NOTICE });
+                }
                 activity = events.next_activity() => match activity {
                     Some(activity) => self.show(chat, activity).await?,
                     None => return Ok(()),

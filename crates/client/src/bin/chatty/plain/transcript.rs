@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use chatty_client::sanitize::one_line;
+use chatty_protocol::features::majority::CUT_OFF_NOTICE;
 use chatty_view::commands::grammar::password_at;
+use chatty_view::connection::CONTACT_RESTORED_NOTICE;
 use chatty_view::{
     ActiveConversation, ConnectionState, ConversationId, DeliveryState, EntryId, EntryKind,
     Notification, Snapshot, TimelineEntry,
@@ -32,6 +34,8 @@ pub struct Transcript {
     server: Option<String>,
     /// The errors reported in the current outage, once it has been announced.
     outage: Option<BTreeSet<String>>,
+    /// Whether the last notice about the server's contact with the others said that it is lost.
+    is_cut_off: bool,
     /// Whether `/goto` is loading old messages, which are not printed as new ones.
     pub is_jumping: bool,
     /// The serial number of the last jump that has ended.
@@ -71,6 +75,7 @@ impl Transcript {
             nick: String::new(),
             server: None,
             outage: None,
+            is_cut_off: false,
             is_jumping: false,
             last_jump: None,
         }
@@ -87,6 +92,7 @@ impl Transcript {
         self.conversations.retain(|id, _| listed.contains(id));
         let mut lines = Vec::new();
         self.connection(snapshot, &mut lines);
+        lines.extend(self.cut_off_change(snapshot));
         if !snapshot.me.is_empty() && snapshot.me != self.nick {
             self.nick.clone_from(&snapshot.me);
             lines.push(format!("You are {}.", one_line(&self.nick)));
@@ -127,6 +133,21 @@ impl Transcript {
             }
             _ => {}
         }
+    }
+
+    fn cut_off_change(&mut self, snapshot: &Snapshot) -> Option<String> {
+        // Losing the server altogether doesn't restore its contact with the others.
+        let is_connected = snapshot.connection == ConnectionState::Connected;
+        if !is_connected || snapshot.is_cut_off == self.is_cut_off {
+            return None;
+        }
+
+        self.is_cut_off = snapshot.is_cut_off;
+        Some(if self.is_cut_off {
+            format!("! {CUT_OFF_NOTICE}")
+        } else {
+            CONTACT_RESTORED_NOTICE.to_owned()
+        })
     }
 
     fn heading(&mut self, active: &ActiveConversation, lines: &mut Vec<String>) {
@@ -328,6 +349,32 @@ mod tests {
         let rejected = snapshot(&[(1, "hi", DeliveryState::Rejected("read-only".into()))]);
         assert_eq!(update(&mut transcript, &rejected), ["! Not sent: read-only (\"hi\")"]);
         assert_eq!(update(&mut transcript, &rejected), [""; 0]);
+    }
+
+    #[test]
+    fn a_stored_message_that_fails_is_reported_with_its_text() {
+        let mut transcript = Transcript::new(Paint::None);
+        update(&mut transcript, &snapshot(&[(1, "hi", DeliveryState::Stored)]));
+        let held = snapshot(&[(1, "hi", DeliveryState::Unconfirmed("held back".into()))]);
+        assert_eq!(
+            update(&mut transcript, &held),
+            ["! May not have been sent: held back (\"hi\")"]
+        );
+    }
+
+    #[test]
+    fn a_cut_off_server_is_reported_when_that_starts_and_when_it_ends() {
+        let mut transcript = Transcript::new(Paint::None);
+        let mut cut_off = Snapshot::default();
+        cut_off.is_cut_off = true;
+        let mut offline = Snapshot::default();
+        offline.connection = ConnectionState::Connecting { elapsed_ms: 0, errors: vec![] };
+
+        assert_eq!(update(&mut transcript, &cut_off), [format!("! {CUT_OFF_NOTICE}")]);
+        assert_eq!(update(&mut transcript, &offline), [""; 0]);
+        assert_eq!(update(&mut transcript, &cut_off), [""; 0]);
+        assert_eq!(update(&mut transcript, &Snapshot::default()), [CONTACT_RESTORED_NOTICE]);
+        assert_eq!(update(&mut transcript, &Snapshot::default()), [""; 0]);
     }
 
     #[test]

@@ -304,6 +304,12 @@ fn outage_shows_duration_and_reasons() {
 }
 
 #[test]
+fn cut_off_server_is_announced_below_the_header() {
+    let screen = fixture!(Snapshot { is_cut_off: true, ..ship() });
+    snapshot("cut-off", &drawn((80, 24), &screen, |_| {}).0);
+}
+
+#[test]
 fn delivery_problems_appear_beside_their_message() {
     let entry = |state, content| {
         fixture!(TimelineEntry {

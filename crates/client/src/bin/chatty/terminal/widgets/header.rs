@@ -1,6 +1,7 @@
 //! The top rows: the active conversation, its topic, and the cluster's status. Each server has an
 //! indicator: filled if it is up, ringed if it is the current one, hollow if it is down.
 
+use chatty_protocol::features::majority::CUT_OFF_NOTICE;
 use chatty_view::{Action, ActiveConversation, ConnectionState, ServerStatus, Snapshot};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -161,6 +162,9 @@ pub fn connection_notice(screen: &Snapshot, theme: &Theme, width: u16) -> Vec<Ro
         }
         ConnectionState::Closed(errors) if !errors.is_empty() => {
             vec![StyledSpan::new(format!("Session ended: {errors}"), theme.alert)]
+        }
+        ConnectionState::Connected if screen.is_cut_off => {
+            vec![StyledSpan::new(CUT_OFF_NOTICE, theme.alert)]
         }
         _ => Vec::new(),
     };

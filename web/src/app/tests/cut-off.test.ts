@@ -1,0 +1,31 @@
+// The notice that the user's server has lost contact with the others.
+
+import { expect, test } from "vitest";
+import { PHONE, composer, site, update, violations } from "./helpers";
+
+const chatty = await site();
+const NOTICE = "Your server has lost contact with the others. You can keep writing;";
+
+test("the notice can't be dismissed, lets the user write, and leaves by itself", async () => {
+  const page = await chatty.open("/", PHONE);
+  const notice = page.getByRole("status").filter({ hasText: NOTICE });
+  await update(page, { is_cut_off: true });
+  await notice.waitFor();
+
+  expect(await notice.getByRole("button").count()).toBe(0);
+  expect(await composer(page).isEditable()).toBe(true);
+  expect(await violations(page)).toEqual([]);
+
+  await update(page, { is_cut_off: false });
+  await notice.waitFor({ state: "detached" });
+});
+
+test("the offline banner replaces the notice", async () => {
+  const page = await chatty.open("/");
+  await update(page, { is_cut_off: true });
+  await page.getByText(NOTICE).waitFor();
+
+  await update(page, { connection: { connecting: { elapsed_ms: 25_000, errors: [] } } });
+  await page.getByText("You're offline.").waitFor();
+  expect(await page.getByText(NOTICE).count()).toBe(0);
+});
