@@ -70,6 +70,9 @@ mod v0_3;
 #[path = "8dd73ffa/mod.rs"]
 mod v0_4;
 
+#[path = "24a32642/mod.rs"]
+mod v0_5;
+
 /// The bot of the library's documentation; it keeps its account in a file, and leaves when told to.
 async fn bot(cluster: &str, account: PathBuf) -> Result<(), Box<dyn std::error::Error>> {
     let cluster = Cluster::open(cluster)?;

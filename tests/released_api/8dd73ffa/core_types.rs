@@ -5,8 +5,8 @@ use std::hash::Hash;
 
 use chatty_client::chat::accounts::WrongCodes;
 use chatty_client::{
-    AccountId, Annotations, AppCredentials, AppDetails, AppInfo, AppSetup, Attention, Edit,
-    NotSent, Reaction, Reply, Scheduled, ScheduledMessage, UserGroup, UserProfile,
+    AccountId, Annotations, AppCredentials, AppDetails, AppInfo, AppSetup, Attention, AuditAction,
+    Edit, NotSent, Reaction, Reply, Scheduled, ScheduledMessage, UserGroup, UserProfile,
 };
 use chatty_core::chat::features::room::export_details::ExportDetails;
 use chatty_core::types::attention::GroupMention;
@@ -172,3 +172,27 @@ some_fields! {
     }
 }
 implements! { ScheduledMessage: Clone + Debug + Eq + Hash + Send + Sync }
+
+some_variants! {
+    AuditAction {
+        VoiceGiven,
+        VoiceRemoved,
+        MadeExternal,
+        MadeFullMember,
+        ReactionCleared,
+        EmojiRemoved,
+        PasswordSet,
+        EmailChanged,
+        NameReleased,
+        ExternalInvitationCreated,
+        UserAdmitted,
+        UserAdded,
+        AppCreated,
+        AppChanged,
+        AppTokensReplaced,
+        AppRemoved,
+        UserGroupChanged,
+        UserGroupRemoved,
+        PurgeStarted,
+    }
+}
