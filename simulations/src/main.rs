@@ -7,7 +7,9 @@ use chatty_core::config::Feeds;
 use chatty_simulations::experiments::{clock_reset, data_loss, retention, startup};
 use chatty_simulations::model::{self, SCOPES, Scope, Size};
 use chatty_simulations::scale::ring;
-use chatty_simulations::scenarios::{Script, annotations, files, imports, membership, push};
+use chatty_simulations::scenarios::{
+    Script, annotations, failover, files, imports, membership, push,
+};
 use chatty_simulations::world::Failure;
 use chatty_simulations::{catch_panic, scenarios};
 use clap::builder::PossibleValuesParser;
@@ -44,6 +46,9 @@ enum Command {
         #[arg(long, default_value_t = 100)]
         seeds: u64,
     },
+    /// Run the scripts on half-dead servers, with many seeds each.
+    #[command(mut_arg("script", one_of(failover::SCRIPTS)))]
+    Failover(Selection),
     /// Print the cost of each `feeds` setting in a mesh without faults.
     Feeds {
         /// The seed.
@@ -120,6 +125,7 @@ fn main() -> ExitCode {
         Command::Imports(selection) => run_scripts(imports::SCRIPTS, &selection),
         Command::Push(selection) => run_scripts(push::SCRIPTS, &selection),
         Command::Directed { seeds } => directed(seeds),
+        Command::Failover(selection) => run_scripts(failover::SCRIPTS, &selection),
         Command::Feeds { seed } => feeds(seed),
         Command::Files(selection) => run_scripts(files::SCRIPTS, &selection),
         Command::Gates => chatty_simulations::scale::command::gates(),

@@ -20,6 +20,7 @@ use chatty_core::wire::frame::{CHANGES_FROM, SERVER_MINOR};
 use crate::environment::disk::Disk;
 use crate::injection::certificates::Expired;
 use crate::injection::effects::Cause;
+use crate::injection::lasting::DiskStall;
 use crate::injection::newer_version::NewerVersion;
 
 /// The port of a server that has not moved.
@@ -58,12 +59,16 @@ pub(crate) struct Server {
     /// How much longer a write takes.
     pub(crate) slow_micros: u64,
     pub(crate) full: bool,
+    /// The last fault that made its disk hang or crawl.
+    pub(crate) stall: Option<DiskStall>,
     /// How late its loop runs, and until when.
     pub(crate) sluggish: (u64, Time),
     /// The injection that will crash it during its next write.
     pub(crate) torn_write: Option<usize>,
     /// The minor version of its release.
     pub(crate) minor: u16,
+    /// Whether it speaks the client protocol of a release that knows nothing of majorities.
+    pub(crate) has_older_protocol: bool,
     /// Its retention setting, if that is not the swarm's.
     pub(crate) retention: Option<Retention>,
     /// Set if it runs a newer version than the others.
@@ -135,9 +140,11 @@ impl Server {
             skewed_by: None,
             slow_micros: 0,
             full: false,
+            stall: None,
             sluggish: (0, Time::default()),
             torn_write: None,
             minor: SERVER_MINOR,
+            has_older_protocol: false,
             retention: None,
             newer: None,
             rot_cause: None,
@@ -229,6 +236,11 @@ impl Server {
         !self.lost_disks.is_empty()
     }
 
+    /// Its disk, and those that it has lost.
+    pub(crate) fn all_disks(&self) -> impl Iterator<Item = &Disk> {
+        self.lost_disks.iter().chain([&self.disk])
+    }
+
     /// Records a disk that this server name once had.
     pub(crate) fn add_lost_disk(&mut self, disk: Disk) {
         self.lost_disks.push(disk);
@@ -272,6 +284,11 @@ impl Server {
         self.paused_until.is_some_and(|until| until > now)
     }
 
+    /// The fault that makes its disk hang or crawl now.
+    pub(crate) fn disk_stall(&self, now: Time) -> Option<DiskStall> {
+        self.stall.filter(|stall| stall.is_active(now))
+    }
+
     pub(crate) const fn pause(&mut self, until: Time) {
         self.paused_until = Some(until);
     }
@@ -289,8 +306,7 @@ impl Server {
 
     /// The highest retention cutoff of a room on any disk that this server has had.
     pub(crate) fn highest_cutoff_ms(&self, room: RoomId) -> u64 {
-        let disks = self.lost_disks.iter().chain([&self.disk]);
-        disks.map(|disk| disk.floor_ms(room)).max().unwrap_or_default()
+        self.all_disks().map(|disk| disk.floor_ms(room)).max().unwrap_or_default()
     }
 
     /// Loses the disk. The authority issues the server's next certificate.

@@ -11,6 +11,7 @@
 mod actions;
 mod annotations;
 mod drive;
+mod failover;
 mod files;
 mod front_end;
 mod ui_actions;
@@ -38,6 +39,8 @@ use crate::server::{addr_of, slot_of};
 use crate::world::Edition;
 
 use annotations::KnownDeletions;
+use failover::AwaitedRequest;
+pub(crate) use failover::Movements;
 use front_end::FrontEnd;
 use program::Program;
 use ui_actions::UiModel;
@@ -140,7 +143,7 @@ pub(crate) struct SimUser {
     received: BTreeMap<RoomId, BTreeMap<Identity, Key>>,
     kicked: u64,
     /// How many times the client has crashed.
-    crashes: u64,
+    pub(crate) crashes: u64,
     running: bool,
     /// The persisted journal, and the batches being written.
     journal: Option<Journal>,
@@ -157,6 +160,17 @@ pub(crate) struct SimUser {
     pub(crate) session: usize,
     /// The servers that it was attached to.
     pub(crate) connection_history: ConnectionHistory,
+    pub(crate) movements: Movements,
+    /// Whether its server has a majority, each time that its program was told.
+    pub(crate) majority_reports: Vec<bool>,
+    /// The notices that its program has got.
+    pub(crate) notices: Vec<String>,
+    /// The room of each kick that its program was shown.
+    kicks_seen: Vec<RoomId>,
+    /// The requests whose outcome matters, until they are answered.
+    awaited: BTreeMap<Ticket, AwaitedRequest>,
+    /// The users whose bans from the private room its client has made, or has relied on.
+    pub(crate) carried_bans: BTreeSet<AccountId>,
 }
 
 impl SimUser {
@@ -228,6 +242,12 @@ impl SimUser {
             recorded_ops: Vec::new(),
             session: n,
             connection_history: ConnectionHistory::default(),
+            movements: Movements::default(),
+            majority_reports: Vec::new(),
+            notices: Vec::new(),
+            kicks_seen: Vec::new(),
+            awaited: BTreeMap::new(),
+            carried_bans: BTreeSet::new(),
         }
     }
 

@@ -32,6 +32,7 @@ use crate::injection::clones::Fork;
 use crate::injection::effects::{Cause, FaultSite};
 use crate::injection::newer_version::UnknownData;
 use crate::injection::scrubs::Scrubs;
+use crate::invariants::failover::FailoverMonitor;
 use crate::invariants::liveness::LivenessMonitor;
 use crate::invariants::rosters::RosterMonitor;
 use crate::operator::Operator;
@@ -97,6 +98,7 @@ pub struct World {
     pub(crate) scrubs: Scrubs,
     pub(crate) overload: OverloadStats,
     pub(crate) liveness: LivenessMonitor,
+    pub(crate) failover: FailoverMonitor,
     pub(crate) operator: Operator,
     pub(crate) rosters: RosterMonitor,
     pub(crate) faults_active: bool,
@@ -206,6 +208,7 @@ impl World {
             scrubs: Scrubs::default(),
             overload: OverloadStats::default(),
             liveness: LivenessMonitor::default(),
+            failover: FailoverMonitor::default(),
             operator: Operator::default(),
             rosters: RosterMonitor::default(),
             faults_active: true,

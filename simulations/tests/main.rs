@@ -6,6 +6,7 @@ mod load_balancing;
 mod clock_reset;
 mod cost;
 mod deadlines;
+mod failover;
 mod files;
 mod imports;
 mod retention;

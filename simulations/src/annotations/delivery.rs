@@ -25,7 +25,7 @@ struct Delivery<'a> {
     server: usize,
     /// The events that the server had applied before it produced the item.
     applied: &'a Vector,
-    /// The users who receive it. Empty if a removal may have been lost.
+    /// The users who receive it. Empty if a removal may have been lost with a copied machine.
     recipients: Vec<AccountId>,
 }
 
@@ -46,7 +46,7 @@ impl World {
                 action.into_iter().for_each(|action| action.is_acknowledged = true);
             }
         }
-        let is_judged = self.ledger.is_annotated() && !self.may_have_lost_events();
+        let is_judged = self.ledger.is_annotated() && !self.was_copied();
         let recipients = sessions.iter().filter(|_| is_judged);
         let recipients = recipients.filter_map(|session| self.account_of(*session)).collect();
         let delivery = Delivery { world: self, server, applied, recipients };
@@ -61,8 +61,12 @@ impl World {
 
     /// Whether a disk was ever lost, damaged, rolled back or copied.
     pub(super) fn may_have_lost_events(&self) -> bool {
+        self.was_copied() || self.servers.iter().any(|server| server.has_lost_a_disk())
+    }
+
+    /// Whether a server was ever copied or cloned.
+    fn was_copied(&self) -> bool {
         self.servers.len() > self.swarm.servers
-            || self.servers.iter().any(|server| server.has_lost_a_disk())
     }
 
     /// Indicators have no IDs, so this counts those that a removed user could have received.
@@ -116,10 +120,15 @@ impl Delivery<'_> {
         let (Some(message), Some(shown)) = (entry.identity(), entry.event.text()) else {
             return Ok(());
         };
-        let Some(Intent::Send { text, reply }) = self.action(message.mid).map(|it| &it.intent)
+        let Some(action @ Action { intent: Intent::Send { text, reply }, .. }) =
+            self.action(message.mid)
         else {
             return Ok(()); // a fault wrote it, not a client
         };
+        if message.room == RoomId::public(PRIVATE_ROOM) && self.is_hidden(action) {
+            return Err(format!("a message to a user who was banned before it: {shown:?}"));
+        }
+
         let details = entry.event.details();
         let annotations = details.annotations.unwrap_or_default();
         let edits =
@@ -172,7 +181,10 @@ impl Delivery<'_> {
     }
 
     fn is_hidden(&self, action: &Action) -> bool {
+        // A ban can be lost with its disk, but only if no running client has it.
+        let is_carried = action.sender.is_some_and(|client| self.world.is_still_running(client));
         self.recipients.iter().any(|account| action.hidden_from.contains(account))
+            && (is_carried || !self.world.may_have_lost_events())
     }
 
     /// Whether the server has applied a deletion of the message. It can't if it only got the stub

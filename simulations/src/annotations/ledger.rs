@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use chatty_core::chat::features::Feature;
-use chatty_core::chat::features::room::policy::{Door, RoomRules};
 use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use chatty_core::chat::features::timeline::files::SendFile;
 use chatty_core::chat::features::timeline::replies::SendReply;
@@ -15,12 +14,12 @@ use chatty_core::chat::features::timeline::urgent::SendMessage;
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use chatty_core::session::{Asked, Request};
-use chatty_core::store::register::Membership;
 use chatty_core::store::{Batch, Entry};
 use chatty_core::time::Time;
 use chatty_core::types::annotation::ERASED_ACCOUNT;
 use chatty_core::types::message::Reply;
 
+use super::bans::ClientRun;
 use crate::user::PRIVATE_ROOM;
 use crate::world::World;
 
@@ -53,6 +52,8 @@ pub(super) struct Action {
     pub(super) events: Vec<Entry>,
     /// The users whose removal from the private room was known to every server that received it.
     pub(super) hidden_from: BTreeSet<AccountId>,
+    /// The client that first sent it, unless a visitor did.
+    pub(super) sender: Option<ClientRun>,
     /// Whether a server has answered that the annotation is done.
     pub(super) is_acknowledged: bool,
 }
@@ -192,17 +193,23 @@ impl World {
             }
         }
         let Some((request, mid, intent)) = intent_of(request) else { return };
-        let removed = intent.target().map(|message| self.removed_users(n, message.room));
+
+        // A message's room is only known once it is stored, so every message is assumed to be private.
+        let room = intent.target().map_or(RoomId::public(PRIVATE_ROOM), |message| message.room);
+        let mut removed = self.removed_users(n, room);
+        removed.extend(self.carried_bans(session, room));
+        let sender = self.client_run(session);
+
         let ledger = &mut self.ledger;
         ledger.is_annotated |= !matches!(intent, Intent::Send { reply: None, .. });
-        if removed.is_some() {
+        if intent.target().is_some() {
             ledger.pending.insert((session, request), mid);
         }
-        let removed = removed.unwrap_or_default();
         let action = ledger.actions.entry(mid).or_insert_with(|| Action {
             intent,
             events: Vec::new(),
             hidden_from: removed.clone(),
+            sender,
             is_acknowledged: false,
         });
         action.hidden_from.retain(|account| removed.contains(account));
@@ -211,18 +218,5 @@ impl World {
     /// The account of a user's session.
     pub(super) fn account_of(&self, session: SessionId) -> Option<AccountId> {
         self.users[self.connections.get(&session.0)?.user].account()
-    }
-
-    /// The users whom a server knows to be banned from the private room, once it is private.
-    fn removed_users(&self, n: usize, room: RoomId) -> BTreeSet<AccountId> {
-        let Some(replica) = &self.servers[n].replica else { return BTreeSet::new() };
-        let rooms = replica.rooms();
-        if room != RoomId::public(PRIVATE_ROOM) || RoomRules::of(rooms, room).door == Door::Open {
-            return BTreeSet::new();
-        }
-        let is_removed = |account: &AccountId| {
-            matches!(rooms.membership(room, *account), Some((_, Membership::Kicked { .. })))
-        };
-        self.users.iter().filter_map(|user| user.account()).filter(is_removed).collect()
     }
 }

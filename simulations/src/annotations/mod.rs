@@ -2,6 +2,7 @@
 //! servers.
 //!
 //! - `ledger.rs`: what clients requested, and which events stored it
+//! - `bans.rs`: who must not get what is written in the private room
 //! - `model.rs`: the state of every message that follows from that
 //! - `delivery.rs`: checks everything that a server sends to a client
 //! - `convergence.rs`: checks the servers' pages and disks after the faults have ended
@@ -9,6 +10,7 @@
 //! `user/annotations.rs` and `user/screens.rs` compare what programs and front ends show with the
 //! same model, and `scenarios/annotations.rs` has the scripts.
 
+mod bans;
 mod convergence;
 mod delivery;
 mod ledger;

@@ -43,7 +43,11 @@ pub struct Command {
     /// Skip the seeds in which nobody uploads files.
     #[arg(long)]
     files: bool,
-    /// Fail unless every kind of fault happened this many times.
+    /// Skip the seeds in which no fault lasts a minute or more.
+    #[arg(long)]
+    lasting: bool,
+    /// Fail unless every kind of fault happened this many times. For the kinds that only those seeds
+    /// have, a quarter is enough.
     #[arg(long, default_value_t = 0)]
     each_fault: u64,
     /// Threads; by default one for each core.
@@ -116,6 +120,8 @@ impl Command {
                     let seeds =
                         seeds.filter(|seed| !self.annotations || Schedule::annotates(*seed));
                     let seeds = seeds.filter(|seed| !self.files || Schedule::has_files(*seed));
+                    let seeds =
+                        seeds.filter(|seed| !self.lasting || Schedule::has_lasting_faults(*seed));
                     let seeds = seeds.take(self.seeds as usize);
                     for seed in seeds.skip(thread as usize).step_by(threads as usize) {
                         if send.send((seed, crate::run(seed))).is_err() {
@@ -192,6 +198,11 @@ impl Command {
         ))
     }
 
+    /// How often a kind of fault must have happened.
+    const fn required_count(&self, fault: Fault) -> u64 {
+        if fault.is_only_lasting() { self.each_fault / 4 } else { self.each_fault }
+    }
+
     fn summary(&self, total: &Total, seconds: f64) -> ExitCode {
         let counts: BTreeMap<Fault, u64> =
             Fault::ALL.iter().map(|f| (*f, total.faults.get(f).copied().unwrap_or(0))).collect();
@@ -236,8 +247,8 @@ impl Command {
         println!("files: {}", Vec::from_iter(files).join(", "));
         let failed = total.failed.len() as u64;
         println!("{} seeds passed, {failed} failed", total.seeds - failed);
-        let rare: Vec<&str> =
-            counts.iter().filter(|(_, n)| **n < self.each_fault).map(|(f, _)| f.name()).collect();
+        let rare = counts.iter().filter(|(fault, count)| **count < self.required_count(**fault));
+        let rare: Vec<&str> = rare.map(|(fault, _)| fault.name()).collect();
         if !rare.is_empty() {
             println!("too rare (under {}): {}", self.each_fault, rare.join(", "));
         }

@@ -14,6 +14,7 @@ use chatty_core::time::Time;
 use crate::environment::randomness::RandomStream;
 use crate::faults::Fault;
 use crate::injection::effects::FaultSite;
+use crate::injection::older_protocol::{translate_item, translate_request};
 use crate::world::{Action, World};
 
 /// A client's connection. Its number is the server's session ID.
@@ -147,6 +148,8 @@ impl World {
         }
         let (user, server) = (connection.user, connection.server);
         self.trace_request(user, server, sent, &request);
+        let is_older = self.servers[server].has_older_protocol;
+        let request = if is_older { translate_request(request) } else { request };
         self.session_input(id, |session| Input::Request(session, request));
     }
 
@@ -194,7 +197,13 @@ impl World {
         let server = connection.server;
         self.trace_item(user, server, sent, item);
         self.session_input(id, |session| Input::Drained(session, cost));
-        if up { self.deliver_item(user, conn, (**item).clone()) } else { Ok(()) }
+        if !up {
+            return Ok(());
+        }
+
+        let is_older = self.servers[server].has_older_protocol;
+        let item = if is_older { translate_item(item) } else { (**item).clone() };
+        self.deliver_item(user, conn, item)
     }
 
     /// Closes a session from the server's side, after its queued items.

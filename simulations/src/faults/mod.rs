@@ -135,6 +135,14 @@ faults! {
     Drift = "drift",
     /// A site is cut off for long enough that its clock drifts by up to 17 minutes, and restarts.
     Absence = "absence",
+    /// No sync of a server's disk returns until the fault ends.
+    HungDisk = "hung-disk",
+    /// Each sync of a server's disk takes up to ten seconds.
+    CrawlingDisk = "crawling-disk",
+    /// A server can send to none of the others, or hears none of them, but keeps its clients.
+    OneWayIsolate = "one-way-isolate",
+    /// A server is cut off from all others for seconds at a time, with pauses in between.
+    Flicker = "flicker",
 }
 
 impl Fault {
@@ -143,8 +151,13 @@ impl Fault {
     /// The number of kinds that a seed's main random stream chooses from. Later kinds have their
     /// own streams.
     pub const SECOND: usize = 33;
-    /// The number of kinds that any run can have. The rest need a [`Founding`].
+    /// The number of kinds that any run can have. The rest need a [`Founding`] or a long run.
     pub const THIRD: usize = 38;
+
+    /// Whether only the few seeds with lasting faults have this kind.
+    pub const fn is_only_lasting(self) -> bool {
+        matches!(self, Self::HungDisk | Self::CrawlingDisk | Self::OneWayIsolate | Self::Flicker)
+    }
 }
 
 /// How often each fault happened.

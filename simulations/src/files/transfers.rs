@@ -117,7 +117,7 @@ impl World {
         });
     }
 
-    /// Stores the next piece from a client. Returns `false` if the disk is full.
+    /// Stores the next piece from a client. Returns `false` if the disk is full or stalled.
     pub(crate) fn upload_piece(&mut self, n: usize, message: Identity) -> bool {
         let (is_stored, now) = (self.store_piece(n, message), self.now_of(n));
         if let Some(replica) = self.servers[n].replica.as_mut().filter(|_| is_stored) {
@@ -128,7 +128,8 @@ impl World {
 
     fn store_piece(&mut self, n: usize, message: Identity) -> bool {
         let server = &mut self.servers[n];
-        let Some(replica) = server.replica.as_mut().filter(|_| !server.full) else { return false };
+        let is_writable = !server.full && server.disk_stall(self.time).is_none();
+        let Some(replica) = server.replica.as_mut().filter(|_| is_writable) else { return false };
         let stored = server.disk.pieces.entry(message).or_default();
         stored.count += 1;
         stored.is_whole = stored.count >= self.files.all[&message].pieces;

@@ -79,6 +79,10 @@ impl Fault {
             | Self::Rot
             | Self::Join
             | Self::Queue
+            | Self::HungDisk
+            | Self::CrawlingDisk
+            | Self::OneWayIsolate
+            | Self::Flicker
             | Self::Remove => false,
         }
     }

@@ -6,8 +6,10 @@ pub(crate) mod certificates;
 mod clients;
 pub(crate) mod clones;
 mod disks;
+pub(crate) mod lasting;
 mod membership;
 pub(crate) mod newer_version;
+pub(crate) mod older_protocol;
 mod releases;
 pub(crate) mod scrubs;
 mod servers;
@@ -225,6 +227,10 @@ impl World {
             | Fault::Remove
             | Fault::Drift
             | Fault::Absence
+            | Fault::HungDisk
+            | Fault::CrawlingDisk
+            | Fault::OneWayIsolate
+            | Fault::Flicker
             | Fault::Move => (vec![server], None),
         }
     }
@@ -323,6 +329,15 @@ impl World {
             }
             Fault::Drift => self.drift(&injection).into(),
             Fault::Absence => self.absence(nth, &injection).into(),
+            Fault::HungDisk | Fault::CrawlingDisk => self.stall_disk(&injection).into(),
+            Fault::OneWayIsolate => {
+                self.isolate_one_way(nth, &injection);
+                InjectionStart::Yes
+            }
+            Fault::Flicker => {
+                self.flicker(nth, &injection);
+                InjectionStart::Yes
+            }
         }
     }
 

@@ -5,6 +5,7 @@
 //!   links push it as that server wants.
 //! - *Spread*: without faults, what one disk holds soon reaches all disks.
 //! - *Reached*: a client that some server would accept soon attaches (`reachability.rs`).
+//! - *Served*: a client soon uses a server with a majority, or is told that it can't (`failover.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -54,6 +55,7 @@ impl World {
         }
         if self.is_current_edition() {
             self.check_reachability()?;
+            self.check_failover()?;
         }
         if self.is_degraded() {
             (self.liveness.starved, self.liveness.must_spread) = Default::default();
@@ -100,7 +102,7 @@ impl World {
     }
 
     /// Those of them that work in both directions.
-    fn working_links(&self, n: usize) -> impl Iterator<Item = (u64, usize)> + '_ {
+    pub(super) fn working_links(&self, n: usize) -> impl Iterator<Item = (u64, usize)> + '_ {
         self.inbound_links(n).filter(move |(_, other)| !self.is_blocked(n, *other))
     }
 
@@ -165,6 +167,7 @@ impl World {
             let n = server.index;
             self.is_awake(n)
                 && server.slow_micros == 0
+                && server.disk_stall(self.time).is_none()
                 && !server.full
                 && self.working_links(n).count() == all - 1
         });

@@ -1,6 +1,7 @@
 //! The safety and liveness checks that run on a simulated world.
 
 pub(crate) mod convergence;
+pub mod failover;
 pub(crate) mod liveness;
 pub mod reachability;
 pub(crate) mod rosters;

@@ -1,4 +1,5 @@
 //! Checks that a running client that is not cut off attaches soon, if any server would accept it.
+//! Any live server will do here. `failover.rs` checks that it is one that works.
 //!
 //! The deadline follows from the client's own timing. It may consider its server alive for the
 //! whole silence timeout. A server that failed it, or didn't answer a dial, is retried after a
@@ -83,6 +84,7 @@ impl World {
             && !server.is_paused(self.time)
             && !server.full
             && server.slow_micros == 0
+            && server.disk_stall(self.time).is_none()
             && server.sluggish.1 <= self.time
             && server.expired.is_none()
             // A copy of a server may answer at its address.

@@ -9,6 +9,7 @@ mod admission;
 pub mod annotations;
 mod api_tokens;
 mod conversation_lists;
+pub mod failover;
 pub mod files;
 mod gateways;
 pub mod imports;

@@ -6,6 +6,7 @@
 
 mod annotations;
 mod files;
+mod lasting;
 mod sites;
 pub mod shrink;
 pub mod text;
@@ -39,6 +40,9 @@ const SITES_ONE_IN: u64 = 24;
 const ANNOTATIONS_ONE_IN: u64 = 5;
 /// In one seed of this many, they also upload files.
 const FILES_ONE_IN: u64 = 2 * ANNOTATIONS_ONE_IN;
+/// One seed in this many has faults that last a minute or two. None of them changes the servers or
+/// has a site.
+const LASTING_ONE_IN: u64 = 16;
 
 /// A run as data.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -223,6 +227,9 @@ impl Schedule {
                 files::add(seed, &mut swarm, &mut entries);
             }
         }
+        if Self::has_lasting_faults(seed) {
+            lasting::add(seed, &mut swarm, &mut entries);
+        }
         entries.sort_by_key(|entry| entry.at);
         let scenarios = if Self::has_site(seed) { Vec::new() } else { ScenarioRun::draw(seed) };
         Self {
@@ -253,6 +260,11 @@ impl Schedule {
     /// Whether users upload files in the schedule of this seed.
     pub const fn has_files(seed: u64) -> bool {
         seed.is_multiple_of(FILES_ONE_IN)
+    }
+
+    /// Whether faults last a minute or two in the schedule of this seed.
+    pub const fn has_lasting_faults(seed: u64) -> bool {
+        seed % LASTING_ONE_IN == 13
     }
 
     /// Whether it contains a fault of this kind.

@@ -201,9 +201,13 @@ impl World {
                 self.ledger.record_batch(self.time, &batch);
                 self.files.record_batch(&batch);
                 let (least, jitter) = self.swarm.fsync_micros;
-                let slow = self.servers[n].slow_micros;
+                let mut slow = self.servers[n].slow_micros;
                 if slow > 0 {
                     self.record_effect(Fault::SlowDisk, FaultSite::Server(n));
+                }
+                if let Some(stall) = self.servers[n].disk_stall(self.time) {
+                    slow += stall.delay_micros(self.time);
+                    self.record_effect(stall.fault, FaultSite::Server(n));
                 }
                 let micros = least + slow + self.randomness.of(RandomStream::Disk(n)).below(jitter);
                 assert!(self.servers[n].saving.is_none(), "one write at a time");

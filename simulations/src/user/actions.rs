@@ -7,7 +7,7 @@ use chatty_core::client::{Ask, Command, Input, Ticket};
 use chatty_core::id::RoomId;
 use chatty_core::session::{Level, Mode, Target};
 
-use super::{BUSY_ROOM, PRIVATE_ROOM, TextOrigin, room_name};
+use super::{AwaitedRequest, BUSY_ROOM, PRIVATE_ROOM, TextOrigin, room_name};
 use crate::scenarios::make_private;
 use crate::schedule::UserAction;
 use crate::world::World;
@@ -107,7 +107,8 @@ impl World {
                 let Some(account) = self.users[*client].account() else { return Ok(()) };
                 let (room, target) = (RoomId::public(PRIVATE_ROOM), UserRef::Account(account));
                 let sentence = BanAction::Banned { for_ms: 0, reason: "spam".into() };
-                return self.request_feature(p, &Ban { room, whom: target, sentence });
+                let ban = Ban { room, whom: target, sentence };
+                return self.request_awaited(p, &ban, AwaitedRequest::Ban(account)).map(drop);
             }
             UserAction::DeleteAccount => {
                 let Some(account) = user.account() else { return Ok(()) };
@@ -140,8 +141,20 @@ impl World {
         level: Level,
         length: usize,
     ) -> Result<(), String> {
+        let text = format!("{p}-{}-{}", ticket.0, "x".repeat(length));
+        self.send_text(p, ticket, to, level, text)
+    }
+
+    /// Sends a message with this text, which no other message may have.
+    pub(crate) fn send_text(
+        &mut self,
+        p: usize,
+        ticket: Ticket,
+        to: Target,
+        level: Level,
+        text: String,
+    ) -> Result<(), String> {
         let user = &mut self.users[p];
-        let text = format!("{}-{}-{}", user.n, ticket.0, "x".repeat(length));
         let room = match &to {
             Target::Room(name) => Some(RoomId::public(name)),
             Target::Nick(_) | Target::Account(_) => None,

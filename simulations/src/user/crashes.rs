@@ -53,6 +53,8 @@ impl World {
         user.opened.clear();
         user.opens.clear();
         user.reads.clear();
+        user.awaited.clear();
+        user.carried_bans.clear();
         user.recorded_ops.push(ClientOp::Ended);
         user.config.token = user.client().token().to_vec();
         user.config.servers = user.client().servers();

@@ -5,7 +5,8 @@ use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;
 use chatty_core::chat::features::timeline::replies::SendReply;
 use chatty_core::chat::features::{Feature as _, Tell as _};
 use chatty_core::client::{Ask, ClientEvent, Command, Conn, Failure, Input, Output};
-use chatty_core::session::{Code, Item, Mode, Request};
+use chatty_core::event::Identity;
+use chatty_core::session::{Code, Item, Level, Mode, Request};
 
 use super::CrashLoss;
 use crate::environment::randomness::RandomStream;
@@ -47,6 +48,7 @@ impl World {
             };
             match output {
                 Output::Dial(conn, addr) => {
+                    self.users[p].movements.dials += 1;
                     let conn = self.users[p].world_conn(conn);
                     // Clients still reach a server at the address that it has moved from.
                     let host = addr.split(':').next();
@@ -95,6 +97,7 @@ impl World {
                     return Ok(());
                 }
                 Output::Emit(event) => {
+                    self.record_if_replicated(p, &event);
                     self.users[p].connection_history.note(now, &event);
                     self.users[p].follow_event(now, &event)?;
                     let handled = self.users[p].on_event(event);
@@ -111,6 +114,17 @@ impl World {
             }
         }
         Ok(())
+    }
+
+    /// Records a message whose sender is told that it is replicated, so that others must soon have it.
+    fn record_if_replicated(&mut self, p: usize, event: &ClientEvent) {
+        if let ClientEvent::Message(state) = event
+            && state.level == Level::Replicated
+            && let Some(room) = state.room
+            && let Some(account) = self.users[p].account()
+        {
+            self.failover.record_replicated(self.time, Identity { room, account, mid: state.mid });
+        }
     }
 
     /// Whether a failure reports that the user's account is deleted, and a server has written that.
@@ -185,6 +199,7 @@ impl World {
                 self.users[p].retrying_until = self.time + wait;
             }
             Item::Refused(refused) => self.users[p].on_refused(refused),
+            Item::Sent(sent) => self.record_relied_on_bans(p, sent),
             Item::Moved(moved) => self.users[p].ui_state.record_move(&moved.shown.line),
             Item::Fact(update) if update.number == ConversationsUpdate::NUMBER => {
                 self.users[p].ui_state.is_followed = true;

@@ -6,7 +6,7 @@ use chatty_core::event::Body;
 use chatty_core::id::RoomId;
 use chatty_core::session::{Code, Line, Refused};
 
-use super::{PRIVATE_ROOM, SimUser};
+use super::{AwaitedRequest, PRIVATE_ROOM, SimUser};
 use crate::history::ClientOp;
 use crate::recorder;
 
@@ -51,6 +51,7 @@ impl SimUser {
                 Err(format!("person{} was rejected permanently: {failure}", self.n))
             }
             ClientEvent::Attached(attached) => {
+                self.movements.moves += 1;
                 self.ui_state.is_followed = false;
                 self.recorded_ops.push(recorder::attached(&attached));
                 Ok(())
@@ -59,12 +60,15 @@ impl SimUser {
                 self.recorded_ops.push(ClientOp::Lost);
                 Ok(())
             }
+            ClientEvent::Notice(notice) => {
+                self.notices.push(notice);
+                Ok(())
+            }
             ClientEvent::Unreachable { .. }
             | ClientEvent::Held { .. }
             | ClientEvent::Named { .. }
             | ClientEvent::Kept(_)
             | ClientEvent::Unkept(_)
-            | ClientEvent::Notice(_)
             | ClientEvent::Ended(None) => Ok(()),
         }
     }
@@ -100,6 +104,10 @@ impl SimUser {
     }
 
     fn on_answer(&mut self, ticket: Ticket, answer: Answer) {
+        if let Some(AwaitedRequest::Ban(account)) = self.awaited.remove(&ticket) {
+            self.carried_bans.insert(account);
+        }
+
         match answer {
             Answer::Opened(opened) => {
                 match self.opens.remove(&ticket) {
@@ -122,6 +130,10 @@ impl SimUser {
     }
 
     fn on_line(&mut self, message: &Line) -> Result<(), String> {
+        if let Some(Body::Kick(_)) = message.event.body() {
+            self.kicks_seen.push(message.event.room);
+        }
+
         let Some(identity) = message.identity() else { return Ok(()) };
         let body = message.event.body();
         if let Some(Body::Direct(direct)) = &body {

@@ -19,8 +19,20 @@ impl World {
         plan: UploadPlan,
         pieces: u32,
     ) -> Result<(), String> {
-        let (now, user) = (self.time, &mut self.users[p]);
-        let (ticket, file) = (user.ticket(), attachment(plan.name(), pieces));
+        self.send_named_file(p, plan.name(), pieces)
+    }
+
+    /// The same for a file with any name. Unless that is a plan's, a script uploads the file.
+    pub(crate) fn send_named_file(
+        &mut self,
+        p: usize,
+        name: &str,
+        pieces: u32,
+    ) -> Result<(), String> {
+        let now = self.time;
+        let user = &mut self.users[p];
+        let ticket = user.ticket();
+        let file = attachment(name, pieces);
         let text = file.text_with(&format!("{p}-{}", ticket.0));
         let Some(client) = user.front_end.bare() else { return Ok(()) };
         let message = (Target::Room(FILES_ROOM.into()), text.clone(), Level::Stored);

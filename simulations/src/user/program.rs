@@ -12,6 +12,7 @@ use chatty_core::id::{AccountId, Mid};
 use chatty_core::session::{Fact, Line};
 use chatty_core::time::Time;
 use chatty_core::types::message::{Annotations, MessageUpdate};
+use chatty_protocol::features::majority::MajorityStatus;
 
 use super::SimUser;
 use crate::annotations::{MessageState, Model};
@@ -53,7 +54,9 @@ impl SimUser {
     /// Handles an update that the client passes on.
     pub(super) fn on_update(&mut self, now: Time, payload: &Fact) -> Result<(), String> {
         let Some(program) = &mut self.program else { return Ok(()) };
-        if let Some(update) = MessageUpdate::read(payload) {
+        if let Some(status) = MajorityStatus::read(payload) {
+            self.majority_reports.push(status.has_majority);
+        } else if let Some(update) = MessageUpdate::read(payload) {
             if !update.annotations.is_deleted && self.deletions.includes(&update.message) {
                 return Err(format!("person{} got an update after a deletion: {update:?}", self.n));
             }

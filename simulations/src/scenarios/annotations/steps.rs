@@ -27,7 +27,7 @@ pub(super) struct Actor {
 
 impl ScenarioContext<'_> {
     /// Has a user perform an action.
-    pub(super) fn act(&mut self, p: usize, action: &UserAction) -> ScenarioResult {
+    pub(in crate::scenarios) fn act(&mut self, p: usize, action: &UserAction) -> ScenarioResult {
         self.world.act(p, action).map_err(|what| self.violation(what))
     }
 

@@ -49,7 +49,7 @@ impl ScenarioContext<'_> {
     }
 
     /// Uploads the rest of a file to a server, once that has its message.
-    pub(super) fn upload(&mut self, n: usize, file: Identity) -> ScenarioResult {
+    pub(in crate::scenarios) fn upload(&mut self, n: usize, file: Identity) -> ScenarioResult {
         self.eventually("the message arrives", |it| it.state(n, file).is_some())?;
         while !self.has_file(n, file) {
             let is_stored = self.world.upload_piece(n, file);
@@ -65,11 +65,11 @@ impl ScenarioContext<'_> {
         self.wait_for_state(n, file, FileState::Replicated).map(|()| file)
     }
 
-    pub(super) fn state(&self, n: usize, file: Identity) -> Option<FileState> {
+    pub(in crate::scenarios) fn state(&self, n: usize, file: Identity) -> Option<FileState> {
         self.world.file_state(n, &file)
     }
 
-    pub(super) fn wait_for_state(
+    pub(in crate::scenarios) fn wait_for_state(
         &mut self,
         n: usize,
         file: Identity,
