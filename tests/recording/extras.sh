@@ -87,6 +87,10 @@ store_apps() {
     message=$(slack "$bot" chat.postMessage "{\"channel\":\"#lobby\",\"text\":\"$text\",\"blocks\":$blocks}")
   done
   slack "$bot" chat.update "$(jq -c "{channel, ts, text: \"Deploy docs?\", blocks: $blocks}" <<<"$message")"
+  message=$(slack "$bot" chat.startStream '{"channel":"#lobby","markdown_text":"Deploying"}')
+  slack "$bot" chat.appendStream "$(jq -c '{channel, ts, markdown_text: " web"}' <<<"$message")"
+  slack "$bot" chat.stopStream "$(jq -c '{channel, ts, markdown_text: ": done"}' <<<"$message")"
+  slack "$bot" conversations.create '{"name":"incident"}'
   # The servers store an app's last refusal, and how far its socket has got.
   token=$bot http POST /api/views.open '{}'
   socket=$(slack "$(jq -r .app_token <<<"$app")" apps.connections.open '{}' | jq -r .url)
@@ -94,7 +98,7 @@ store_apps() {
     -H 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==' "http${socket#ws}"
 
   webhook=$(as ann webhook create lobby --name kettle)
-  http POST "$(grep -o '/hooks/[^"]*' <<<"$webhook" | sed -n 1p)" '{"text":"boiling"}'
+  http POST "$(grep -o '/hooks/[^"]*' <<<"$webhook" | sed -n 1p)" '{"text":"boiling","attachments":[{"color":"good","text":"100 °C"}]}'
   as ann webhook revoke lobby "$(jq -r .id <<<"$webhook")"
 }
 
@@ -118,6 +122,20 @@ store_rooms() {
   for i in 1 2 3; do as ann send cellar "barrel $i"; done
   as eve join lobby
   as eve leave lobby
+}
+
+# A server remembers the last scheduled backup that its command has copied.
+store_offsite_copy() {
+  local config=cluster/servers/s1/server.toml
+  printf '\n[backup]\ncommand = ["sha256sum"]\n' >>"$config"
+  server config set backup.offsite yes --dir cluster
+  mkdir "$work/backups"
+  server config set backup.folder "$work/backups" --dir cluster
+  eventually test -s cluster/servers/s1/data/offsite-copy.json
+  # The servers of a test must write nothing outside its folder.
+  server config unset backup.folder --dir cluster
+  server config set backup.offsite no --dir cluster
+  cp "$work/server.toml" "$config"
 }
 
 scenario_extras() {
@@ -144,7 +162,9 @@ scenario_extras() {
     store_previews
     store_apps
     store_import
+    store_offsite_copy
     python3 "$tests/recording/other_clients.py" "$work" "$photo" "$(as ann history lobby --last 1000 | grep 'count me in')"
+    eventually prints '(no answer)' as ann history lobby --last 1000
     # Cursors and read times are saved when a server stops.
     stop 1
     start 1

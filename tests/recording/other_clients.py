@@ -32,7 +32,7 @@ ATTACH, OPEN, DETACH, FEATURE = 1, 2, 15, 19
 WELCOME, REFUSED, DONE, SENT, ROOM_OPENED, UPDATE = 1, 2, 3, 4, 6, 21
 LOGGED_IN = 6
 
-MINOR = 6
+MINOR = 7
 NONE, SOME = 0, 1
 ON = 0
 
@@ -53,6 +53,8 @@ class Request(IntEnum):
     SET_FAVOURITE = 144
     LOGIN_WITH_CODE = 150
     PROVIDER_LOGIN = 152
+    JOIN_CALL = 177
+    LEAVE_CALL = 180
     REPORT_MESSAGE = 211
     CLOSE_REPORTS = 213
     SET_EMAIL = 220
@@ -169,11 +171,17 @@ def store_preferences(ann, lobby, image):
 
 
 def store_call(ann, lobby):
-    """Sends a call's announcement, which is all that is stored of it."""
+    """Sends a call's announcement, to which the server adds that nobody has answered. That is all that is stored of a call."""
     room = (0, "lobby")
     text = f"/me started a call: {ORIGIN}/#call/{lobby}"
     replicated = 1
-    ann.request(Request.SEND_MESSAGE, room, text, replicated, NONE, NONE, False, False)
+    call_mark = (6, b"")
+    ann.request(Request.SEND_MESSAGE, room, text, replicated, NONE, NONE, False, False, [call_mark])
+
+    device = attempt = 1
+    only_voice = (True, False, False)
+    ann.request(Request.JOIN_CALL, lobby, device, NONE, only_voice, attempt, "v=0")
+    ann.request(Request.LEAVE_CALL)
 
 
 def store_flags_and_reports(ann, lobby, message):
@@ -257,6 +265,9 @@ def store_single_sign_on():
         Session(Request.PROVIDER_LOGIN, sign_on(provider, "dora", "crew"), "browser", create).close()
         link_provider = (2, sign_on(provider, "carl", "crew"))
         Session(Request.LOGIN_WITH_CODE, ("carl", PASSWORD, "browser"), "", SOME, link_provider).close()
+        # Finn has no password, so the audit log records the end of their access.
+        Session(Request.PROVIDER_LOGIN, sign_on(provider, "finn", "crew"), "browser", create).close()
+        assert not sign_on(provider, "finn", "ashore")
         # Carl leaves the group, which pauses the account. Then the provider rejects the chat's secret.
         assert not sign_on(provider, "carl", "ashore")
         assert not sign_on(provider, "dora", "crew", checks_code_first=True, secret_expired=True)

@@ -289,13 +289,53 @@ scenario_format_6() {
   stop_all
 }
 
-# What format 7 added: marks on messages and edits, and votes and closings with limits of their own.
+# Posts an alert as Alertmanager does.
+report_alert() { # WEBHOOK NAME STATUS
+  local alert
+  alert=$(jq -nc --arg name "$2" --arg status "$3" '{
+    $status,
+    labels: {alertname: $name, deck: "lower"},
+    annotations: {description: "Look at it", runbook_url: "https://example.org/runbook"},
+    generatorURL: "https://example.org/graph",
+    startsAt: "2026-01-01T00:00:00Z",
+    endsAt: (if $status == "resolved" then "2026-01-01T01:00:00Z" else "0001-01-01T00:00:00Z" end)
+  }')
+  http POST "$1" "{\"version\":\"4\",\"status\":\"$3\",\"alerts\":[$alert]}" | jq -e '.response.status < 300'
+}
+
+# Leaves an acknowledged, a resolved and a firing alert.
+store_paging() {
+  local webhook
+  as ann join alerts
+  as bob join alerts
+  as ann user-group set leads ann
+  as ann user-group set on-call bob --fallback leads --after 10m
+  webhook=$(as ann webhook create alerts --name monitor --page on-call | grep -o '/hooks/[^"]*' | sed -n 1p)
+  report_alert "$webhook" Pump firing
+  as bob paging acknowledge alerts
+  report_alert "$webhook" Bilge firing
+  report_alert "$webhook" Bilge resolved
+  report_alert "$webhook" Rudder firing
+
+  # Carl is in neither group, so that the servers of a test send no pages.
+  server config set push.extra_hosts 127.0.0.1:7911 --dir cluster
+  server config set push.ca cluster/servers/s1/authority.pem --dir cluster
+  echo tk_sample >"$work/ntfy-token"
+  as carl paging ntfy https://127.0.0.1:7911/carl --token-file "$work/ntfy-token" --with-text
+}
+
+# What format 7 added: marks on messages, edits, plans and the outbox, votes and closings with limits of their own,
+# sections and paging.
 scenario_format_7() {
-  local messages=/rooms/lobby/messages checklist=$'📊 Status\n☐ build\n☐ deploy' poll
+  local messages=/rooms/lobby/messages checklist=$'📊 Status\n☐ build\n☐ deploy' poll bobs_token
   at=(--server s1)
   {
-    on desk ann register <<<'correct horse'
-    as ann join lobby
+    "$work/programs/chatty-server" owner --dir cluster | as ann own
+    for nick in ann bob carl; do
+      on desk "$nick" register <<<'correct horse'
+      as "$nick" join lobby
+    done
+    server config set audit.days 0 --dir cluster # or the recorded entries would expire
     token=$(as ann token create 'tea bot' | jq -r .token)
     as ann send lobby "$checklist"
     as ann edit lobby "$(as ann send lobby draft | jq -r .mid)" "$checklist"
@@ -303,11 +343,37 @@ scenario_format_7() {
     api PUT "$messages/$poll/votes" '{"options":[2]}'
     api PUT "$messages/$poll/closed"
     api POST "$messages/$poll/forward" '{"to":"lobby","comment":"see this"}'
+    # The audit log records that a moderator has closed another user's poll.
+    bobs_token=$(as bob token create polls | jq -r .token)
+    poll=$(token=$bobs_token api POST /rooms/lobby/polls '{"question":"Rum?","options":["Yes","No"]}' | jq -r .mid)
+    api PUT "$messages/$poll/closed"
+
+    # Only a test with an earlier clock looks at what is still waiting.
+    as ann join attic
+    as bob join attic
+    as ann send attic "$checklist @bob" --at 30d
+    as ann room lobby --section Galley
+    store_paging
   } >/dev/null
   wait_converged
   back_up
-  query ann history lobby >"$work/queries.jsonl"
+  {
+    query ann history lobby
+    query ann history alerts
+    query ann room lobby
+    query ann user-group list
+    query ann webhook list alerts
+    query ann audit --category moderation | jq -c 'del(.output[].text)' # the wording may change
+  } >"$work/queries.jsonl"
   stop_all
+
+  # A marked message that no server has received.
+  "$work/programs/chatty" --cluster cluster --nick ann send lobby "$checklist" --outbox ann.outbox &
+  pids[0]=$!
+  eventually grep -qs deploy ann.outbox
+  kill -KILL "${pids[0]}"
+  wait "${pids[0]}" || true
+  pids=()
 }
 
 # What 0.4.0 allowed by mistake: an app as founder, a deleted administrator's app, and a user with a group's name.

@@ -30,15 +30,19 @@ pub enum Release {
     Fourth,
     /// Commit 8dd73ffa, version 0.4.0: data format 6.
     Fifth,
+    /// Commit 24a32642, version 0.5.0: data format 7.
+    Sixth,
 }
 
 impl Release {
     /// All releases, oldest first.
-    pub const ALL: [Self; 5] = [Self::First, Self::Second, Self::Third, Self::Fourth, Self::Fifth];
+    pub const ALL: [Self; 6] =
+        [Self::First, Self::Second, Self::Third, Self::Fourth, Self::Fifth, Self::Sixth];
     /// The newest release. Slow tests use only this one in CI.
-    pub const LAST: Self = Self::Fifth;
+    pub const LAST: Self = Self::Sixth;
     /// The releases before [`Self::LAST`], for the long tests.
-    pub const OLDER: [Self; 4] = [Self::First, Self::Second, Self::Third, Self::Fourth];
+    pub const OLDER: [Self; 5] =
+        [Self::First, Self::Second, Self::Third, Self::Fourth, Self::Fifth];
     /// The releases of version 0.1.0.
     pub const V0_1: [Self; 2] = [Self::First, Self::Second];
 
@@ -50,6 +54,7 @@ impl Release {
             Self::Third => "6059e71f",
             Self::Fourth => "b1584473",
             Self::Fifth => "8dd73ffa",
+            Self::Sixth => "24a32642",
         }
     }
 

@@ -34,6 +34,7 @@ chmod +x chatty-server
             Release::Third.sample("format-4"),
             Release::Third.sample("roster"),
             Release::Fourth.sample("format-5"),
+            Release::Fifth.sample("extras"),
             Release::LAST.sample("extras"),
         ] {
             let cluster = TestCluster::from_fixture(sample);

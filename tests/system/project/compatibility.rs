@@ -122,8 +122,8 @@ fn format_6_data_from_last_release_opens_complete() {
 }
 
 #[test]
-fn format_7_data_opens_complete() {
-    assert_every_disk_and_the_backup_open(ReleaseFixture::unreleased("format-7"));
+fn format_7_data_from_last_release_opens_complete() {
+    assert_every_disk_and_the_backup_open(Release::LAST.sample("format-7"));
 }
 
 /// Version 0.4.0 recorded this sample.
@@ -340,7 +340,8 @@ fn assert_backup_restores(sample: ReleaseFixture) {
 
 #[test]
 fn current_and_released_clients_and_servers_interoperate() {
-    for scenario in ["format-3", "format-4", "format-5", "format-6", "roster", "extras"] {
+    for scenario in ["format-3", "format-4", "format-5", "format-6", "format-7", "roster", "extras"]
+    {
         assert_interoperates(Release::LAST, scenario);
     }
 }
@@ -455,6 +456,7 @@ mod long {
         assert_invitations_stay_revoked(ReleaseFixture::unreleased("format-4"));
         assert_invitations_stay_revoked(Release::Third.sample("format-4"));
         assert_invitations_stay_revoked(Release::Fourth.sample("format-4"));
+        assert_invitations_stay_revoked(Release::Fifth.sample("format-4"));
     }
 
     #[test]
@@ -471,6 +473,12 @@ mod long {
 
     #[test]
     #[ignore = "long"]
+    fn roster_of_fifth_release_opens_and_can_replace_a_server() {
+        assert_roster_opens_and_can_replace_a_server(Release::Fifth.sample("roster"));
+    }
+
+    #[test]
+    #[ignore = "long"]
     fn backup_of_third_release_recovers_with_new_keys() {
         assert_backup_recovers_with_new_keys(Release::Third.sample("roster"));
     }
@@ -479,6 +487,12 @@ mod long {
     #[ignore = "long"]
     fn backup_of_fourth_release_recovers_with_new_keys() {
         assert_backup_recovers_with_new_keys(Release::Fourth.sample("roster"));
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn backup_of_fifth_release_recovers_with_new_keys() {
+        assert_backup_recovers_with_new_keys(Release::Fifth.sample("roster"));
     }
 
     #[test]
@@ -492,6 +506,8 @@ mod long {
             Release::Third.sample("format-3"),
             Release::Fourth.data(),
             Release::Fourth.sample("format-3"),
+            Release::Fifth.data(),
+            Release::Fifth.sample("format-3"),
         ] {
             assert_backup_restores(sample);
         }
@@ -511,6 +527,12 @@ mod long {
             (Release::Fourth, "format-4"),
             (Release::Fourth, "format-5"),
             (Release::Fourth, "roster"),
+            (Release::Fifth, "format-3"),
+            (Release::Fifth, "format-4"),
+            (Release::Fifth, "format-5"),
+            (Release::Fifth, "format-6"),
+            (Release::Fifth, "roster"),
+            (Release::Fifth, "extras"),
         ];
         for (release, scenario) in samples {
             assert_interoperates(release, scenario);
@@ -537,6 +559,12 @@ mod long {
 
     #[test]
     #[ignore = "long"]
+    fn format_3_data_from_fifth_release_opens_complete() {
+        assert_every_disk_of_format_3_opens(Release::Fifth.sample("format-3"));
+    }
+
+    #[test]
+    #[ignore = "long"]
     fn format_4_data_from_third_release_opens_complete() {
         assert_every_disk_of_format_4_opens(Release::Third.sample("format-4"));
     }
@@ -549,8 +577,38 @@ mod long {
 
     #[test]
     #[ignore = "long"]
+    fn format_4_data_from_fifth_release_opens_complete() {
+        assert_every_disk_of_format_4_opens(Release::Fifth.sample("format-4"));
+    }
+
+    #[test]
+    #[ignore = "long"]
     fn format_5_data_from_fourth_release_opens_complete() {
         assert_every_disk_and_the_backup_open(Release::Fourth.sample("format-5"));
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn format_5_data_from_fifth_release_opens_complete() {
+        assert_every_disk_and_the_backup_open(Release::Fifth.sample("format-5"));
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn format_6_data_from_fifth_release_opens_complete() {
+        assert_format_6_opens(Release::Fifth.sample("format-6"));
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn extras_from_fifth_release_open_complete() {
+        assert_every_disk_and_the_backup_open(Release::Fifth.sample("extras"));
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn format_7_data_opens_complete() {
+        assert_every_disk_and_the_backup_open(ReleaseFixture::unreleased("format-7"));
     }
 
     #[test]
@@ -563,6 +621,12 @@ mod long {
     #[ignore = "long"]
     fn rolling_upgrade_from_fourth_release_under_load() {
         assert_rolling_upgrade(Release::Fourth, Duration::ZERO);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn rolling_upgrade_from_fifth_release_under_load() {
+        assert_rolling_upgrade(Release::Fifth, Duration::ZERO);
     }
 
     #[test]
@@ -593,6 +657,12 @@ mod long {
     #[ignore = "long"]
     fn rolling_upgrade_from_fourth_release_during_two_minutes_of_load() {
         assert_rolling_upgrade(Release::Fourth, Duration::from_secs(60));
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn rolling_upgrade_from_fifth_release_during_two_minutes_of_load() {
+        assert_rolling_upgrade(Release::Fifth, Duration::from_secs(60));
     }
 
     #[test]

@@ -44,7 +44,7 @@ fn assert_settings_survived(page: &Page<'_>) {
     page.wait_for_selector("label:has-text('Dark'):has(:checked)");
 }
 
-/// Uses the web app of 0.3.0 or 0.4.0, and stops its server.
+/// Uses the web app of 0.3.0 or later, and stops its server.
 fn use_released_app(page: Page<'_>, cluster: &TestCluster) {
     const FIELD: &str = ".composer textarea";
     page.fill("Your name", "ann");
@@ -163,5 +163,11 @@ mod long {
     #[ignore = "long"]
     fn login_draft_outbox_cache_and_settings_of_fourth_release_survive_an_upgrade() {
         assert_storage_survives_an_upgrade(Release::Fourth);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn login_draft_outbox_cache_and_settings_of_fifth_release_survive_an_upgrade() {
+        assert_storage_survives_an_upgrade(Release::Fifth);
     }
 }

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use chatty_core::types::content::Kind;
 use chatty_core::types::event::{Change, Event};
+use chatty_core::types::extension::Extensions;
 use chatty_server::store::{DecodedRow, Table, read_row};
 use chatty_tests::{Release, TestCluster};
 
-const SCENARIOS: [&str; 7] =
-    ["data", "format-3", "format-4", "format-5", "format-6", "roster", "extras"];
+const SCENARIOS: [&str; 8] =
+    ["data", "format-3", "format-4", "format-5", "format-6", "format-7", "roster", "extras"];
 
 /// After its first line, this lists the released kinds of registers, as in `PINS = 1 since 3`.
 const RELEASED_REGISTERS: &str = include_str!("../../../released/obeys.txt");
@@ -32,8 +34,13 @@ fn recorded_events(scenario: &'static str) -> Vec<Arc<Event>> {
     events
 }
 
+/// The extensions of a message or an edit.
+fn extensions_of(event: &Event) -> Extensions {
+    event.edit().map_or_else(|| event.details().extensions, |edit| edit.extensions)
+}
+
 #[test]
-fn every_released_kind_of_event_and_register_is_in_a_sample() {
+fn every_released_kind_of_event_register_and_extension_is_in_a_sample() {
     let events = Vec::from_iter(SCENARIOS.into_iter().flat_map(recorded_events));
 
     let kinds = BTreeSet::from_iter(events.iter().map(|event| event.kind));
@@ -44,4 +51,13 @@ fn every_released_kind_of_event_and_register_is_in_a_sample() {
     let mut missing = Vec::from_iter(RELEASED_REGISTERS.lines().skip(1));
     missing.retain(|line| !numbers.contains(line.split(' ').nth(2).expect("a number")));
     assert!(missing.is_empty(), "no scenario in tests/recording stores {missing:?}");
+
+    let extensions = Vec::from_iter(events.iter().map(|event| extensions_of(event)));
+    let marks = Vec::from_iter(extensions.iter().filter_map(Extensions::mark));
+    for mark in [Kind::Text, Kind::Poll, Kind::Call, Kind::Alert] {
+        assert!(marks.contains(&mark), "no message is marked as {mark:?}");
+    }
+    assert!(marks.iter().any(|mark| matches!(mark, Kind::Forward(_))), "no forward is marked");
+    assert!(extensions.iter().any(|list| list.layout().is_some()), "no message has blocks");
+    assert!(extensions.iter().any(Extensions::is_streamed), "no answer is streamed");
 }

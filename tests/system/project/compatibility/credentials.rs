@@ -81,6 +81,12 @@ mod long {
 
     #[test]
     #[ignore = "long"]
+    fn credentials_of_fifth_release_keep_their_documented_rights() {
+        assert_credentials_keep_their_rights(Release::Fifth);
+    }
+
+    #[test]
+    #[ignore = "long"]
     fn device_that_an_app_password_approved_at_a_released_server_ends_with_the_upgrade() {
         let cluster = TestCluster::down(3);
         let released = Release::Fourth.programs();

@@ -150,7 +150,7 @@ fn description_is_compatible_with_the_released_one() {
     let cluster = TestCluster::up(1);
     let url = cluster.web_address("s1") + "/api/v1/openapi.json";
     let current = &http_request("GET", &url, &[], b"").ok();
-    for release in [Release::Third, Release::Fourth, Release::LAST] {
+    for release in [Release::Third, Release::Fourth, Release::Fifth, Release::LAST] {
         let released = &parse(&release.read("openapi.json"));
         assert_eq!(Descriptions { current, released }.check(), Ok(()), "{release:?}");
     }
@@ -190,5 +190,12 @@ mod long {
     #[ignore = "long"]
     fn requests_of_fourth_release_get_the_recorded_responses() {
         assert_recorded_responses(Release::Fourth, "roster", "http.jsonl");
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn requests_of_fifth_release_get_the_recorded_responses() {
+        assert_recorded_responses(Release::Fifth, "roster", "http.jsonl");
+        assert_recorded_responses(Release::Fifth, "extras", "extras-http.jsonl");
     }
 }
