@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Makes an operator's mistakes with the chart, and upgrades from the last release. Run it with node.sh.
-# CHATTY_BUILT is the folder with the programs, and CHATTY_PREVIOUS the one with those of 0.4.0.
+# CHATTY_BUILT is the folder with the programs, and CHATTY_PREVIOUS the one with those of 0.5.0.
 # shellcheck disable=SC2317  # functions that `eventually` calls
 set -euo pipefail
 # shellcheck source=tests/kubernetes/lib.sh
@@ -81,26 +81,29 @@ eventually is_settled 3
 kubectl delete -f applied >/dev/null
 kubectl delete pvc --all >/dev/null
 
-step 'the chart and the image of 0.4.0'
-git -C "$repository" archive 8dd73ffa deploy/helm/chatty | tar --extract
+step 'the chart and the image of 0.5.0'
+git -C "$repository" archive 24a32642 deploy/helm/chatty | tar --extract
 "$repository/scripts/lib/image-root" "$CHATTY_PREVIOUS" old/image
 sed -n '/^FROM scratch/,$ { s/--from=build //; p }' "$repository/Dockerfile" >old/Dockerfile
 buildah --root "$PWD/images" --runroot /run/old-images --storage-driver vfs build --quiet --format docker \
-  --tag "docker-archive:$PWD/old.tar:localhost/chatty:0.4.0" old >/dev/null
+  --tag "docker-archive:$PWD/old.tar:localhost/chatty:0.5.0" old >/dev/null
 ctr --namespace k8s.io images import old.tar >/dev/null
-helm install chat deploy/helm/chatty "${values[@]}" --set image.tag=0.4.0 >/dev/null
+helm install chat deploy/helm/chatty "${values[@]}" --set image.tag=0.5.0 >/dev/null
 eventually is_settled 3
 on 0 chatty --nick ann send lobby kept >/dev/null
+# The chart turns calls off in a new chat. An upgrade must not do that again.
+eventually are_calls no
+on 0 chatty-server config set calls yes >/dev/null
 
 step 'the new chart with --reuse-values, which keeps the image'
 upgrade
 rolls_out
-prints 0.4.0 on 0 chatty-server -V || fail 'the image has changed'
+prints 0.5.0 on 0 chatty-server -V || fail 'the image has changed'
 
 step 'the new chart without it'
 helm upgrade chat "$chart" "${values[@]}" >/dev/null
 rolls_out
-! prints 0.4.0 on 0 chatty-server status || fail 'an old server is left'
+! prints 0.5.0 on 0 chatty-server status || fail 'an old server is left'
 has_message 0 || fail 'the message is lost'
 are_calls yes || fail "an existing chat's settings have changed"
 kubectl get pods chat-{0,1,2} -o json | jq -e '[.items[].metadata.creationTimestamp | fromdate] | .[0] - .[1] >= 10 and .[1] - .[2] >= 10' >/dev/null ||
