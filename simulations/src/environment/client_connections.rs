@@ -151,6 +151,21 @@ impl World {
         let is_older = self.servers[server].has_older_protocol;
         let request = if is_older { translate_request(request) } else { request };
         self.session_input(id, |session| Input::Request(session, request));
+        self.acknowledge_packet(id);
+    }
+
+    /// A pong waits behind the answer to a message, and so for the disk. The transport still
+    /// acknowledges packets, which keeps a client at a server whose disk is stalled. Elsewhere the pong
+    /// follows soon, so this event is left out.
+    fn acknowledge_packet(&mut self, id: u64) {
+        let Some(connection) = self.connections.get(&id) else { return };
+        let server = &self.servers[connection.server];
+        let is_listening = connection.up_at_server && !server.is_paused(self.time);
+        if is_listening && server.disk_stall(self.time).is_some() {
+            let acked = Action::PacketAcked { user: connection.user, conn: connection.conn.0 };
+            let delay = self.client_delay(connection.user);
+            self.later(delay, acked);
+        }
     }
 
     pub(crate) fn send_item(&mut self, id: u64, item: &Arc<Item>, cost: usize) {

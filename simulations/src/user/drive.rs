@@ -222,6 +222,13 @@ impl World {
         }
     }
 
+    pub(crate) fn on_packet_acked(&mut self, p: usize, conn: u64) -> Result<(), String> {
+        match self.users[p].own_conn(conn).filter(|_| !self.users[p].is_cut()) {
+            Some(conn) => self.drive(p, Some(Input::Acknowledged(conn))),
+            None => Ok(()),
+        }
+    }
+
     pub(crate) fn on_client_hint(&mut self, p: usize, conn: u64) -> Result<(), String> {
         match self.users[p].own_conn(conn) {
             Some(conn) => self.drive(p, Some(Input::Hint(conn))),

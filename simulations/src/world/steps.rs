@@ -45,6 +45,8 @@ pub(crate) enum Action {
     Dial { user: usize, conn: u64, server: usize, sent: Time },
     /// A client's request arrives.
     Request { connection: u64, request: Request, sent: Time },
+    /// A client learns that its server's process has received a packet.
+    PacketAcked { user: usize, conn: u64 },
     /// A server's item arrives.
     Item { connection: u64, item: Arc<Item>, cost: usize, sent: Time },
     /// A client learns that its dial failed or its connection is gone.
@@ -194,6 +196,7 @@ impl World {
             Action::Request { connection, request, sent } => {
                 self.on_request(connection, request, sent)
             }
+            Action::PacketAcked { user, conn } => return self.on_packet_acked(user, conn),
             Action::Item { connection, item, cost, sent } => {
                 return self.on_item(connection, &item, cost, sent);
             }
