@@ -222,7 +222,7 @@ impl Replica {
     /// Empty unless this server is ready, because its disk may be full or far behind.
     #[doc(hidden)]
     pub fn unapplied_changes(&self) -> Vector {
-        match self.node.state() {
+        match self.node.reported_state() {
             ServerState::Ready => self.node.confirmed_unapplied().clone(),
             _ => Vector::new(),
         }
@@ -387,7 +387,12 @@ impl Replica {
 
     /// What this server can do now.
     pub fn state(&self) -> ServerState {
-        self.node.state()
+        self.node.reported_state()
+    }
+
+    /// Whether this server has had no working majority for some seconds. It goes on serving.
+    pub const fn is_cut_off(&self) -> bool {
+        self.node.is_cut_off()
     }
 
     /// What a drain still waits for, based on the peers' announcements and never on what was sent.

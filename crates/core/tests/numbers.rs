@@ -65,6 +65,7 @@ const EPHEMERAL_EVENTS: Numbers = &[
     ("calls/mod.rs DECLINED_EVENT", 29),
     ("features/apps/interact.rs APP_EVENT", 30),
     ("servers/problems.rs FINDINGS_EVENT", 31),
+    ("servers/availability.rs PROGRESS_EVENT", 32),
 ];
 /// The advice for lists that must not grow.
 const CLOSED: &str = "servers in use would not obey it, and nothing would keep them out: what is \

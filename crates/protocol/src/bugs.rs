@@ -543,6 +543,32 @@ mod chosen {
         StatusOutlastsPurge = "status-outlasts-purge",
         /// Deleted rooms count towards their founder's limit.
         DeletedRoomsCount = "deleted-rooms-count",
+        /// A server that makes no progress keeps its clients.
+        NeverWithdraws = "never-withdraws",
+        /// A slow server withdraws although its peers are just as slow.
+        WithdrawsWithoutEvidence = "withdraws-without-evidence",
+        /// The slowest server withdraws in an overload.
+        WithdrawsInOverload = "withdraws-in-overload",
+        /// A server stays withdrawn although no peer can take its clients.
+        WithdrawalOutlastsPeers = "withdrawal-outlasts-peers",
+        /// A server without a majority doesn't tell its clients.
+        CutOffUnreported = "cut-off-unreported",
+        /// A server confirms a majority that it doesn't have.
+        MovesUnconfirmed = "moves-unconfirmed",
+        /// A client that looks for a majority never pauses for long.
+        SearchWithoutBackoff = "search-without-backoff",
+        /// Rebalancing sends clients to a server that was just withdrawn or cut off.
+        RebalancesToUnsteady = "rebalances-to-unsteady",
+        /// A client resends its messages without the restrictions that they rely on.
+        RestrictionNotResent = "restriction-not-resent",
+        /// Only the author of a restriction gets a copy of it.
+        OthersRestrictionStays = "others-restriction-stays",
+        /// A resent restriction gets a new timestamp, so it beats later decisions.
+        RestrictionRestamped = "restriction-restamped",
+        /// A client leaves a cut-off server that has an access change which can't be resent.
+        MovesDespiteAccessChange = "moves-despite-access-change",
+        /// A client resends messages that rely on an access change which its new server lacks.
+        DependentMessageResent = "dependent-message-resent",
     }
 
     static CHOSEN: OnceLock<Bug> = OnceLock::new();

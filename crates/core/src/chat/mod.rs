@@ -45,6 +45,7 @@ use notifications::push::Pushes;
 use presence::Presence;
 use presence::away::AwayStatuses;
 use rooms::Rooms;
+use servers::availability::{self, Announced};
 use servers::balance::Balance;
 use servers::handover::Handover;
 use servers::listeners::Listeners;
@@ -57,6 +58,7 @@ use sessions::auth::login_cache::LoginCache;
 use sessions::delivery::withheld::Withheld;
 use sessions::gateway::{GatewayContext, Gateways};
 use sessions::messages::salts::Salts;
+use sessions::restrictions::{self, Restrictions};
 
 /// A server's state of rooms and users, and its client sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -71,11 +73,13 @@ pub(crate) struct Chat {
     pub(crate) retention: RetentionState,
     pub(crate) balance: Balance,
     handover: Handover,
+    pub(crate) announced: Announced,
     pub(crate) tails: HistoryCache,
     pub(crate) marks: ReadMarkers,
     pub(crate) activity: Activity,
     pub(crate) positions: Positions,
     pub(crate) withheld: Withheld,
+    pub(crate) restrictions: Restrictions,
     pub(crate) addresses: Addresses,
     pub(crate) invitations: InvitationUses,
     pub(crate) listeners: Listeners,
@@ -109,6 +113,7 @@ impl Chat {
             emails: email::Emails::load(&rooms, now.time),
             retention: RetentionState::new(node, &rooms, now),
             scheduler: scheduler::Scheduler::new(&rooms, now.time),
+            restrictions: Restrictions::load(node, &rooms, loaded),
             rooms,
             presence: Presence::default(),
             away_statuses: AwayStatuses::default(),
@@ -122,6 +127,7 @@ impl Chat {
             gateways: Gateways::default(),
             balance: Balance::default(),
             handover: Handover::new(node),
+            announced: Announced::default(),
             tails: HistoryCache::load(loaded),
             marks: ReadMarkers::default(),
             activity: Activity::default(),
@@ -143,6 +149,7 @@ impl Chat {
     }
 
     pub(crate) fn handle_timeout(&mut self, node: &mut Node, now: Now) {
+        availability::check(self, node, now.time);
         self.retention_timeout(node, now);
         self.sessions_timeout(node, now);
         self.follow_timeout(node, now);
@@ -240,6 +247,7 @@ impl Chat {
             }
         }
         self.withheld.end_batch(node);
+        restrictions::on_persisted(self, node, now, batch);
         self.show_withheld(node, now);
         activity::watchers::on_persisted(self, now, batch, committed);
         let Notifiers { pushes, context, .. } = Notifiers::of(self);
@@ -302,6 +310,7 @@ impl Chat {
         self.activity.assert_invariants();
         self.positions.assert_invariants();
         self.withheld.assert_invariants();
+        self.restrictions.assert_invariants();
         let watching =
             self.activity.watching_sessions().filter(|(_, id)| !self.sessions.is_api(*id));
         let notified = watching.map(|(account, _)| (account, presence::NOTIFIED));

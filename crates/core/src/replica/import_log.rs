@@ -70,7 +70,7 @@ impl Replica {
     /// Why not.
     pub fn check_import(&self) -> Result<(), ImportBlocked> {
         let node = &self.node;
-        match node.state() {
+        match node.reported_state() {
             ServerState::Stopping => {
                 return Err(ImportBlocked::Refused("the server is stopping".into()));
             }

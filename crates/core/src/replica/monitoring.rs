@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Replica;
 use crate::node::DateConfirmation;
+use crate::node::availability::RecentFaults;
 use crate::node::membership::Membership;
 use crate::node::observation::Observation;
 use crate::node::setting_table::{ACCOUNTS, CONVERSATIONS, ROOMS};
@@ -18,6 +19,11 @@ impl Replica {
     pub fn observe(&mut self, now: Now) -> Observation {
         let now = self.node.tick(now);
         self.node.observe(now)
+    }
+
+    /// What has gone wrong with the disk and the links in the last minute.
+    pub fn recent_faults(&self) -> RecentFaults {
+        self.node.recent_faults()
     }
 
     /// The number of attached clients.

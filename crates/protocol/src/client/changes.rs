@@ -1,29 +1,32 @@
 //! The changes that are not known to be replicated.
 //!
 //! After a failover, edits, deletions and reactions are sent again under their original IDs, by which
-//! a later change still wins. Anything else could undo a later change, so it is only watched.
+//! a later change still wins. Restrictions travel too: see `restrictions.rs`. Anything else could undo a
+//! later change, so it is only watched, and the user is told if it is lost.
 
 use std::collections::BTreeMap;
 
 use super::Client;
+use super::change_summary::ChangeSummary;
 use super::io::Output;
 use super::request::OutgoingRequest;
 use crate::bugs::bug;
-use crate::features::durability::{ChangeStatus, WatchChange};
+use crate::features::durability::{ChangeLost, ChangeStatus, WatchChange};
 use crate::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use crate::features::{Feature as _, Tell as _};
+use crate::text;
 use crate::types::id::{AccountId, Mid};
 use crate::types::time::{Key, Time};
 use crate::wire::session::{CHANGE_STATUS_SINCE, Level};
 
 /// The maximum number of changes that are tracked. One more replaces the oldest.
 const CHANGES_MAX: usize = 512;
-const RESENT: [u16; 3] = [EditMessage::NUMBER, DeleteMessage::NUMBER, React::NUMBER];
 
 #[derive(Clone, Debug)]
 struct Change {
     key: Key,
     is_overdue: bool,
+    summary: ChangeSummary,
     /// The request, if it is safe to send again.
     request: Option<OutgoingRequest>,
 }
@@ -32,6 +35,20 @@ struct Change {
 pub(super) struct UnreplicatedChanges {
     account: Option<AccountId>,
     all: BTreeMap<Mid, Change>,
+    /// The last change that was reported as lost in this session. Several of a kind are reported once.
+    last_lost: Option<ChangeSummary>,
+}
+
+impl OutgoingRequest {
+    const fn is_safe_to_resend(&self) -> bool {
+        matches!(
+            self,
+            Self::Feature {
+                number: EditMessage::NUMBER | DeleteMessage::NUMBER | React::NUMBER,
+                ..
+            }
+        )
+    }
 }
 
 impl Client {
@@ -46,21 +63,19 @@ impl Client {
 
     /// The application is told when a change is overdue, and when none is any more.
     pub(super) fn on_change_status(&mut self, status: ChangeStatus) {
-        let (ChangeStatus { mid, key, level }, all) = (status, &mut self.changes.all);
-        if level.is_none() && !all.contains_key(&mid) {
-            if all.len() >= CHANGES_MAX {
-                all.pop_first();
-            }
-            let is_resent = |it: &&OutgoingRequest| matches!(it, OutgoingRequest::Feature { number, .. } if RESENT.contains(number));
-            let request = self.requests.change(mid).filter(is_resent).cloned();
-            all.insert(mid, Change { key, is_overdue: false, request });
+        let ChangeStatus { mid, key, level } = status;
+
+        // The first status has no level. It only says that the server has accepted the change.
+        if level.is_none() && !self.changes.all.contains_key(&mid) {
+            self.track_change(mid, key);
         }
+
         // A change can have several events, and only the last one counts.
-        let Some(change) =
-            all.get_mut(&mid).filter(|it| it.key.origin != key.origin || it.key.seq <= key.seq)
-        else {
+        let Some(change) = self.changes.all.get_mut(&mid) else { return };
+        if change.key.origin == key.origin && change.key.seq > key.seq {
             return;
-        };
+        }
+
         let is_news = match level {
             None => {
                 change.key = key;
@@ -68,7 +83,7 @@ impl Client {
             }
             Some(Level::Stored) => !std::mem::replace(&mut change.is_overdue, true),
             Some(Level::Replicated) => {
-                all.remove(&mid).is_some_and(|it| it.is_overdue)
+                self.changes.all.remove(&mid).is_some_and(|change| change.is_overdue)
                     && self.change_level() != Some(Level::Stored)
             }
         };
@@ -77,26 +92,53 @@ impl Client {
         }
     }
 
+    fn track_change(&mut self, mid: Mid, key: Key) {
+        let request = self.requests.change(mid);
+        let summary =
+            request.map_or(ChangeSummary::OTHER, |request| ChangeSummary::of(request, &self.rooms));
+        let request = request.filter(|request| request.is_safe_to_resend()).cloned();
+
+        if self.changes.all.len() >= CHANGES_MAX {
+            self.changes.all.pop_first();
+        }
+        self.changes.all.insert(mid, Change { key, is_overdue: false, summary, request });
+        self.assume_restriction(key, summary.dependents());
+    }
+
+    pub(super) fn on_change_lost(&mut self, lost: ChangeLost) {
+        let is_lost = |_: &Mid, change: &mut Change| change.key == lost.key;
+        let Some((_, change)) = self.changes.all.extract_if(.., is_lost).next() else { return };
+
+        if self.changes.last_lost.replace(change.summary) != Some(change.summary) {
+            self.notify(text!(
+                "change-lost",
+                "this was lost with a server's disk, so do it again if you still want it: {change}",
+                change = change.summary.text(&self.rooms)
+            ));
+        }
+    }
+
     /// Continues with the changes at a new server of version `minor`.
     pub(super) fn resume_changes(&mut self, now: Time, minor: u16) {
         let is_same_account =
             std::mem::replace(&mut self.changes.account, self.account) == self.account;
+        self.changes.last_lost = None;
+
         // An unanswered request starts afresh.
         self.changes.all.retain(|mid, _| is_same_account && self.requests.change(*mid).is_none());
+
+        // An edit has text, which must not reach a server that lacks a restriction.
+        let can_resend = !self.restrictions.is_any_missing() && !bug!(ChangeNotResent);
         for (mid, Change { key, request, .. }) in self.changes.all.clone() {
             if minor >= CHANGE_STATUS_SINCE {
                 let id = self.request_id();
-                self.requests.insert(
-                    id,
-                    None,
-                    OutgoingRequest::feature(&WatchChange { mid, key }, mid),
-                    None,
-                    None,
-                );
+                let watch = OutgoingRequest::feature(&WatchChange { mid, key }, mid);
+                self.requests.insert(id, None, watch, None, None);
             } else {
                 self.on_change_status(ChangeStatus::new(mid, key, Some(Level::Stored)));
             }
-            if let Some(request) = request.filter(|_| !bug!(ChangeNotResent)) {
+
+            if let Some(request) = request.filter(|_| can_resend) {
                 let id = self.request_id();
                 self.requests.insert(id, None, request, None, Some(now + self.patience()));
                 self.requests.order_after_messages(id, self.outbox.last_submitted());

@@ -193,7 +193,7 @@ impl Client {
     }
 
     /// Sends everything that is ready: first requests, unless they wait for earlier messages, then
-    /// messages in order.
+    /// messages in order. At a new server, both wait for the restrictions.
     pub(super) fn pump(&mut self, now: Time) {
         let Phase::Attached(session) = &self.phase else { return };
         if session.detach.is_some() {
@@ -214,8 +214,9 @@ impl Client {
                 self.fail(ticket, failure, Some(Why::UnknownRequest));
             }
         }
+        self.finish_arriving(now, minor);
         self.requests.release_flushed(|room, upto| self.outbox.is_flushed(room, upto));
-        for request in self.requests.due(now, minor) {
+        for request in self.requests.due(now, minor, |request| self.restrictions.allows(request)) {
             self.send(conn, request);
         }
         for room in self.rereads.due(now) {
@@ -224,7 +225,9 @@ impl Client {
                 self.send(conn, history.into());
             }
         }
-        while let Some(step) = self.outbox.next_step(now) {
+        while !self.restrictions.is_arriving()
+            && let Some(step) = self.outbox.next_step(now)
+        {
             match step {
                 SendStep::AssignId => {
                     let mid = self.new_mid(now);

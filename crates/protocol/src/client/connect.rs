@@ -14,7 +14,7 @@ use super::{Client, Phase};
 use crate::features::account::delete::DeleteAccount;
 use crate::features::invite::UseInvitation;
 use crate::text;
-use crate::types::id::AccountId;
+use crate::types::id::{AccountId, Origin};
 use crate::types::time::Time;
 use crate::wire::session::{Attach, CLIENT_MINOR, Code, IDS_SINCE, Plain, Request, Welcome, Why};
 
@@ -37,6 +37,18 @@ impl Client {
         let conn = Conn(self.last_conn);
         self.outputs.push_back(Output::Dial(conn, addr.clone()));
         self.dialer.started(now, &addr);
+        self.phase = Phase::Dialing { conn, addr, since: now, probe_until: None };
+    }
+
+    /// Leaves a working session for a connection to a better server. The application is not told of an outage.
+    pub(super) fn switch_to(&mut self, now: Time, conn: Conn, addr: String) {
+        if let Phase::Attached(session) = &self.phase {
+            self.outputs.push_back(Output::Hangup(session.conn));
+        }
+        self.cancel_probes();
+        self.outbox.lost();
+        self.requests.lost();
+        self.rereads.lost();
         self.phase = Phase::Dialing { conn, addr, since: now, probe_until: None };
     }
 
@@ -231,6 +243,7 @@ impl Client {
         self.sites = super::sites::Sites::default();
         let outage = self.lost_at.take().map(|at| now.since(at));
         let is_behind = !welcome.stale.is_empty();
+        let stale: Vec<Origin> = welcome.stale.iter().map(|(origin, _)| *origin).collect();
         self.emit(ClientEvent::Attached(Attached {
             server: welcome.server,
             addr,
@@ -239,6 +252,7 @@ impl Client {
             stale: welcome.stale,
             outage,
         }));
+        self.set_cut_off(false);
         self.on_welcome_nick(welcome.nick);
         for closed in welcome.closed {
             self.on_room_closed(closed);
@@ -257,7 +271,7 @@ impl Client {
             let request = self.request_id();
             self.requests.submit_internal(request, legacy_request, room);
         }
-        self.resume_changes(now, welcome.minor);
+        self.resume_restrictions(welcome.minor, welcome.origin, &stale);
         // Measure the round trip before a hint needs it.
         self.ping(now);
         self.pump(now);
@@ -290,7 +304,9 @@ impl Client {
                 let (conn, minor) = (session.conn, session.minor);
                 // Nothing is sent after this, so send pending requests to leave rooms now.
                 self.requests.release_flushed(|_, _| true);
-                for request in self.requests.due(now, minor) {
+                for request in
+                    self.requests.due(now, minor, |request| self.restrictions.allows(request))
+                {
                     self.send(conn, request);
                 }
                 self.send(conn, Request::Detach(Plain { request }));

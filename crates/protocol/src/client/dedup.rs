@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use crate::types::event::Kick;
 use crate::types::id::{EventId, Log};
 use crate::types::small_map::SmallMap;
 use crate::types::vector::Vector;
@@ -11,8 +12,8 @@ use crate::wire::session::Line;
 /// duplicates are delivered. A server replays at most 10,000 entries before it asks for a refetch.
 const SEEN_MAX: usize = 65_536;
 
-/// The entries delivered in one room. A message is identified by its sender and its ID, and another
-/// entry by its origin and its number.
+/// The entries delivered in one room. A message or a kick, which can both be resent, is identified by its sender
+/// and its ID, and another entry by its origin and its number.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DeliveredSet {
     /// Each entry, its source and its ID. Newest last.
@@ -29,6 +30,9 @@ impl DeliveredSet {
         let event = entry.event.id(Log::of(entry.origin));
         let (source, id) = match entry.identity() {
             Some(identity) => (identity.account.bits(), identity.mid.bits()),
+            None if entry.event.kind == Kick::KIND => {
+                (entry.event.actor.bits(), entry.event.mid.bits())
+            }
             None => (entry.origin.bits(), event.seq.into()),
         };
         let ids = self.sources.get_or_default(source);

@@ -29,6 +29,8 @@ use super::io::Conn;
 const AVOID_DURATION: Duration = Duration::from_secs(10);
 /// The maximum number of servers that a client remembers. A longer list is truncated.
 const KNOWN_MAX: usize = 256;
+/// The maximum number of addresses that are tried at once in the search for a majority.
+const CANDIDATES_MAX: usize = 16;
 /// How long a dial or a request may take on a slow link.
 pub(super) const PROGRESS_LIMIT: Duration = Duration::from_secs(60);
 
@@ -197,6 +199,19 @@ impl Dialer {
             .filter(|it| it.addr != current && (it.is_remote || it.name.is_none() || !has_remote))
             .map(|it| it.addr.clone())
             .collect()
+    }
+
+    /// The addresses that may lead to one of these servers. That includes a name which the servers share, even if it has
+    /// led to the `current` one.
+    pub(super) fn addresses_of(&self, servers: &[Slot], current: &str) -> Vec<String> {
+        let may_lead_there = |known: &&KnownServer| match &known.name {
+            _ if servers.is_empty() => false,
+            _ if known.is_shared => true,
+            Some(name) => servers.contains(name),
+            None => known.addr != current,
+        };
+        let known = self.known.iter().filter(may_lead_there);
+        known.take(CANDIDATES_MAX).map(|known| known.addr.clone()).collect()
     }
 
     /// Continues a dial in the background while other servers are tried.

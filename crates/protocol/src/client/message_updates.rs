@@ -6,7 +6,6 @@ use std::collections::{BTreeSet, VecDeque};
 use super::Client;
 use super::io::Output;
 use crate::features::Tell as _;
-use crate::features::durability::ChangeStatus;
 use crate::features::timeline::annotations::MessagesStale;
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid};
@@ -69,9 +68,6 @@ const fn erasure_of(account: AccountId) -> Identity {
 impl Client {
     /// Passes a fact on to the application.
     pub(super) fn emit_update(&mut self, mut raw_update: Fact) {
-        if let Some(status) = ChangeStatus::read(&raw_update) {
-            return self.on_change_status(status);
-        }
         if let Some(mut update) = MessageUpdate::read(&raw_update) {
             self.updates.deduplicate(&mut update);
             self.rereads.apply(&update);

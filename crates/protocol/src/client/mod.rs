@@ -2,7 +2,8 @@
 //! a server.
 //!
 //! It decides which server to attach to and when to leave it (a silent server after two seconds, a
-//! dead one after a probe). It keeps every message until it is replicated and resends it under the
+//! dead one after a probe, a cut-off one once another has confirmed a majority).
+//! It keeps every message until it is replicated and resends it under the
 //! same [`Mid`] after a failover. It delivers each timeline entry once, deduplicating recent
 //! entries by id and older ones by its cursor. The driver provides connections, the clock and
 //! files, and the application decides what to show.
@@ -13,6 +14,7 @@
 
 mod request;
 mod upgrade;
+mod change_summary;
 mod changes;
 mod command;
 mod config;
@@ -22,6 +24,7 @@ mod io;
 mod journal;
 mod delivery;
 mod login;
+mod majority;
 mod message_updates;
 mod room_ref;
 mod nick;
@@ -29,6 +32,7 @@ mod rejection;
 mod outbox;
 mod reasons;
 mod refetch;
+mod restrictions;
 mod rooms;
 mod dedup;
 mod session;
@@ -66,6 +70,7 @@ use message_updates::SeenUpdates;
 use outbox::Outbox;
 use pending::PendingRequests;
 use refetch::Refetches;
+use restrictions::Restrictions;
 use rooms::Rooms;
 use server_clock::ServerClock;
 use session::Session;
@@ -99,6 +104,10 @@ pub struct Client {
     last_request: u64,
     dialer: Dialer,
     sites: sites::Sites,
+    /// The search for a better server, while the current one has no majority.
+    search: Option<majority::Search>,
+    /// Whether the application was told that it has found none.
+    is_cut_off: bool,
     /// Whether nobody is looking.
     is_background: bool,
     /// How long the last dial took, and when it connected.
@@ -129,6 +138,7 @@ pub struct Client {
     outbox: Outbox,
     requests: PendingRequests,
     changes: UnreplicatedChanges,
+    restrictions: Restrictions,
     rereads: Refetches,
     updates: SeenUpdates,
     /// The detailed reason for the next rejection.
@@ -162,6 +172,8 @@ impl Client {
             last_request: 0,
             dialer,
             sites: sites::Sites::default(),
+            search: None,
+            is_cut_off: false,
             is_background: false,
             dialled: Default::default(),
             account: None,
@@ -180,6 +192,7 @@ impl Client {
             outbox,
             requests: PendingRequests::default(),
             changes: UnreplicatedChanges::default(),
+            restrictions: Restrictions::default(),
             rereads: Refetches::default(),
             updates: SeenUpdates::default(),
             refused_for: None,
@@ -328,6 +341,17 @@ impl Client {
         self.account_for_stall(now);
         match input {
             Input::Command(command) => self.on_command(now, command),
+            Input::Connected(conn) if self.is_majority_probe(conn) => {
+                self.on_probe_connected(now, conn);
+            }
+            Input::Disconnected(conn, _) | Input::Stranger(conn, _)
+                if self.is_majority_probe(conn) =>
+            {
+                self.drop_probe(now, conn);
+            }
+            Input::Item(conn, item) if self.is_majority_probe(conn) => {
+                self.on_probe_item(now, conn, &item);
+            }
             Input::Connected(conn) => self.on_connected(now, conn),
             Input::Disconnected(conn, reason) => self.on_disconnected(now, conn, reason),
             Input::Stranger(conn, reason) => self.on_untrusted_server(now, conn, reason),
@@ -358,6 +382,7 @@ impl Client {
                 self.pump(now);
             }
         }
+        self.advance_search(now);
         self.update_resting(now);
         self.flush_journal();
     }
@@ -365,6 +390,9 @@ impl Client {
     /// Sets whether nobody is looking. An idle client then checks its server only every 25 seconds, and so notices a failure later.
     pub fn set_background(&mut self, now: Time, is_background: bool) {
         self.is_background = is_background;
+        if let Some(search) = self.search.as_mut().filter(|_| !is_background) {
+            search.hurry(now);
+        }
         self.update_resting(now);
     }
 
@@ -429,6 +457,7 @@ impl Client {
             self.emit(ClientEvent::Failed { ticket, failure: Failure::TimedOut });
         }
         self.look_for_nearer(now);
+        self.advance_search(now);
         self.pump(now);
         self.update_resting(now);
         self.flush_journal();
@@ -446,10 +475,11 @@ impl Client {
             }
             Phase::Attached(session) => [
                 Some(session.next_deadline(&self.config.timing)),
-                self.outbox.next_deadline(),
+                self.outbox.next_deadline().filter(|_| !self.restrictions.is_arriving()),
                 self.requests.retry_at(),
                 self.rereads.retry_at(),
                 self.sites.next_deadline(),
+                self.search.as_ref().map(|search| search.due),
             ]
             .into_iter()
             .flatten()

@@ -8,6 +8,7 @@
 //! (`outbox/journaling.rs`). Rejected messages are retried or abandoned (`outbox/retry.rs`).
 
 mod retry;
+mod hold_back;
 mod journaling;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

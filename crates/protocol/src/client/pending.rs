@@ -205,7 +205,12 @@ impl PendingRequests {
     }
 
     /// The requests that can be sent now to a server of version `minor`, oldest first.
-    pub(super) fn due(&mut self, now: Time, minor: u16) -> Vec<Request> {
+    pub(super) fn due(
+        &mut self,
+        now: Time,
+        minor: u16,
+        is_allowed: impl Fn(RequestId) -> bool,
+    ) -> Vec<Request> {
         let mut due = Vec::new();
         if self.waiting == 0 {
             return due;
@@ -216,7 +221,9 @@ impl PendingRequests {
                 RequestStage::Later(at) => at <= now,
                 RequestStage::AfterMessages | RequestStage::InFlight => false,
             };
-            if ready {
+            if ready && !is_allowed(*request) {
+                pending.stage = RequestStage::Unsent;
+            } else if ready {
                 pending.stage = RequestStage::InFlight;
                 pending.was_sent = true;
                 self.waiting -= 1;
@@ -415,9 +422,9 @@ mod tests {
     fn request_is_sent_once_and_retried_when_busy() {
         let mut requests = pending_requests(3);
         assert_eq!(requests.waiting, 3);
-        assert_eq!(ids(&requests.due(at(0), 0)), [1, 2, 3]);
+        assert_eq!(ids(&requests.due(at(0), 0, |_| true)), [1, 2, 3]);
         assert_eq!(
-            (requests.waiting, ids(&requests.due(at(0), 0)), requests.retry_at()),
+            (requests.waiting, ids(&requests.due(at(0), 0, |_| true)), requests.retry_at()),
             (0, vec![], None)
         );
         requests.busy(RequestId(2), at(50));
@@ -425,13 +432,13 @@ mod tests {
         requests.busy(RequestId(3), at(60));
         requests.busy(RequestId(9), at(10));
         assert_eq!((requests.waiting, requests.retry_at()), (2, Some(at(50))));
-        assert_eq!(ids(&requests.due(at(49), 0)), [] as [u64; 0]);
-        assert_eq!(ids(&requests.due(at(50), 0)), [2]);
+        assert_eq!(ids(&requests.due(at(49), 0, |_| true)), [] as [u64; 0]);
+        assert_eq!(ids(&requests.due(at(50), 0, |_| true)), [2]);
         assert_eq!((requests.waiting, requests.retry_at()), (1, Some(at(60))));
         assert_eq!(requests.answered(RequestId(3)).map(|(ticket, _)| ticket), Some(Ticket(3)));
         assert_eq!((requests.waiting, requests.retry_at()), (0, None));
         requests.lost();
-        assert_eq!((requests.waiting, ids(&requests.due(at(0), 0))), (2, vec![1, 2]));
+        assert_eq!((requests.waiting, ids(&requests.due(at(0), 0, |_| true))), (2, vec![1, 2]));
     }
 
     #[test]
@@ -471,9 +478,9 @@ mod tests {
         let mut unsent = requests.clone();
         assert!(unsent.take_unsupported(FEATURES_SINCE).is_empty());
         assert_eq!(unsent.take_unsupported(0), [(Ticket(2), false), (Ticket(3), false)]);
-        assert_eq!(ids(&unsent.due(at(0), 0)), [1]);
+        assert_eq!(ids(&unsent.due(at(0), 0, |_| true)), [1]);
 
-        requests.due(at(0), 0);
+        requests.due(at(0), 0, |_| true);
         requests.lost();
         assert_eq!(requests.take_unsupported(0), [(Ticket(2), true), (Ticket(3), false)]);
     }
@@ -487,7 +494,7 @@ mod tests {
         requests.submit(RequestId(1), Ticket(1), outgoing, None, at(1000)).unwrap();
         let mut sent = |minor| {
             requests.lost();
-            requests.due(at(0), minor)
+            requests.due(at(0), minor, |_| true)
         };
         let topic = Topic { request: RequestId(1), room, text };
         let named = topic.with_mid(RequestId(1), mid);

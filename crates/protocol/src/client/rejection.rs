@@ -187,6 +187,7 @@ impl Client {
             let (doubtful, room) =
                 (self.requests.may_be_applied(request), self.requests.room_of(request));
             let is_away = error_code == Some(Why::NotHere);
+            self.on_restriction_refused(request);
             match self.requests.take(request) {
                 Some((Some(ticket), outgoing)) => {
                     if let (Some(Ask::Open { .. }), Some(room), false) =

@@ -5,12 +5,16 @@ use std::time::Duration;
 use super::server_clock::SKEW_MAX_MS;
 use crate::features::Tell as _;
 use crate::features::admin::sites::SitesUpdate;
+use crate::features::durability::{ChangeLost, ChangeStatus, UnreplicatedRestriction};
+use crate::features::majority::MajorityStatus;
 use crate::features::refusal_detail::RefusalDetail;
 use crate::types::event::Msg;
 use crate::types::id::{RequestId, Slot};
 use crate::types::round_trip::RoundTrip;
 use crate::types::time::Time;
-use crate::wire::session::{ClosedWhy, Item, Moving, Plain, Pong, Request, RoomClosed, TokenBytes};
+use crate::wire::session::{
+    ClosedWhy, Fact, Item, Moving, Plain, Pong, Request, RoomClosed, TokenBytes,
+};
 
 use super::config::Timing;
 use super::io::{ClientEvent, Conn, LostWhy, MessageState, Output};
@@ -291,13 +295,33 @@ impl Client {
                         self.on_sites(now, sites);
                     }
                     self.rooms.on_update(&update);
-                    self.emit_update(update);
+                    if !self.on_own_update(now, &update) {
+                        self.emit_update(update);
+                    }
                 }
             },
             // Only requested without an account.
             Item::Verified(_) => {}
         }
         self.pump(now);
+    }
+
+    /// Handles an update if it is for this state machine and not for the application, and returns whether it was.
+    fn on_own_update(&mut self, now: Time, update: &Fact) -> bool {
+        if let Some(status) = MajorityStatus::read(update) {
+            self.on_majority_status(now, status);
+        } else if let Some(restriction) = UnreplicatedRestriction::read(update) {
+            self.restrictions.insert(restriction);
+        } else if let Some(status) = ChangeStatus::read(update) {
+            self.on_restriction_status(status.key, status.level);
+            self.on_change_status(status);
+        } else if let Some(lost) = ChangeLost::read(update) {
+            self.on_change_lost(lost);
+            self.on_restriction_lost(lost.key);
+        } else {
+            return false;
+        }
+        true
     }
 
     /// Reports a message's new state to the application.
@@ -339,6 +363,7 @@ impl Client {
         {
             return self.finish_detach();
         }
+        self.on_restriction_done(done.request);
         let room = self.requests.room_of(done.request);
         if let Some((ticket, outgoing)) = self.requests.answered(done.request) {
             if let Some(legacy_request) = outgoing.as_legacy() {

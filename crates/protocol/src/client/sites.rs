@@ -80,17 +80,12 @@ impl Client {
     /// Leaves the current server, if this new connection is to a nearer one.
     pub(super) fn move_if_nearer(&mut self, now: Time, conn: Conn) {
         let Phase::Attached(session) = &self.phase else { return };
-        if session.detach.is_some() {
+        if session.detach.is_some() || self.restrictions.forbids_moving() {
             return self.cancel_probes();
         }
         let Some((_, addr)) = self.sites.probes.extract_if(.., |it| it.0 == conn).next() else {
             return;
         };
-        self.outputs.push_back(Output::Hangup(session.conn));
-        self.cancel_probes();
-        self.outbox.lost();
-        self.requests.lost();
-        self.rereads.lost();
-        self.phase = Phase::Dialing { conn, addr, since: now, probe_until: None };
+        self.switch_to(now, conn, addr);
     }
 }

@@ -26,6 +26,8 @@ mod no_writable_server;
 mod journal;
 mod delivery;
 mod login;
+mod majority;
+mod restrictions;
 mod message_updates;
 mod model;
 mod outbox;

@@ -3,7 +3,7 @@
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
-use crate::types::id::Mid;
+use crate::types::id::{Mid, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::Level;
 
@@ -33,4 +33,50 @@ pub struct WatchChange {
     pub mid: Mid,
     /// Its last event.
     pub key: Key,
+}
+
+/// A watched change is on no server any more, because the only disk that had it was lost.
+#[update(161)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct ChangeLost {
+    /// The change's ID.
+    pub mid: Mid,
+    /// Its last event.
+    pub key: Key,
+}
+
+/// A ban or another restriction that is not replicated yet, and that the account made or its message relies on. A
+/// [`ChangeStatus`] with the same key follows once it is replicated.
+#[update(162)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct UnreplicatedRestriction {
+    /// Its event.
+    pub key: Key,
+    /// The messages that must not be sent to a server that lacks it.
+    pub dependents: Dependents,
+    /// What to send in [`ResendRestriction`], unless this kind of change can't be resent. Only servers can read it.
+    pub sealed: Option<Vec<u8>>,
+}
+
+/// Which of a client's messages rely on a restriction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Dependents {
+    /// None, because anyone can read the room.
+    None,
+    /// Those in this room.
+    Room(RoomId),
+    /// All.
+    All,
+}
+
+/// Brings an [`UnreplicatedRestriction`] to another server. It keeps its original time, so any later decision wins.
+#[request(247, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct ResendRestriction {
+    /// As the first server sent it.
+    pub sealed: Vec<u8>,
 }

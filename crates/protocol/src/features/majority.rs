@@ -1,6 +1,6 @@
 //! Whether a client's server is part of a working majority.
 
-use chatty_derive::{New, update};
+use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::Slot;
@@ -19,3 +19,9 @@ pub struct MajorityStatus {
     /// The servers that may have a majority without this one.
     pub candidates: Vec<Slot>,
 }
+
+/// Asks a server before the attach whether it is ready and part of a working majority. Only `Done` means that it is.
+#[request(246, Reads)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct CheckMajority {}

@@ -107,7 +107,21 @@ impl Broadcast {
         if !self.members.has_sites() || chatty_protocol::bugs::bug!(SiteBacklogBlocks) {
             return self.lag();
         }
-        let is_local = |log: Log| self.links.values().any(|it| !it.is_remote() && it.is_own(log));
-        self.sum_claimed(|log, upto| if is_local(log) { self.lag_of(log, upto) } else { 0 })
+        self.sum_claimed(|log, upto| if self.is_local(log) { self.lag_of(log, upto) } else { 0 })
+    }
+
+    /// Whether a linked server of this site writes the log.
+    fn is_local(&self, log: Log) -> bool {
+        self.links.values().any(|link| !link.is_remote() && link.is_own(log))
+    }
+
+    /// What these peers hold and this disk lacks, apart from imports, forked logs and the backlog of other sites.
+    pub(crate) fn unsaved_claims(&self, links: impl Iterator<Item = LinkId>) -> Vector {
+        let is_of_this_site =
+            |log: Log| !self.members.has_sites() || log == self.own || self.is_local(log);
+        links
+            .flat_map(|link| self.held_by(link))
+            .filter(|(log, upto)| self.lag_of(*log, *upto) > 0 && is_of_this_site(*log))
+            .collect()
     }
 }

@@ -38,6 +38,8 @@ const LATE_MAX: Duration = Duration::from_secs(35);
 struct LinkHealth {
     server_name: Slot,
     heard: Time,
+    /// When the last pong arrived. Unlike other frames, it proves that the link works in both directions.
+    answered: Time,
     ping_at: Time,
     /// The deadline for disproving the kernel's hint.
     probe_until: Option<Time>,
@@ -102,6 +104,7 @@ impl Health {
         let health = LinkHealth {
             server_name,
             heard: now.time,
+            answered: now.time,
             ping_at: now.time,
             probe_until: None,
             suspect: false,
@@ -126,6 +129,7 @@ impl Health {
         }
         for health in self.links.values_mut() {
             health.heard = health.heard + gap;
+            health.answered = health.answered + gap;
             health.probe_until = health.probe_until.map(|until| until + gap);
         }
     }
@@ -150,7 +154,16 @@ impl Health {
             health.clock = Some((pong.clock_ms, now.time));
         }
         health.round_trip.add(rtt);
+        health.answered = now.time;
         is_fresh
+    }
+
+    /// Whether the peer has answered a ping recently.
+    pub(crate) fn is_answering(&self, now: Time, link: LinkId) -> bool {
+        self.links.get(&link).is_some_and(|health| {
+            let (suspect_after, _) = health.timeouts(&self.timing);
+            now.since(health.answered) < suspect_after
+        })
     }
 
     /// Records a round trip that the transport has measured.

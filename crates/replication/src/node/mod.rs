@@ -4,6 +4,7 @@
 //! It reports upwards through the core's `Replica`. The chat layer writes and sends through
 //! `Node::append` and `Node::emit`.
 
+pub mod availability;
 pub mod clock;
 pub mod files;
 pub mod health;
@@ -45,6 +46,7 @@ use crate::config::{Config, Members};
 use crate::io::{Output, Peer, Severity};
 use crate::store::{Batch, FeatureVersions, LoadedState, SavedTime};
 
+use availability::Availability;
 use catch_up::CatchUp;
 use clock::{Clock, Fence};
 use cluster_time::ClusterTime;
@@ -96,6 +98,7 @@ pub struct Node {
     /// Links closed because their servers are no longer admitted, until [`Node::take_cut_off`] reports them.
     cut_off: Vec<(LinkId, Peer)>,
     start: Startup,
+    availability: Availability,
     #[doc(hidden)]
     pub catch_up: CatchUp,
     /// Whether the last disk write failed.
@@ -115,6 +118,8 @@ pub struct Node {
     recovered_imports: Option<ImportLog>,
     /// The log for writes that override a value from the future, and its last timestamp.
     overrides: Option<(Log, Hlc)>,
+    /// The log for copies of events that clients have brought from other servers, and its last timestamp.
+    copies: Option<(Log, Hlc)>,
     out: VecDeque<Output>,
 }
 
@@ -167,6 +172,7 @@ impl Node {
             version,
             cut_off: Vec::new(),
             start,
+            availability: Availability::new(now.time),
             catch_up: CatchUp::new(now.time),
             disk_failing: false,
             settings: settings::ClusterSettings::new(&config),
@@ -177,6 +183,7 @@ impl Node {
             certificate_ends_ms: None,
             recovered_imports: None,
             overrides: None,
+            copies: None,
             config: Arc::new(config),
             rng,
         }
@@ -228,6 +235,7 @@ impl Node {
             self.catch_up.next_deadline(),
             self.settling.next_deadline(),
             self.start.next_deadline(),
+            self.availability_deadline(),
             self.membership.next_deadline(),
         ];
         parts.into_iter().flatten().min()
@@ -244,6 +252,7 @@ impl Node {
         self.health.link_up(now, link, peer.slot.clone(), self.members().link_kind(&peer.slot));
         self.link_records.away_since_ms.remove(&peer.slot);
         self.links.insert(link, peer.clone());
+        self.watch_peer(link, &peer.slot, peer.origin);
         self.membership.link_up(&mut self.broadcast, link, peer);
         self.broadcast.link_up(peer.clone(), link);
         self.list_files(link);
@@ -258,6 +267,7 @@ impl Node {
         self.record_absence(now, link, &peer.slot);
         self.drift.link_down(link);
         self.health.link_down(link);
+        self.unwatch_link(link);
         self.broadcast.link_down(now, link);
         self.forget_file_claims(link);
         self.membership.link_down(link);
@@ -454,7 +464,7 @@ impl Node {
             && self.members().others().all(|it| self.members().links_with(&it.name))
     }
 
-    /// What this server can do now.
+    /// What this server can do now. It may still have [withdrawn](Self::reported_state) from serving clients.
     pub fn state(&self) -> ServerState {
         let is_behind = || self.broadcast.local_lag() > self.config.limits.attach_lag as u64;
         if self.lifecycle != Lifecycle::Serving || self.departure.is_some() {

@@ -110,7 +110,7 @@ impl Node {
         let written = broadcast.next_seq() - 1;
         Observation {
             name: members.me.clone(),
-            state: self.state(),
+            state: self.reported_state(),
             uptime: now.time.since(self.started),
             has_quorum: self.has_quorum(),
             voters: members.voters().count(),

@@ -11,7 +11,7 @@ use crate::config::Members;
 
 /// How long a new run waits for its peers' announcements before it accepts clients. Also how long
 /// it waits for a server whose link was lost meanwhile.
-const START_WAIT: Duration = Duration::from_millis(1000);
+pub(super) const START_WAIT: Duration = Duration::from_millis(1000);
 
 /// The progress of startup.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -132,6 +132,25 @@ impl Node {
         self.broadcast.append_to(log, event);
     }
 
+    /// Appends a copy of another server's event. It keeps its timestamp, so that it merges exactly like the original.
+    /// Timestamps increase within a log, so copies have a log of their own, and an older one starts another.
+    #[doc(hidden)]
+    pub fn append_copy(&mut self, now: Now, original: &Event) -> Key {
+        let log = match self.copies {
+            Some((log, last)) if last < original.hlc => log,
+            _ => Log::of(Origin::at(now.wall_ms, self.rng.bits128())),
+        };
+        self.copies = Some((log, original.hlc));
+
+        if original.kind == Change::KIND {
+            self.use_change(now, &original.body);
+        }
+        self.clock.observe(now, original.hlc);
+
+        let copy = Event { seq: self.broadcast.held_of(log) + 1, ..original.clone() };
+        self.broadcast.append_to(log, copy).event.key(log.origin)
+    }
+
     /// Appends an event that was first created at `wall_ms`.
     ///
     /// # Errors

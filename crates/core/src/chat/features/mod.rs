@@ -20,6 +20,7 @@ pub mod timeline;
 pub(crate) mod capacity;
 pub mod durability;
 pub mod invite;
+pub mod majority;
 pub mod user_ref;
 
 // The released paths of renamed modules.

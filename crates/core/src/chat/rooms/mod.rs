@@ -565,6 +565,11 @@ impl Rooms {
             | Register::Log { .. } => None,
         }
     }
+
+    /// Whether a write would win against the register's current value.
+    pub(crate) fn would_change(&self, key: &RegisterKey, write: &Register) -> bool {
+        self.register(key).is_none_or(|current| current.clone().merge(write))
+    }
 }
 
 #[cfg(test)]

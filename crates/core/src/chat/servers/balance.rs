@@ -5,7 +5,7 @@
 //! and by more than [`EXCESS_TOLERATED`] clients for [`IMBALANCE_DELAY`] asks a few clients per
 //! second to move to the emptiest server (`Leaving`, as at shutdown) until it reaches the mean.
 //! Nothing moves unless all linked servers accept clients and writes, and a server joining or
-//! leaving restarts the timer.
+//! leaving restarts the timer. Nor does it while a server may be flapping, whose clients would only have to come back.
 //!
 //! Recently attached clients ([`Timing::settled`](crate::config::Timing)) and those waiting for a
 //! response are exempt. Of the rest, the longest idle go first. An account is not asked again for
@@ -15,6 +15,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::io::Severity;
 use crate::node::Node;
@@ -165,7 +166,7 @@ impl Chat {
     /// The load that this server reports.
     fn load(&self, node: &Node) -> Load {
         let clients = u32::try_from(self.sessions.accounts()).unwrap_or(u32::MAX);
-        Load { clients, state: node.state() }
+        Load { clients, state: node.reported_state() }
     }
 
     /// Sends the load on a link if it has changed.
@@ -191,6 +192,12 @@ impl Chat {
         if settled.is_zero() || node.links.is_empty() {
             return;
         }
+        let has_unsteady_peer = node.local_links().any(|(_, peer)| node.is_unsteady(&peer.slot));
+        if has_unsteady_peer && !bug!(RebalancesToUnsteady) {
+            self.balance.reset();
+            return;
+        }
+
         let links: Vec<(LinkId, LinkState)> =
             node.local_links().map(|(link, _)| (*link, node.health.link(*link).0)).collect();
         let mine = self.load(node);

@@ -10,7 +10,7 @@ use crate::chat::history::positions::POSITION_EVENT;
 use crate::chat::history::read_markers;
 use crate::chat::notifications::push::notices::PUSH_EVENT;
 use crate::chat::presence::away;
-use crate::chat::servers::{listeners, problems};
+use crate::chat::servers::{availability, listeners, problems};
 use crate::chat::sessions::auth::{address_bans, login_cache};
 use crate::chat::sessions::gateway::GatewayContext;
 use crate::chat::sessions::gateway::notices::NOTICE_EVENT;
@@ -63,6 +63,7 @@ impl Chat {
             calls::CALL_EVENT => self.calls.receive(node, server_name, &event),
             calls::DECLINED_EVENT => calls::show_declined(self, node, event.room, event.account),
             apps::APP_EVENT => apps::deliver(self, node, now, &event),
+            availability::PROGRESS_EVENT => availability::on_report(node, server_name, &event),
             problems::PROBLEMS_EVENT => self.problems.receive(server_name, &event),
             problems::FINDINGS_EVENT => self.problems.receive_findings(server_name, &event),
             NOTICE_EVENT => GatewayContext::new(self, node, now).on_notice(server_name, &event),
@@ -97,6 +98,10 @@ impl Chat {
             .chain(self.problems.event_for_new_link())
             .chain(self.problems.findings_event());
         send(node, &[link], users.chain(self.addresses.events_for_new_link()).chain(own).collect());
+
+        if !node.broadcast.is_remote(link) {
+            availability::send_report(node, &[link]);
+        }
     }
 }
 

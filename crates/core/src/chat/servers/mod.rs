@@ -1,5 +1,6 @@
 //! What the chat layers of the servers tell each other, and how they share the clients.
 
+pub(crate) mod availability;
 pub(crate) mod balance;
 pub(crate) mod ephemeral;
 pub(crate) mod handover;

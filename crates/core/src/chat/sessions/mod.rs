@@ -11,6 +11,7 @@
 //!   writes to its response, and the contexts that features use
 //! - `messages`: sending, annotating, mentions, deduplication, acknowledgements and marking as shown
 //! - `rooms`: resolving room names, authorization, and creating and opening rooms
+//! - `restrictions`: unreplicated bans and the like, which clients take along to their next server
 //! - `gateway`: sessions of clients that keep no state, and visitors
 //! - `delivery`: fan-out, message updates, history pages, subscriptions, unread counts, long lists and send queues
 
@@ -21,6 +22,7 @@ pub(crate) mod connect;
 pub(crate) mod delivery;
 pub(crate) mod gateway;
 pub(crate) mod messages;
+pub(crate) mod restrictions;
 #[cfg(test)]
 mod tests;
 
@@ -52,6 +54,7 @@ use messages::recent::RecentCaches;
 use request::backpressure::Backpressure;
 use request::disk_reads::PendingReads;
 use request::inbox::RequestState;
+use request::missing_changes::MissingChanges;
 use request::rate_limit::{RateLimits, TokenBucket};
 use request::uncommitted::Uncommitted;
 use rooms::legacy_ids::RoomAddressing;
@@ -91,6 +94,8 @@ struct ClientInfo {
     message_updates: bool,
     /// Whether it is told how durable its changes are.
     change_status: bool,
+    /// Whether it is told when this server is cut off.
+    majority: bool,
     /// Whether it is sent the codes of English texts.
     text_codes: bool,
     /// Whether it has no human reader, so that what it receives still counts as unread.
@@ -135,6 +140,7 @@ pub(crate) struct Sessions {
     pub(crate) subscriptions: Subscriptions,
     acks: PendingAcks,
     change_acks: PendingAcks,
+    missing_changes: MissingChanges,
     pub(super) uncommitted: Uncommitted,
     rates: RateLimits,
     backpressure: Backpressure,
@@ -160,6 +166,7 @@ impl Sessions {
             subscriptions: Subscriptions::default(),
             acks: PendingAcks::default(),
             change_acks: PendingAcks::default(),
+            missing_changes: MissingChanges::default(),
             uncommitted: Uncommitted::default(),
             rates: RateLimits::new(&config.limits),
             backpressure: Backpressure::new(now.time),
@@ -174,6 +181,11 @@ impl Sessions {
     /// The sessions that have been sent their `Welcome`.
     pub(crate) fn welcomed(&self) -> impl Iterator<Item = SessionId> + '_ {
         self.all.iter().filter(|(_, session)| session.is_welcomed()).map(|(id, _)| *id)
+    }
+
+    /// Whether a session's client understands that a server can be cut off.
+    pub(crate) fn knows_majority(&self, id: SessionId) -> bool {
+        self.all.get(&id).is_some_and(|session| session.client.majority)
     }
 
     pub(crate) fn contains(&self, id: SessionId) -> bool {
@@ -229,6 +241,7 @@ impl Sessions {
         let parts = [
             self.acks.next_deadline(),
             self.change_acks.next_deadline(),
+            self.missing_changes.next_deadline(),
             self.followers.next_deadline(),
             self.schedule.next_deadline(),
         ];
@@ -317,6 +330,7 @@ impl Session {
                 direct: false,
                 message_updates: false,
                 change_status: false,
+                majority: false,
                 text_codes: false,
                 unattended: false,
             },

@@ -110,7 +110,7 @@ impl Outbox {
     }
 
     /// Abandons a message.
-    fn give_up(&mut self, mid: Mid, message: &OutboxMessage) {
+    pub(super) fn give_up(&mut self, mid: Mid, message: &OutboxMessage) {
         if !message.maybe_accepted {
             return;
         }

@@ -226,7 +226,7 @@ pub(crate) fn authorize_transfer(
         return Err(TransferRefusal::new(RefusalCode::Expired, "this link has expired"));
     }
     // A server that is behind may not know yet that the user was removed.
-    if node.state() == ServerState::CatchingUp && !bug!(StaleServerServesFiles) {
+    if node.reported_state() == ServerState::CatchingUp && !bug!(StaleServerServesFiles) {
         return Err(behind());
     }
     if bug!(TicketKeepsAccess) {

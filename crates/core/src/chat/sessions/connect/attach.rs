@@ -109,6 +109,7 @@ impl Chat {
                 attach.minor >= crate::wire::session::ANNOTATIONS_SINCE;
             session.client.change_status =
                 attach.minor >= crate::wire::session::CHANGE_STATUS_SINCE;
+            session.client.majority = attach.minor >= crate::wire::session::MAJORITY_SINCE;
             session.client.text_codes = attach.minor >= crate::wire::session::TEXT_CODES_SINCE;
             session.gateway.take_if(|_| has_api_token(&attach));
         }
@@ -248,7 +249,7 @@ impl Chat {
 
     /// Checks that this server accepts clients.
     pub(crate) fn check_ready(node: &Node, request: RequestId) -> Result<(), RequestRejection> {
-        let reason = match node.state() {
+        let reason = match node.reported_state() {
             ServerState::Ready | ServerState::Fenced | ServerState::ReadOnly => return Ok(()),
             ServerState::CatchingUp => text!(
                 "server-catching-up",

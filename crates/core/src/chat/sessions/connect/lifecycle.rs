@@ -112,6 +112,8 @@ impl Chat {
         self.sessions.forget_read(id);
         self.sessions.acks.forget(id);
         self.sessions.change_acks.forget(id);
+        self.sessions.missing_changes.forget(id);
+        self.restrictions.forget(id);
         self.sessions.forget_all(id);
     }
 

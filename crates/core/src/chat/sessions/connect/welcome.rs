@@ -99,6 +99,11 @@ impl Chat {
         {
             self.send_update(node, vec![id], &sites);
         }
+        if self.sessions.knows_majority(id)
+            && let Some(status) = self.announced.cut_off_status()
+        {
+            self.send_update(node, vec![id], &status);
+        }
         GatewayContext::new(self, node, now).welcomed(id);
         self.read_missed(node, now, id, account, &attach, position);
     }

@@ -1,7 +1,7 @@
 //! Deduplicates recent changes: one that is retried after a failover may be written twice, but is
 //! shown once.
 //!
-//! The current change is remembered for each topic, rank and retention policy. An identical one by
+//! The current change is remembered for each topic, rank, kick and retention policy. An identical one by
 //! the same user is suppressed but still takes effect. If another change arrives that sorts between
 //! the two, the suppressed one is shown after it, so that the last one shown is always the one in
 //! effect.
@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use crate::store::register::RegisterKey;
-use crate::types::event::Body;
+use crate::types::event::{Body, Kick};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::Line;
@@ -64,7 +64,12 @@ impl RecentChanges {
             return DedupOutcome::Change;
         };
         let of = shown.key();
-        if shown.event.actor == entry.event.actor && shown.event.body == entry.event.body {
+        // A user can come back and be kicked again, so only a kick with the same ID is a repetition.
+        let is_new_kick = entry.event.kind == Kick::KIND && shown.event.mid != entry.event.mid;
+        if shown.event.actor == entry.event.actor
+            && shown.event.body == entry.event.body
+            && !is_new_kick
+        {
             if entry.key() > again.as_ref().map_or(of, Line::key) {
                 *again = Some(entry.clone());
             }
@@ -100,6 +105,7 @@ pub(crate) const fn register_of(room: RoomId, body: &Body) -> Option<RegisterKey
     match body {
         Body::Topic(_) => Some(RegisterKey::Topic(room)),
         Body::Role(role) => Some(RegisterKey::Role(room, role.account)),
+        Body::Kick(kick) => Some(RegisterKey::Member(room, kick.account)),
         Body::Keep(_) => Some(RegisterKey::Keep(room)),
         _ => None,
     }

@@ -85,7 +85,7 @@ impl Chat {
             server: me.slot,
             disk: me.server,
             origin: me.origin,
-            state: node.state(),
+            state: node.reported_state(),
             standing: node.broadcast.disk_health(),
             links,
             vector: (**node.broadcast.durable()).clone(),

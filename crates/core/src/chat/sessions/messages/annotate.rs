@@ -8,6 +8,7 @@ use crate::chat::features::Refusal;
 use crate::chat::registers::ANNOTATION;
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::write::Author;
+use crate::chat::sessions::restrictions;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::text;
@@ -149,6 +150,7 @@ impl RequestContext<'_> {
             kind,
             trailer,
         )?;
+        restrictions::hand_over_for(self.chat, self.node, self.id, message.room);
         self.rerun_when_settled();
         Ok(())
     }

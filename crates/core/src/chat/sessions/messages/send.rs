@@ -25,6 +25,7 @@ use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::inbox::RequestState;
 use crate::chat::sessions::request::rate_limit::{NEW_CONVERSATION, ROOM_MENTION};
 use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
+use crate::chat::sessions::restrictions;
 use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::store::is_before_cutoff;
@@ -442,11 +443,13 @@ impl Chat {
             deadline: node.ack_deadline(now.time),
         };
         self.sessions.acks.wait(key.event(), waiter);
+        restrictions::hand_over_for(self, node, id, room);
     }
 
     /// Acknowledges the messages and changes that have become safe.
     pub(crate) fn check_acks(&mut self, node: &mut Node, now: Now) {
         change_acks::poll(self, node, now);
+        restrictions::end_replicated(self, node);
         for log in self.sessions.acks.logs() {
             self.answer_replicated(node, log);
             let durable = node.broadcast.durable().upto(log);

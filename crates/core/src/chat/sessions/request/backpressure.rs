@@ -97,6 +97,9 @@ impl Chat {
     /// Measures the replication's progress, and accepts the waiting messages that it has made room for.
     pub(crate) fn resume_senders(&mut self, node: &mut Node, now: Now) {
         let backpressure = &mut self.sessions.backpressure;
+        if backpressure.is_holding {
+            node.record_overload(now.time);
+        }
         if backpressure.update(node, now.time) && std::mem::take(&mut backpressure.is_holding) {
             self.release(node, now);
         }

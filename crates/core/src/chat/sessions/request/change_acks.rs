@@ -1,15 +1,17 @@
 //! Tells clients how durable their changes are: see [`ChangeStatus`].
 
 use super::context::RequestContext;
+use super::missing_changes::EndedWait;
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::account::positions::{ReadTime, SaveCursor};
 use crate::chat::features::account::push::SubscribePush;
-use crate::chat::features::durability::ChangeStatus;
+use crate::chat::features::durability::{ChangeLost, ChangeStatus};
 use crate::chat::features::{Feature as _, Tell as _};
+use crate::chat::sessions::Sessions;
 use crate::chat::sessions::messages::acks::AckWaiter;
 use crate::node::Node;
-use crate::types::id::{EventId, Mid, RoomId, SessionId};
+use crate::types::id::{EventId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::wire::session::{Item, Level, Request};
 
@@ -37,41 +39,73 @@ impl RequestContext<'_> {
             self.node.members().others().next().is_none() || self.is_replicated(key.event());
         if session.is_some_and(|it| it.client.change_status) && !is_safe && !bug!(ChangeUnreported)
         {
-            send(self.chat, self.node, self.id, ChangeStatus::new(mid, key, None));
-            self.watch_change(mid, key);
+            report(self.chat, self.node, self.now, self.id, mid, key);
         }
     }
 
     /// Reports when a change is replicated, and before that if it is overdue.
     pub(crate) fn watch_change(&mut self, mid: Mid, key: Key) {
-        let Self { chat, node, now, id, request, .. } = self;
-        let (acks, event) = (&mut chat.sessions.change_acks, key.event());
-        // Every awaited log costs time in each tick, so a client can't invent them.
-        let is_known = event.log == node.own_log() || node.broadcast.durable().upto(event.log) > 0;
-        if !is_known || acks.is_full() || acks.count_of(*id) >= SESSION_WAITS_MAX {
-            return send(chat, node, *id, ChangeStatus::new(mid, key, Some(Level::Stored)));
-        }
-        let deadline = node.ack_deadline(now.time);
-        let waiter = AckWaiter {
-            session: *id,
-            request: *request,
-            mid,
-            room: RoomId::cluster(),
-            key,
-            answer_at: Some(Level::Replicated),
-            late: false,
-            deadline,
-        };
-        acks.wait(event, waiter);
+        watch(self.chat, self.node, self.now, self.id, mid, key);
     }
+}
+
+/// Tells a session that its change now has this event, and then how far that gets.
+pub(crate) fn report(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    id: SessionId,
+    mid: Mid,
+    key: Key,
+) {
+    send(chat, node, id, ChangeStatus::new(mid, key, None));
+    watch(chat, node, now, id, mid, key);
+}
+
+fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId, mid: Mid, key: Key) {
+    let Sessions { change_acks, missing_changes, .. } = &mut chat.sessions;
+    let event = key.event();
+    let is_own = event.log == node.own_log();
+    let durable = node.broadcast.durable().upto(event.log);
+
+    if !is_own && durable < event.seq && missing_changes.count_of(id) < SESSION_WAITS_MAX {
+        missing_changes.wait(now.time, id, mid, key);
+    }
+
+    // Every awaited log costs time in each tick, so a client can't invent them.
+    let is_known = is_own || durable > 0;
+    if !is_known || change_acks.is_full() || change_acks.count_of(id) >= SESSION_WAITS_MAX {
+        return send(chat, node, id, ChangeStatus::new(mid, key, Some(Level::Stored)));
+    }
+
+    let waiter = AckWaiter {
+        session: id,
+        request: RequestId(0),
+        mid,
+        room: RoomId::cluster(),
+        key,
+        answer_at: Some(Level::Replicated),
+        late: false,
+        deadline: node.ack_deadline(now.time),
+    };
+    change_acks.wait(event, waiter);
 }
 
 fn send(chat: &mut Chat, node: &mut Node, session: SessionId, status: ChangeStatus) {
     chat.deliver_answer(node, vec![session], Item::Fact(status.to_fact()));
 }
 
-/// Reports the changes that have been replicated or are overdue.
+/// Reports the changes that have been replicated, are overdue or are lost.
 pub(crate) fn poll(chat: &mut Chat, node: &mut Node, now: Now) {
+    for ended in chat.sessions.missing_changes.poll(node, now.time) {
+        let EndedWait { session, mid, key, is_lost } = ended;
+        if !is_lost {
+            watch(chat, node, now, session, mid, key);
+        } else if chat.sessions.knows_majority(session) {
+            chat.send_update(node, vec![session], &ChangeLost::new(mid, key));
+        }
+    }
+
     let (acks, durable) = (&mut chat.sessions.change_acks, node.broadcast.durable());
     let (mut due, mut stored) = (Vec::new(), acks.expire(now.time));
     stored.retain(|event| event.log != node.own_log() || durable.covers(*event));

@@ -73,6 +73,11 @@ impl RequestContext<'_> {
         self.node.has_quorum()
     }
 
+    /// Whether a cut-off server's clients would be better off here.
+    pub(crate) fn confirms_majority(&self) -> bool {
+        self.node.confirms_majority()
+    }
+
     /// Whether this server is linked to all others, apart from sites without a vote.
     pub(crate) fn is_linked_to_all(&self) -> bool {
         self.node.relied_links().all(|(link, _)| self.node.broadcast.has_announced(*link))

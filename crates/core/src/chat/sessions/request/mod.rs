@@ -8,6 +8,7 @@ pub(crate) mod context;
 pub(crate) mod disk_reads;
 pub(crate) mod dispatch;
 pub(crate) mod inbox;
+pub(crate) mod missing_changes;
 pub(crate) mod rate_limit;
 pub(crate) mod refuse;
 pub(crate) mod responses;

@@ -128,8 +128,8 @@ impl<'a, 'b> Posting<'a, 'b> {
         let paging =
             AlertContent { report: Report::default(), fired_ms, group, fallback, is_unpaged };
         let node = &*context.node;
-        let may_be_outdated =
-            node.state() != ServerState::Ready || node.links.len() + 1 < node.members().all.len();
+        let may_be_outdated = node.reported_state() != ServerState::Ready
+            || node.links.len() + 1 < node.members().all.len();
         let may_be_outdated = may_be_outdated && !bug!(AlertStateAssumed);
         Self { context, webhook, paging, recipients, may_be_outdated }
     }

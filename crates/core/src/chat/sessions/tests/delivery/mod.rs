@@ -8,5 +8,6 @@ pub(crate) mod follow;
 pub(crate) mod lists;
 pub(crate) mod notification_settings;
 mod push;
+mod restrictions;
 pub(crate) mod subscriptions;
 pub(crate) mod withheld;

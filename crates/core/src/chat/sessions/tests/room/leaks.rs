@@ -48,11 +48,12 @@ use crate::chat::features::apps::*;
 use crate::chat::features::call::{
     DeclineCall, JoinCall, LeaveCall, TestCall, UpdateCall, WatchCalls,
 };
-use crate::chat::features::durability::WatchChange;
+use crate::chat::features::durability::{ResendRestriction, WatchChange};
 use crate::chat::features::invite::{
     ClaimIdentity, GetIdentityOffer, Invite, InviteIdentities, ListInvitations, RevokeInvitations,
     UseInvitation,
 };
+use crate::chat::features::majority::CheckMajority;
 use crate::chat::features::members::activity::WatchNicks;
 use crate::chat::features::members::authors::FindAuthors;
 use crate::chat::features::members::away::SetAway;
@@ -405,6 +406,8 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &RevokeResetLink(Default::default())),
         numbered_request(n, &ListResetLinks::default()),
         numbered_request(n, &WatchChange::new(Default::default(), crate::types::time::Key::MIN)),
+        numbered_request(n, &ResendRestriction::new(vec![1; 64])),
+        numbered_request(n, &CheckMajority::new()),
         numbered_request(n, &AddCertificate(Fingerprint([1; 32]))),
         numbered_request(
             n,

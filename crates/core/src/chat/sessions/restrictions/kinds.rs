@@ -1,0 +1,82 @@
+//! Decides which register writes are restrictions, and which of those a client can take to another server.
+
+use crate::chat::access::is_restricted;
+use crate::chat::features::account::settings::Switch;
+use crate::chat::features::admin::suspend::Term;
+use crate::chat::features::durability::Dependents;
+use crate::chat::registers;
+use crate::chat::registers::revocation::Revocation;
+use crate::chat::rooms::Rooms;
+use crate::store::register::{Membership, Register, RegisterKey};
+use crate::types::event::{Merge, Rank};
+use crate::types::id::{AccountId, RoomId};
+
+/// A write that takes something away from a user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct RestrictionKind {
+    /// The messages that would reach someone whom it excludes, at a server that lacks it.
+    pub(super) dependents: Dependents,
+    /// Whether it only restricts. Anything else, such as a new password or a room's settings, may also grant something
+    /// that relies on other unreplicated changes.
+    pub(super) can_be_resent: bool,
+}
+
+impl RestrictionKind {
+    /// Classifies a write that has been applied to `rooms`.
+    pub(super) fn of(rooms: &Rooms, register: &RegisterKey, value: &Register) -> Option<Self> {
+        let dependents = dependents(rooms, register, value);
+        match direction(register, value) {
+            Direction::Restricts => Some(Self { dependents, can_be_resent: true }),
+            Direction::Unknown if dependents != Dependents::None => {
+                Some(Self { dependents, can_be_resent: false })
+            }
+            Direction::Unknown | Direction::Harmless => None,
+        }
+    }
+}
+
+enum Direction {
+    Restricts,
+    /// Losing the write shows nothing to anyone whom another user has excluded. That is so for a lift, or a user's own leaving.
+    Harmless,
+    Unknown,
+}
+
+fn direction(register: &RegisterKey, value: &Register) -> Direction {
+    let restricts = match (register, value) {
+        (_, Register::Member { state, .. }) => matches!(state, Membership::Kicked { .. }),
+        (_, Register::Role { rank, .. }) => *rank == Rank::Member,
+        (RegisterKey::Feature(kind, room, subject), Register::Feature { merge, value, .. }) => {
+            let user = AccountId::new(*subject);
+            match *kind {
+                registers::BANS => {
+                    registers::ban(*room, user).decode(value).is_some_and(|(ban, _)| ban.is_some())
+                }
+                registers::QUIET => registers::read_only(*room, user)
+                    .decode(value)
+                    .is_some_and(|(switch, _)| switch == Switch::On),
+                registers::SUSPENDED => registers::suspension(user)
+                    .decode(value)
+                    .is_some_and(|(term, ..)| term != Term::Over),
+                // A revocation is the only final value of these.
+                registers::DEVICE | registers::API_TOKEN => *merge == Merge::First,
+                registers::REVOKED | registers::REVOKED_BEFORE | registers::WEBHOOK_REVOKED => true,
+                _ => return Direction::Unknown,
+            }
+        }
+        _ => false,
+    };
+    if restricts { Direction::Restricts } else { Direction::Harmless }
+}
+
+fn dependents(rooms: &Rooms, register: &RegisterKey, value: &Register) -> Dependents {
+    let (RegisterKey::Member(room, _) | RegisterKey::Feature(_, room, _)) = register else {
+        return Dependents::None;
+    };
+    match Revocation::of(register, value) {
+        Some(Revocation::Tokens(_)) => Dependents::All,
+        Some(Revocation::RoomAccess(_)) if *room == RoomId::cluster() => Dependents::All,
+        Some(Revocation::RoomAccess(_)) if is_restricted(rooms, *room) => Dependents::Room(*room),
+        Some(Revocation::RoomAccess(_)) | None => Dependents::None,
+    }
+}

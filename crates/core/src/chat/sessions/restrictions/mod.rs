@@ -1,0 +1,185 @@
+//! Makes a restriction travel with the messages that rely on it.
+//!
+//! At a cut-off server, Ann bans Bob from a private room and then writes there. If her client resent only the message to
+//! another server, Bob could read it. So until a restriction is replicated, its author's clients get a sealed copy of its
+//! event, and so does every client whose message relies on it. They present it at their next server first.
+//!
+//! That server appends the event with its original timestamp. The result is the same as if replication had brought it,
+//! so any later decision wins, and it needs no new authorization.
+
+mod kinds;
+mod resend;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::access::is_restricted;
+use crate::chat::features::durability::{ChangeStatus, Dependents, UnreplicatedRestriction};
+use crate::chat::registers::AUDIT;
+use crate::chat::rooms::Rooms;
+use crate::node::Node;
+use crate::store::register::write_of;
+use crate::store::{Batch, Entry, LoadedState};
+use crate::types::event::{Change, Event, Kick, Role};
+use crate::types::id::{Log, Mid, RoomId, SessionId};
+use crate::types::time::{Key, Now};
+use crate::wire::session::Level;
+use kinds::RestrictionKind;
+use resend::{Contents, WaitingResend};
+
+/// The maximum number of unreplicated restrictions that clients are given.
+const RESTRICTIONS_MAX: usize = 1024;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Restrictions {
+    /// The restrictions on this disk that are not replicated, by log and sequence number.
+    unreplicated: BTreeMap<Log, BTreeMap<u64, Restriction>>,
+    waiting: Vec<WaitingResend>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Restriction {
+    key: Key,
+    dependents: Dependents,
+    sealed: Option<Vec<u8>>,
+    /// The sessions that were given it, and what each was told relies on it.
+    holders: BTreeMap<SessionId, BTreeSet<Dependents>>,
+}
+
+impl Restrictions {
+    /// The state after a start. The events of earlier runs are not in memory, so their restrictions can't be resent.
+    pub(crate) fn load(node: &Node, rooms: &Rooms, loaded: &LoadedState) -> Self {
+        let logs = loaded.logs.iter().map(|log| log.log);
+        let replicated: BTreeMap<Log, u64> =
+            logs.map(|log| (log, node.broadcast.replicated_upto(log))).collect();
+        let is_unreplicated =
+            |key: &Key| replicated.get(&key.event().log).is_some_and(|upto| *upto < key.seq);
+
+        let mut restrictions = Self::default();
+        for (register, value) in &loaded.registers {
+            if let Some(key) = value.winner().filter(is_unreplicated)
+                && let Some(kind) = RestrictionKind::of(rooms, register, value)
+                && kind.dependents != Dependents::None
+            {
+                restrictions.insert(key, kind.dependents, None);
+            }
+        }
+        restrictions
+    }
+
+    fn insert(&mut self, key: Key, dependents: Dependents, sealed: Option<Vec<u8>>) {
+        if self.all().count() < RESTRICTIONS_MAX && !key.origin.is_import() {
+            let restriction = Restriction { key, dependents, sealed, holders: BTreeMap::new() };
+            self.unreplicated.entry(key.event().log).or_default().insert(key.seq, restriction);
+        }
+    }
+
+    fn all(&self) -> impl Iterator<Item = &Restriction> {
+        self.unreplicated.values().flat_map(BTreeMap::values)
+    }
+
+    /// Forgets a session that has ended.
+    pub(crate) fn forget(&mut self, session: SessionId) {
+        self.waiting.retain(|resend| resend.session != session);
+        for restriction in self.unreplicated.values_mut().flat_map(BTreeMap::values_mut) {
+            restriction.holders.remove(&session);
+        }
+    }
+
+    pub(crate) fn assert_invariants(&self) {
+        assert!(self.all().count() <= RESTRICTIONS_MAX, "restrictions over their bound");
+        assert!(self.waiting.len() <= resend::WAITING_MAX, "resends over their bound");
+    }
+}
+
+/// Records the restrictions in a batch that has been applied, and gives them to their authors.
+pub(crate) fn on_persisted(chat: &mut Chat, node: &mut Node, now: Now, batch: &Batch) {
+    let mut previous: Option<&Entry> = None;
+    for entry in &batch.entries {
+        if matches!(entry.event.kind, Change::KIND | Kick::KIND | Role::KIND) {
+            record(chat, node, entry, previous);
+        }
+        previous = Some(entry);
+    }
+    resend::answer_durable(chat, node, now);
+}
+
+fn record(chat: &mut Chat, node: &mut Node, entry: &Entry, previous: Option<&Entry>) {
+    let Some((register, value)) = write_of(entry.log, &entry.event) else { return };
+    let Some(kind) = RestrictionKind::of(&chat.rooms, &register, &value) else { return };
+    let key = entry.event.key(entry.log.origin);
+    if node.broadcast.replicated_upto(entry.log) >= key.seq {
+        return;
+    }
+
+    let sealed = kind.can_be_resent.then(|| {
+        // An audit entry directly precedes its action.
+        let audit =
+            previous.filter(|previous| previous.log == entry.log && is_audit(&previous.event));
+        let audit = audit.map(|audit| Event::clone(&audit.event));
+        Contents { key, audit, event: Event::clone(&entry.event) }.seal(node)
+    });
+    chat.restrictions.insert(key, kind.dependents, sealed);
+
+    let sessions: Vec<SessionId> = chat.sessions.index.of(entry.event.actor).collect();
+    for session in sessions {
+        hand_over(chat, node, session, key, None);
+    }
+}
+
+fn is_audit(event: &Event) -> bool {
+    event.kind == Change::KIND && Change::feature_of(&event.body) == AUDIT
+}
+
+/// Gives a session the restrictions that its message in this room relies on.
+pub(crate) fn hand_over_for(chat: &mut Chat, node: &mut Node, session: SessionId, room: RoomId) {
+    if chat.restrictions.unreplicated.is_empty() || bug!(OthersRestrictionStays) {
+        return;
+    }
+    // A room without a name is a direct conversation.
+    if chat.rooms.name(room).is_some() && !is_restricted(&chat.rooms, room) {
+        return;
+    }
+
+    let relied_on = chat.restrictions.all().filter(|restriction| {
+        [Dependents::All, Dependents::Room(room)].contains(&restriction.dependents)
+    });
+    let keys: Vec<Key> = relied_on.map(|restriction| restriction.key).collect();
+    for key in keys {
+        hand_over(chat, node, session, key, Some(room));
+    }
+}
+
+/// Gives a session a restriction, unless it is replicated. With `room`, only the session's messages there rely on it.
+fn hand_over(chat: &mut Chat, node: &mut Node, session: SessionId, key: Key, room: Option<RoomId>) {
+    // Gateways and the HTTP API never resend anything.
+    let sessions = &chat.sessions;
+    if !sessions.knows_majority(session) || sessions.is_gateway(session) || sessions.is_api(session)
+    {
+        return;
+    }
+    let of_log = chat.restrictions.unreplicated.get_mut(&key.event().log);
+    let Some(restriction) = of_log.and_then(|of_log| of_log.get_mut(&key.seq)) else { return };
+
+    let dependents = room.map_or(restriction.dependents, Dependents::Room);
+    if restriction.holders.entry(session).or_default().insert(dependents) {
+        let update = UnreplicatedRestriction::new(key, dependents, restriction.sealed.clone());
+        chat.send_update(node, vec![session], &update);
+    }
+}
+
+/// Drops the restrictions that have been replicated, and tells their holders.
+pub(crate) fn end_replicated(chat: &mut Chat, node: &mut Node) {
+    let mut ended = Vec::new();
+    chat.restrictions.unreplicated.retain(|log, of_log| {
+        let rest = of_log.split_off(&node.broadcast.replicated_upto(*log).saturating_add(1));
+        ended.extend(std::mem::replace(of_log, rest).into_values());
+        !of_log.is_empty()
+    });
+
+    for Restriction { key, holders, .. } in ended {
+        let status = ChangeStatus::new(Mid::default(), key, Some(Level::Replicated));
+        chat.send_update(node, holders.into_keys().collect(), &status);
+    }
+}

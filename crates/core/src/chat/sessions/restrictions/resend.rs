@@ -1,0 +1,128 @@
+//! Seals restrictions for clients, and applies those that clients bring from other servers.
+
+use serde::{Deserialize, Serialize};
+
+use crate::bugs::bug;
+use crate::chat::Chat;
+use crate::chat::features::{Refusal, RequestContext};
+use crate::chat::rooms::Rooms;
+use crate::chat::sessions::request::change_acks;
+use crate::node::Node;
+use crate::store::register::{Register, RegisterKey, write_of};
+use crate::types::event::Event;
+use crate::types::id::{AccountId, Mid, RequestId, SessionId};
+use crate::types::time::{Key, Now};
+use crate::types::to_bytes;
+use crate::wire::session::{Item, Plain, Why};
+
+const PURPOSE: &str = "chatty 1 restrictions";
+/// The maximum number of requests that wait for the disk. Further ones are refused as busy.
+pub(super) const WAITING_MAX: usize = 4096;
+
+/// What a client carries. It is encrypted, because it may concern rooms and accounts that the client must not know of.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Contents {
+    pub(super) key: Key,
+    /// The entry in the audit log. Copies of one entry count as one.
+    pub(super) audit: Option<Event>,
+    pub(super) event: Event,
+}
+
+impl Contents {
+    pub(super) fn seal(&self, node: &Node) -> Vec<u8> {
+        node.config.token_key.encrypt(PURPOSE, &to_bytes(self))
+    }
+
+    fn open(node: &Node, sealed: &[u8]) -> Option<Self> {
+        postcard::from_bytes(&node.config.token_key.decrypt(PURPOSE, sealed)?).ok()
+    }
+}
+
+/// A request whose restriction is on its way to the disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct WaitingResend {
+    pub(super) session: SessionId,
+    request: RequestId,
+    /// The account that made the restriction, and its ID for that change.
+    author: AccountId,
+    mid: Mid,
+    original: Key,
+    /// The event that puts it into force here.
+    pub(super) local: Key,
+}
+
+impl RequestContext<'_> {
+    /// Puts a restriction from another server into force, and responds once later messages would name it.
+    pub(crate) fn resend_restriction(&mut self, sealed: &[u8]) -> Result<(), Refusal> {
+        let invalid = || (Why::Invalid, "no server of this chat has sealed that".into());
+        let contents = Contents::open(self.node, sealed).ok_or_else(invalid)?;
+        let (register, value) =
+            write_of(contents.key.event().log, &contents.event).ok_or_else(invalid)?;
+        if self.chat.restrictions.waiting.len() >= WAITING_MAX {
+            return Err((Why::Busy, "too many restrictions are waiting for the disk".into()));
+        }
+
+        // Many clients may bring the same restriction, and any of them can bring it again. It is copied once.
+        let original = contents.key;
+        let is_held = self.node.broadcast.held_of(original.event().log) >= original.seq;
+        let copied = self.chat.restrictions.waiting.iter().find(|other| other.original == original);
+        let known = is_held
+            .then_some(original)
+            .or(copied.map(|other| other.local))
+            .or_else(|| deciding_write(self.rooms(), &register, &value, original));
+        let local = match known {
+            Some(key) => key,
+            None => self.copy(&contents)?,
+        };
+
+        let Event { actor: author, mid, .. } = contents.event;
+        let resend =
+            WaitingResend { session: self.id, request: self.request, author, mid, original, local };
+        self.chat.restrictions.waiting.push(resend);
+        answer_durable(self.chat, self.node, self.now);
+        Ok(())
+    }
+
+    fn copy(&mut self, contents: &Contents) -> Result<Key, Refusal> {
+        Chat::check_writable(self.node, self.request)?;
+        let mut event = contents.event.clone();
+        if bug!(RestrictionRestamped) {
+            event.hlc = self.node.clock.stamp(self.now, event.hlc);
+        }
+
+        if let Some(audit) = &contents.audit {
+            self.node.append_copy(self.now, audit);
+        }
+        Ok(self.node.append_copy(self.now, &event))
+    }
+}
+
+/// The write that makes a restriction unnecessary here: a copy of it, or a decision that beats it.
+fn deciding_write(
+    rooms: &Rooms,
+    register: &RegisterKey,
+    value: &Register,
+    original: Key,
+) -> Option<Key> {
+    let winner = rooms.winner(register)?;
+    let is_copy = winner.hlc == original.hlc;
+    let is_beaten = !rooms.would_change(register, value) && !bug!(RestrictionRestamped);
+    (is_copy || is_beaten).then_some(winner)
+}
+
+/// Answers the requests whose restrictions are in force now.
+pub(super) fn answer_durable(chat: &mut Chat, node: &mut Node, now: Now) {
+    let durable = node.broadcast.durable();
+    let waiting = &mut chat.restrictions.waiting;
+    let ready: Vec<WaitingResend> =
+        waiting.extract_if(.., |resend| durable.covers(resend.local.event())).collect();
+
+    for WaitingResend { session, request, author, mid, local, .. } in ready {
+        // The client may have to move again before this server has replicated it.
+        super::hand_over(chat, node, session, local, None);
+        if chat.sessions.account(session) == author {
+            change_acks::report(chat, node, now, session, mid, local);
+        }
+        chat.answer(node, session, Item::Done(Plain { request }));
+    }
+}

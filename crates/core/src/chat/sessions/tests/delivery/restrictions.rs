@@ -1,0 +1,206 @@
+//! Restrictions that clients take from a server without a majority to another one.
+
+use super::withheld::RemoteWriter;
+use crate::chat::features::Tell;
+use crate::chat::features::durability::{
+    ChangeLost, ChangeStatus, Dependents, ResendRestriction, UnreplicatedRestriction, WatchChange,
+};
+use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::room::policy::{Door, SetRoom};
+use crate::chat::features::user_ref::UserRef;
+use crate::chat::rooms::bans::StoredBan;
+use crate::chat::sessions::tests::world::*;
+use crate::config::Limits;
+use crate::io::Input;
+use crate::kit;
+use crate::types::event::Kick;
+use crate::types::id::{AccountId, LinkId, Mid, Origin, RoomId, SessionId};
+use crate::types::time::{Hlc, Key};
+use crate::wire::session::{Attach, CLIENT_MINOR, Item, Level, Mode, Welcome};
+
+fn tea() -> RoomId {
+    RoomId::public("tea")
+}
+
+fn updates<T: Tell>(world: &mut World, id: SessionId) -> Vec<T> {
+    let read = |item: &Item| if let Item::Fact(update) = item { T::read(update) } else { None };
+    world.take(id).iter().filter_map(|item| read(item)).collect()
+}
+
+/// Ann's private room with Bob and Cid, which is replicated.
+struct Team {
+    world: World,
+    sessions: [SessionId; 3],
+    welcomes: [Welcome; 3],
+}
+
+impl Team {
+    fn new() -> Self {
+        let mut world = with_disk(Limits::default(), 3);
+        [2, 3].into_iter().for_each(|n| world.link(n));
+        let sessions = ["ann", "bob", "cid"]
+            .map(|nick| world.attach(Attach { minor: CLIENT_MINOR, ..guest(nick) }));
+        let welcomes = sessions.map(|id| world.welcome(id));
+        sessions.into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
+
+        let set = SetRoom { room: tea(), door: Some(Door::Invited), listing: None, writers: None };
+        world.exchange(sessions[0], |n| numbered_request(n, &set));
+        world.has(2, 0);
+        sessions.into_iter().for_each(|id| drop(world.take(id)));
+        Self { world, sessions, welcomes }
+    }
+
+    /// Server 2, with what this server has now.
+    fn at_second_server(&self) -> Self {
+        let disk = self.world.disk.clone().unwrap();
+        let mut world = world_as(2, Limits::default(), 3, &disk.load());
+        world.disk = Some(disk);
+        [1, 3].into_iter().for_each(|n| world.link(n));
+        world.pass_ms(1500);
+        let sessions = self.welcomes.each_ref().map(|welcome| {
+            let token = welcome.token.clone();
+            world.attach(Attach { minor: CLIENT_MINOR, token, nick: None, ..guest("x") })
+        });
+        sessions.into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Watch)));
+        Self { world, sessions, welcomes: self.welcomes.clone() }
+    }
+
+    fn bob(&self) -> AccountId {
+        self.welcomes[1].account
+    }
+
+    /// Returns the restrictions that Ann is given.
+    fn sentence_bob(&mut self, sentence: BanAction) -> Vec<UnreplicatedRestriction> {
+        let ban = Ban { room: tea(), whom: UserRef::Account(self.bob()), sentence };
+        let request = self.world.request();
+        let mid = Mid::at(self.world.now.wall_ms, request.0.into());
+        self.world.submit(self.sessions[0], kit::feature_request(request, mid, &ban));
+        updates(&mut self.world, self.sessions[0])
+    }
+
+    fn ban_bob(&mut self) -> Vec<UnreplicatedRestriction> {
+        self.sentence_bob(BanAction::Banned { for_ms: 0, reason: "spam".into() })
+    }
+
+    /// Returns the last thing that the user receives.
+    fn resend(&mut self, user: usize, sealed: Vec<u8>) -> String {
+        let resend = ResendRestriction::new(sealed);
+        self.world.exchange(self.sessions[user], |n| numbered_request(n, &resend)).pop().unwrap()
+    }
+
+    fn resend_all(&mut self, user: usize, restrictions: &[UnreplicatedRestriction]) {
+        for restriction in restrictions {
+            let answer = self.resend(user, restriction.sealed.clone().unwrap());
+            assert!(answer.ends_with("done"), "{answer}");
+        }
+    }
+
+    fn is_bob_banned(&self) -> bool {
+        StoredBan::of(&self.world.replica.chat.rooms, tea(), self.bob()).is_some()
+    }
+}
+
+#[test]
+fn resent_ban_applies_before_the_message_that_follows_it() {
+    let mut first = Team::new();
+    let mut second = first.at_second_server();
+    let restrictions = first.ban_bob();
+    let dependents = Vec::from_iter(restrictions.iter().map(|one| one.dependents));
+    assert_eq!(dependents, [Dependents::Room(tea()); 2], "the ban and its kick");
+
+    second.resend_all(0, &restrictions);
+    let [ann, bob, _] = second.sessions;
+    second.world.send_message(ann, room("tea"), 1, "he is gone");
+
+    let seen = second.world.transcript(bob);
+    assert!(seen.iter().any(|line| line.starts_with("out of tea")), "{seen:?}");
+    assert!(!seen.iter().any(|line| line.contains("he is gone")), "{seen:?}");
+    let message = second.world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
+    assert!(!message.besides().access.is_empty(), "other servers wait for the copy");
+}
+
+#[test]
+fn another_members_message_takes_the_ban_along_and_it_is_copied_once() {
+    let mut first = Team::new();
+    let mut second = first.at_second_server();
+    let of_ann = first.ban_bob();
+    let cid = first.sessions[2];
+    assert_eq!(updates::<UnreplicatedRestriction>(&mut first.world, cid), []);
+
+    first.world.send_message(cid, room("lobby"), 1, "anyone can read this");
+    assert_eq!(updates::<UnreplicatedRestriction>(&mut first.world, cid), []);
+    first.world.send_message(cid, room("tea"), 2, "he is gone");
+    let of_cid = updates(&mut first.world, cid);
+    assert_eq!(of_cid, of_ann);
+
+    second.resend_all(2, &of_cid);
+    assert!(second.is_bob_banned());
+    second.resend_all(0, &of_ann);
+    let kicks = second.world.written.iter().filter(|event| event.kind == Kick::KIND);
+    assert_eq!(kicks.count(), 1);
+}
+
+#[test]
+fn later_lift_beats_a_resent_ban_and_never_travels_itself() {
+    let mut first = Team::new();
+    let mut second = first.at_second_server();
+    let restrictions = first.ban_bob();
+    assert_eq!(first.sentence_bob(BanAction::Lifted), []);
+
+    second.ban_bob();
+    second.sentence_bob(BanAction::Lifted);
+    second.resend_all(0, &restrictions);
+    assert!(!second.is_bob_banned());
+}
+
+#[test]
+fn changed_or_invented_restriction_is_refused() {
+    let mut first = Team::new();
+    let mut second = first.at_second_server();
+    let mut changed = first.ban_bob().remove(0).sealed.unwrap();
+    changed[40] ^= 1;
+    for sealed in [changed, Vec::new()] {
+        assert!(second.resend(2, sealed).contains("Invalid"));
+    }
+    assert!(!second.is_bob_banned());
+}
+
+#[test]
+fn change_of_a_private_rooms_settings_cannot_be_resent_and_ends_when_replicated() {
+    let Team { mut world, sessions: [ann, ..], .. } = Team::new();
+    world.open(ann, "cake", Mode::Join);
+    let room = RoomId::public("cake");
+    let set = SetRoom { room, door: Some(Door::Invited), listing: None, writers: None };
+    let request = world.request();
+    world.submit(ann, numbered_request(request.0, &set));
+    let restrictions: Vec<UnreplicatedRestriction> = updates(&mut world, ann);
+    let last = restrictions.last().unwrap();
+    assert_eq!((last.dependents, &last.sealed), (Dependents::Room(room), &None));
+
+    world.has(2, 0);
+    let ended = ChangeStatus::new(Mid::default(), last.key, Some(Level::Replicated));
+    assert!(updates(&mut world, ann).contains(&ended));
+}
+
+#[test]
+fn watched_change_is_lost_only_if_no_server_can_have_it() {
+    let Team { mut world, sessions: [ann, ..], .. } = Team::new();
+    let [lost, late] =
+        [2, 3].map(|n| Key { hlc: Hlc::default(), origin: Origin::at(WALL_MS, n), seq: 1 });
+    world.input(Input::LinkDown(LinkId(3)));
+    for key in [lost, late] {
+        world.exchange(ann, |n| numbered_request(n, &WatchChange::new(Mid::new(1), key)));
+    }
+    let pass = |world: &mut World, links: &[u8]| {
+        for _ in 0..15 {
+            links.iter().for_each(|n| world.has(*n, 0));
+            world.pass_ms(1000);
+        }
+        updates::<ChangeLost>(world, ann)
+    };
+    assert_eq!(pass(&mut world, &[2]), [], "server 3 may have them");
+
+    world.link(3);
+    world.input(Input::Frame(LinkId(3), RemoteWriter::new(3).bans(AccountId::new(9))));
+    assert_eq!(pass(&mut world, &[2, 3]), [ChangeLost::new(Mid::new(1), lost)]);
+}

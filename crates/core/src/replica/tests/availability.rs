@@ -1,0 +1,192 @@
+//! Servers that withdraw, and servers that are cut off.
+
+use std::time::Duration;
+
+use super::*;
+use crate::chat::features::Tell as _;
+use crate::chat::features::majority::MajorityStatus;
+use crate::kit::{Disk, Servers};
+
+fn cluster(size: u8) -> Servers {
+    let mut servers = Servers::new((1..=size).map(|n| config(n, size)).collect(), &Disk::default());
+    servers.link_all();
+    pass(&mut servers, 2000);
+    servers
+}
+
+fn pass(servers: &mut Servers, ms: u64) {
+    (0..ms / 50).for_each(|_| servers.advance(Duration::from_millis(50)));
+}
+
+fn replica(servers: &Servers, n: usize) -> &Replica {
+    servers.replicas[n].as_ref().unwrap()
+}
+
+/// Attaches a new guest, whose name is an event.
+fn attach(servers: &mut Servers, n: usize, id: u64) {
+    let attach = Attach {
+        minor: CLIENT_MINOR,
+        token: Vec::new(),
+        nick: Some(format!("user{id}")),
+        cursor: Vector::new(),
+        rooms: Vec::new(),
+        direct: Direct::Take,
+    };
+    servers.input(n, Input::SessionUp(SessionId(id)));
+    servers.input(n, Input::Request(SessionId(id), Request::Attach(attach)));
+    servers.settle();
+}
+
+fn take_statuses(servers: &mut Servers) -> Vec<MajorityStatus> {
+    let read = |item: &Item| match item {
+        Item::Fact(update) => MajorityStatus::read(update),
+        _ => None,
+    };
+    servers.delivered.drain(..).filter_map(|delivered| read(&delivered.item)).collect()
+}
+
+fn sent_away(servers: &Servers) -> usize {
+    let leaving = servers.delivered.iter().filter(|one| matches!(*one.item, Item::Leaving(_)));
+    leaving.map(|delivered| delivered.sessions.len()).sum()
+}
+
+/// Three servers, of which the first has a client and has withdrawn because its disk hangs.
+fn withdrawn() -> Servers {
+    let mut servers = cluster(3);
+    attach(&mut servers, 0, 1);
+    servers.stalled_disk = Some(0);
+    attach(&mut servers, 1, 2);
+    pass(&mut servers, 2500);
+    assert!(servers.is_ready(0));
+    pass(&mut servers, 1500);
+    assert_eq!(replica(&servers, 0).state(), ServerState::CatchingUp);
+    servers
+}
+
+#[test]
+fn server_with_a_hung_disk_withdraws_and_returns_after_a_quiet_period() {
+    let mut servers = withdrawn();
+    assert_eq!(sent_away(&servers), 1);
+    assert_eq!(replica(&servers, 0).node.state(), ServerState::Ready, "it still sends pages");
+    assert!(replica(&servers, 0).recent_faults().is_withdrawn);
+    assert!(servers.is_ready(1) && servers.is_ready(2));
+
+    servers.stalled_disk = None;
+    pass(&mut servers, 5000);
+    assert!(!servers.is_ready(0));
+    pass(&mut servers, 7000);
+    assert!(servers.is_ready(0));
+    assert!(replica(&servers, 1).node.is_unsteady(&slot(1)), "it gets no clients by rebalancing");
+}
+
+#[test]
+fn withdrawal_ends_at_once_when_the_other_servers_die() {
+    let mut servers = withdrawn();
+    servers.kill(1);
+    pass(&mut servers, 500);
+    assert!(!servers.is_ready(0), "its clients can still use the third server");
+    servers.kill(2);
+    pass(&mut servers, 300);
+    assert!(servers.is_ready(0));
+}
+
+#[test]
+fn withdrawn_server_moves_its_clients_in_groups() {
+    let mut servers = cluster(3);
+    servers.stalled_disk = Some(0);
+    attach(&mut servers, 1, 1);
+    (2..602).for_each(|id| servers.input(0, Input::SessionUp(SessionId(id))));
+    while sent_away(&servers) == 0 && servers.now.time < at(20_000).time {
+        pass(&mut servers, 50);
+    }
+    assert_eq!(sent_away(&servers), 250);
+    pass(&mut servers, 600);
+    assert_eq!(sent_away(&servers), 600);
+}
+
+#[test]
+fn overload_excuses_a_delay_but_not_a_stuck_disk() {
+    let mut servers = cluster(3);
+    servers.stalled_disk = Some(0);
+    attach(&mut servers, 1, 1);
+    let mut is_ready_after = |seconds| {
+        for _ in 0..seconds {
+            let now = servers.now.time;
+            servers.replicas[1].as_mut().unwrap().node.record_overload(now);
+            pass(&mut servers, 1000);
+        }
+        servers.is_ready(0)
+    };
+    assert_eq!([is_ready_after(5), is_ready_after(2)], [true, false]);
+}
+
+#[test]
+fn stuck_disk_without_a_majority_of_others_is_reported_to_both_servers_clients() {
+    let mut servers = cluster(3);
+    attach(&mut servers, 0, 1);
+    servers.kill(2);
+    servers.stalled_disk = Some(0);
+    attach(&mut servers, 1, 2);
+    pass(&mut servers, 9500);
+    assert!(servers.is_ready(0), "nothing proves that the others are any better");
+    assert!(replica(&servers, 0).is_cut_off() && replica(&servers, 1).is_cut_off());
+}
+
+#[test]
+fn cut_off_server_keeps_serving_and_tells_old_and_new_clients() {
+    let mut servers = cluster(3);
+    attach(&mut servers, 0, 1);
+    servers.unlink(0);
+    pass(&mut servers, 1500);
+    assert_eq!(take_statuses(&mut servers), []);
+    assert!(!replica(&servers, 0).node.confirms_majority());
+
+    pass(&mut servers, 1000);
+    attach(&mut servers, 0, 2);
+    let cut_off = MajorityStatus::new(false, vec![slot(2), slot(3)]);
+    assert_eq!(take_statuses(&mut servers), [cut_off.clone(), cut_off]);
+    assert!(servers.is_ready(0) && replica(&servers, 1).node.confirms_majority());
+
+    [1, 2].into_iter().for_each(|n| servers.link(0, n));
+    pass(&mut servers, 2000);
+    assert!(replica(&servers, 0).is_cut_off(), "the links may fail again");
+    pass(&mut servers, 2000);
+    assert_eq!(take_statuses(&mut servers).pop(), Some(MajorityStatus::new(true, Vec::new())));
+}
+
+#[test]
+fn candidates_are_the_servers_that_may_form_a_majority_without_this_one() {
+    let mut two = cluster(2);
+    two.kill(1);
+    pass(&mut two, 3000);
+    assert!(replica(&two, 0).is_cut_off());
+    assert_eq!(replica(&two, 0).node.majority_candidates(), []);
+
+    let mut five = cluster(5);
+    [0, 1].into_iter().for_each(|n| five.unlink(n));
+    five.link(0, 1);
+    pass(&mut five, 4000);
+    assert_eq!(replica(&five, 0).node.majority_candidates(), [3, 4, 5].map(slot));
+}
+
+#[test]
+fn flapping_is_a_fault_for_a_minute_and_restarts_are_not() {
+    for restarts in [false, true] {
+        let mut servers = cluster(3);
+        for _ in 0..3 {
+            servers.unlink(0);
+            pass(&mut servers, 6000);
+            if restarts {
+                servers.restart(0);
+            }
+            [1, 2].into_iter().for_each(|n| servers.link(0, n));
+            pass(&mut servers, 2000);
+        }
+        let [own, of_peer] = [0, 1].map(|n| replica(&servers, n).recent_faults());
+        assert_eq!((own.is_often_cut_off, of_peer.is_often_cut_off), (!restarts, false));
+        assert_eq!(of_peer.flapping_peers.contains(&slot(1)), !restarts);
+
+        pass(&mut servers, 60_000);
+        assert_eq!(replica(&servers, 0).recent_faults(), Default::default());
+    }
+}

@@ -1,0 +1,200 @@
+//! Describes a change to its user, and says which messages rely on it.
+
+use super::request::{Ask, OutgoingRequest};
+use super::rooms::Rooms;
+use crate::features::Feature;
+use crate::features::account::api_tokens::RevokeApiToken;
+use crate::features::account::delete::DeleteAccount;
+use crate::features::account::devices::RevokeDevice;
+use crate::features::account::password::ChangePassword;
+use crate::features::admin::appoint::Appoint;
+use crate::features::admin::external::SetExternal;
+use crate::features::admin::suspend::{Suspend, Term};
+use crate::features::durability::Dependents;
+use crate::features::invite::revoke::RevokeInvitations;
+use crate::features::moderation::admit::AdmitUser;
+use crate::features::moderation::ban::{Ban, BanAction};
+use crate::features::moderation::quiet::SetReadOnly;
+use crate::features::moderation::transfer::TransferRoom;
+use crate::features::profiles::update::UpdateProfile;
+use crate::features::room::add::AddMember;
+use crate::features::room::flags::SetArchived;
+use crate::features::room::modes::SetRoomMode;
+use crate::features::room::naming::{DeleteRoom, RenameRoom};
+use crate::features::room::policy::{Door, SetRoom};
+use crate::features::room::webhooks::RevokeWebhook;
+use crate::features::timeline::pins::Pin;
+use crate::features::timeline::plans::{ScheduleMessage, SetReminder};
+use crate::features::timeline::polls::Vote;
+use crate::text;
+use crate::types::id::RoomId;
+use crate::types::translatable::Text;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Subject {
+    Ban,
+    LiftedBan,
+    Kick,
+    Suspension,
+    LiftedSuspension,
+    Revocation,
+    Account,
+    Profile,
+    Role,
+    Membership,
+    Settings,
+    Topic,
+    Pin,
+    Plan,
+    Vote,
+    Other,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct ChangeSummary {
+    subject: Subject,
+    room: Option<RoomId>,
+    /// Whether it may stop someone from reading.
+    restricts: bool,
+}
+
+impl ChangeSummary {
+    pub(super) const OTHER: Self = Self::new(Subject::Other, None);
+
+    const fn new(subject: Subject, room: Option<RoomId>) -> Self {
+        Self { subject, room, restricts: false }
+    }
+
+    const fn restriction(subject: Subject, room: Option<RoomId>) -> Self {
+        Self { subject, room, restricts: true }
+    }
+
+    pub(super) fn of(request: &OutgoingRequest, rooms: &Rooms) -> Self {
+        match request.as_legacy() {
+            Some(legacy) => Self::of_legacy(legacy, rooms),
+            None => Self::of_room_feature(request, rooms)
+                .or_else(|| Self::of_other_feature(request))
+                .unwrap_or(Self::OTHER),
+        }
+    }
+
+    fn of_legacy(request: &Ask, rooms: &Rooms) -> Self {
+        let id_of = |name: &str| Some(rooms.id_of(name));
+        match request {
+            Ask::Kick { room, .. } => Self::restriction(Subject::Kick, id_of(room)),
+            Ask::Role { room, .. } => Self::new(Subject::Role, id_of(room)),
+            Ask::Topic { room, .. } => Self::new(Subject::Topic, id_of(room)),
+            Ask::Keep { room, .. } => Self::new(Subject::Settings, id_of(room)),
+            Ask::Open { room, .. } | Ask::Close { room, .. } => {
+                Self::new(Subject::Membership, id_of(room))
+            }
+            Ask::Nick { .. } => Self::new(Subject::Profile, None),
+            _ => Self::OTHER,
+        }
+    }
+
+    fn of_room_feature(request: &OutgoingRequest, rooms: &Rooms) -> Option<Self> {
+        if let Some(Ban { room, sentence, .. }) = decode(request) {
+            return Some(match sentence {
+                BanAction::Banned { .. } => Self::restriction(Subject::Ban, Some(room)),
+                BanAction::Lifted => Self::new(Subject::LiftedBan, Some(room)),
+            });
+        }
+        if let Some(SetRoom { room, door, .. }) = decode(request) {
+            let restricts = door == Some(Door::Invited);
+            return Some(Self { subject: Subject::Settings, room: Some(room), restricts });
+        }
+        if let Some(SetRoomMode { mut room, .. }) = decode(request) {
+            let room = rooms.resolve(&mut room).unwrap_or_else(|| rooms.id_of(&room));
+            return Some(Self::restriction(Subject::Settings, Some(room)));
+        }
+
+        // The first field of each of these is its room.
+        let (number, payload) = parts(request)?;
+        let subject = match number {
+            RenameRoom::NUMBER | DeleteRoom::NUMBER | SetArchived::NUMBER => Subject::Settings,
+            Appoint::NUMBER | TransferRoom::NUMBER | SetReadOnly::NUMBER => Subject::Role,
+            AddMember::NUMBER | AdmitUser::NUMBER => Subject::Membership,
+            Pin::NUMBER => Subject::Pin,
+            _ => return None,
+        };
+        Some(Self::new(subject, postcard::from_bytes(payload).ok()))
+    }
+
+    fn of_other_feature(request: &OutgoingRequest) -> Option<Self> {
+        if let Some(Suspend { term, .. }) = decode(request) {
+            return Some(match term {
+                Term::Over => Self::new(Subject::LiftedSuspension, None),
+                Term::Until(_) | Term::ForGood => Self::restriction(Subject::Suspension, None),
+            });
+        }
+        let (number, _) = parts(request)?;
+        Some(match number {
+            RevokeDevice::NUMBER | RevokeApiToken::NUMBER => {
+                Self::restriction(Subject::Revocation, None)
+            }
+            RevokeWebhook::NUMBER | RevokeInvitations::NUMBER => {
+                Self::new(Subject::Revocation, None)
+            }
+            ChangePassword::NUMBER | DeleteAccount::NUMBER | SetExternal::NUMBER => {
+                Self::restriction(Subject::Account, None)
+            }
+            UpdateProfile::NUMBER => Self::new(Subject::Profile, None),
+            ScheduleMessage::NUMBER | SetReminder::NUMBER => Self::new(Subject::Plan, None),
+            Vote::NUMBER => Self::new(Subject::Vote, None),
+            _ => return None,
+        })
+    }
+
+    /// The messages that may rely on it. A current server says that itself, and more precisely.
+    pub(super) fn dependents(self) -> Dependents {
+        match self.room {
+            _ if !self.restricts => Dependents::None,
+            Some(room) => Dependents::Room(room),
+            None => Dependents::All,
+        }
+    }
+
+    pub(super) fn text(self, rooms: &Rooms) -> Text {
+        let change = match self.subject {
+            Subject::Ban => text!("change-ban", "a ban"),
+            Subject::LiftedBan => text!("change-lifted-ban", "the lifting of a ban"),
+            Subject::Kick => text!("change-kick", "the removal of a member"),
+            Subject::Suspension => text!("change-suspension", "a suspension"),
+            Subject::LiftedSuspension => {
+                text!("change-lifted-suspension", "the lifting of a suspension")
+            }
+            Subject::Revocation => {
+                text!("change-revocation", "the revocation of a login, a token or a link")
+            }
+            Subject::Account => text!("change-account", "a change to an account or its password"),
+            Subject::Profile => text!("change-profile", "a change to your name or profile"),
+            Subject::Role => text!("change-role", "a change to a member's role"),
+            Subject::Membership => {
+                text!("change-membership", "joining, leaving or adding a member")
+            }
+            Subject::Settings => text!("change-settings", "a change to the settings"),
+            Subject::Topic => text!("change-topic", "a new topic"),
+            Subject::Pin => text!("change-pin", "a change to the pinned messages"),
+            Subject::Plan => text!("change-plan", "a scheduled message or a reminder"),
+            Subject::Vote => text!("change-vote", "a vote"),
+            Subject::Other => text!("change-other", "another change of yours"),
+        };
+        match self.room.and_then(|room| rooms.known_name(room)) {
+            Some(room) => text!("change-in-room", "{change} in #{room}", change, room),
+            None => change,
+        }
+    }
+}
+
+fn parts(request: &OutgoingRequest) -> Option<(u16, &[u8])> {
+    match request {
+        OutgoingRequest::Feature { number, payload, .. } => Some((*number, payload)),
+        OutgoingRequest::Ask(_) | OutgoingRequest::Change(..) => None,
+    }
+}
+
+fn decode<F: Feature>(request: &OutgoingRequest) -> Option<F> {
+    let (_, payload) = parts(request).filter(|(number, _)| *number == F::NUMBER)?;
+    postcard::from_bytes(payload).ok()
+}

@@ -1,0 +1,50 @@
+//! Keeps messages from a server that lacks a restriction which they rely on.
+
+use std::collections::BTreeSet;
+
+use super::Outbox;
+use crate::client::io::Ticket;
+use crate::types::id::{Mid, RoomId};
+
+impl Outbox {
+    /// Removes the drafts for some rooms.
+    pub(in crate::client) fn remove_drafts(
+        &mut self,
+        is_for: impl Fn(Option<RoomId>) -> bool,
+    ) -> Vec<Ticket> {
+        let drafts = self.drafts.iter().filter(|draft| is_for(draft.room));
+        let tickets: Vec<Ticket> = drafts.map(|draft| draft.ticket).collect();
+        tickets.iter().for_each(|ticket| self.withdraw(*ticket));
+        tickets
+    }
+
+    /// The messages for some rooms that a server has stored, and those that none has acknowledged.
+    pub(in crate::client) fn stored_and_unanswered(
+        &self,
+        is_for: impl Fn(Option<RoomId>) -> bool,
+    ) -> (BTreeSet<Mid>, BTreeSet<Mid>) {
+        let messages = self.retained.iter().filter(|(_, message)| is_for(message.room));
+        let is_stored = |mid: &Mid| self.retained.get(mid).is_some_and(|one| one.reached.is_some());
+        messages.map(|(mid, _)| *mid).partition(is_stored)
+    }
+
+    /// Doesn't resend these messages to the current server.
+    pub(in crate::client) fn hold_back(&mut self, messages: &BTreeSet<Mid>) {
+        self.unsent.retain(|mid| !messages.contains(mid));
+    }
+
+    pub(in crate::client) fn release_held(&mut self, messages: impl Iterator<Item = Mid>) {
+        self.unsent.extend(messages.filter(|mid| self.retained.contains_key(mid)));
+    }
+
+    /// Gives up a message. Returns its ticket, and whether a server may have accepted it.
+    pub(in crate::client) fn abandon(&mut self, mid: Mid) -> Option<(Ticket, bool)> {
+        let mut message = self.remove(mid)?;
+        if message.reached.is_none() {
+            self.unanswered -= 1;
+        }
+        message.maybe_accepted |= message.reached.is_some();
+        self.give_up(mid, &message);
+        Some((message.ticket, message.maybe_accepted))
+    }
+}

@@ -1,0 +1,278 @@
+//! The unreplicated restrictions, such as bans, that this account made or its messages rely on.
+//!
+//! A new server must have each of them before it gets anything else, or it would show a message to the user who was just
+//! banned. Most can be resent. The others, and all if either server is too old, keep the client from moving by choice. If it
+//! has to move, the messages that rely on them are held back.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::io::{ClientEvent, Failure};
+use super::request::OutgoingRequest;
+use super::{Client, Phase};
+use crate::bugs::bug;
+use crate::features::Feature;
+use crate::features::durability::{
+    Dependents, ResendRestriction, UnreplicatedRestriction, WatchChange,
+};
+use crate::text;
+use crate::types::id::{Mid, Origin, RequestId, RoomId};
+use crate::types::time::{Key, Time};
+use crate::wire::session::{CHANGE_STATUS_SINCE, Code, Level, MAJORITY_SINCE};
+
+/// The maximum number of restrictions, twice what one server hands out. One more replaces the oldest.
+const RESTRICTIONS_MAX: usize = 2048;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Restrictions {
+    all: BTreeMap<Key, Restriction>,
+    /// Whether the new server has yet to be sent anything but restrictions.
+    is_arriving: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Restriction {
+    dependents: BTreeSet<Dependents>,
+    sealed: Option<Vec<u8>>,
+    state: State,
+}
+
+/// Whether the current server has a restriction.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+enum State {
+    #[default]
+    Present,
+    /// It will have once this request is done.
+    Resending(RequestId),
+    /// This request asks whether the restriction has been replicated after all.
+    Checking(RequestId),
+    /// It doesn't, so these stored messages are held back. The user knows, and later messages are their choice.
+    Missing(BTreeSet<Mid>),
+}
+
+impl Restriction {
+    fn has_dependents(&self) -> bool {
+        self.dependents.iter().any(|dependents| *dependents != Dependents::None)
+    }
+
+    /// Whether a message relies on it. A message whose room is not known yet may.
+    fn is_needed_in(&self, room: Option<RoomId>) -> bool {
+        match room {
+            Some(room) => [Dependents::All, Dependents::Room(room)]
+                .iter()
+                .any(|dependents| self.dependents.contains(dependents)),
+            None => self.has_dependents(),
+        }
+    }
+
+    const fn request(&self) -> Option<RequestId> {
+        match self.state {
+            State::Resending(request) | State::Checking(request) => Some(request),
+            State::Present | State::Missing(_) => None,
+        }
+    }
+}
+
+impl Restrictions {
+    /// Whether the current server has a restriction that messages rely on and that can't be resent.
+    pub(super) fn forbids_moving(&self) -> bool {
+        let is_tied = |restriction: &Restriction| {
+            restriction.state == State::Present
+                && restriction.sealed.is_none()
+                && restriction.has_dependents()
+        };
+        self.all.values().any(is_tied) && !bug!(MovesDespiteAccessChange)
+    }
+
+    pub(super) fn is_any_missing(&self) -> bool {
+        self.all.values().any(|restriction| matches!(restriction.state, State::Missing(_)))
+    }
+
+    /// Whether a request can be sent now.
+    pub(super) fn allows(&self, request: RequestId) -> bool {
+        !self.is_arriving || self.key_of(request).is_some()
+    }
+
+    pub(super) const fn is_arriving(&self) -> bool {
+        self.is_arriving
+    }
+
+    fn key_of(&self, request: RequestId) -> Option<Key> {
+        let mut all = self.all.iter();
+        all.find(|(_, restriction)| restriction.request() == Some(request)).map(|(key, _)| *key)
+    }
+
+    pub(super) fn insert(&mut self, update: UnreplicatedRestriction) {
+        let UnreplicatedRestriction { key, dependents, sealed } = update;
+        if self.all.len() >= RESTRICTIONS_MAX && !self.all.contains_key(&key) {
+            self.all.pop_first();
+        }
+        let restriction = self.all.entry(key).or_default();
+        restriction.dependents.insert(dependents);
+        if matches!(restriction.state, State::Resending(_) | State::Checking(_)) {
+            restriction.state = State::Present;
+        }
+        // A server that has restarted can't seal it again.
+        restriction.sealed = sealed.or(restriction.sealed.take());
+    }
+}
+
+impl Client {
+    /// Records an own change that may be a restriction, if the server is too old to say so.
+    pub(super) fn assume_restriction(&mut self, key: Key, dependents: Dependents) {
+        let is_old =
+            matches!(&self.phase, Phase::Attached(session) if session.minor < MAJORITY_SINCE);
+        if is_old && dependents != Dependents::None {
+            self.restrictions.insert(UnreplicatedRestriction::new(key, dependents, None));
+        }
+    }
+
+    /// Brings the restrictions to a new server, which runs as `origin` and lacks events of the logs in `stale`.
+    pub(super) fn resume_restrictions(&mut self, minor: u16, origin: Origin, stale: &[Origin]) {
+        self.restrictions.is_arriving = true;
+        if bug!(RestrictionNotResent) {
+            self.restrictions.all.clear();
+        }
+
+        for (key, restriction) in self.restrictions.all.clone() {
+            // The server has fetched what the cursor covers, unless it says otherwise.
+            let is_present = key.origin == origin
+                || (self.cursor.covers(key.event()) && !stale.contains(&key.origin));
+            let watch = WatchChange::new(Mid::default(), key);
+            let can_watch = minor >= CHANGE_STATUS_SINCE;
+            let sealed = restriction.sealed.filter(|_| minor >= MAJORITY_SINCE);
+
+            let state = match (restriction.state, sealed) {
+                _ if is_present => State::Present,
+                (_, Some(sealed)) => {
+                    State::Resending(self.ask_first(&ResendRestriction { sealed }))
+                }
+                (State::Missing(held), None) => {
+                    self.outbox.hold_back(&held);
+                    State::Missing(held)
+                }
+                (_, None) if can_watch => State::Checking(self.ask_first(&watch)),
+                (_, None) => {
+                    self.on_restriction_missing(key);
+                    continue;
+                }
+            };
+            if can_watch && matches!(state, State::Present | State::Missing(_)) {
+                self.ask_first(&watch);
+            }
+            self.restrictions.all.entry(key).and_modify(|restriction| restriction.state = state);
+        }
+    }
+
+    fn ask_first<F: Feature>(&mut self, feature: &F) -> RequestId {
+        let id = self.request_id();
+        let request = OutgoingRequest::feature(feature, Mid::default());
+        self.requests.insert(id, None, request, None, None);
+        id
+    }
+
+    /// Goes on with everything else, once it is clear which restrictions the new server has.
+    pub(super) fn finish_arriving(&mut self, now: Time, minor: u16) {
+        let restrictions = &mut self.restrictions;
+        if restrictions.is_arriving && restrictions.all.values().all(|one| one.request().is_none())
+        {
+            restrictions.is_arriving = false;
+            self.resume_changes(now, minor);
+        }
+    }
+
+    /// Handles the `Done` of any request.
+    pub(super) fn on_restriction_done(&mut self, request: RequestId) {
+        let Some(key) = self.restrictions.key_of(request) else { return };
+        let Some(restriction) = self.restrictions.all.get(&key) else { return };
+        if restriction.state != State::Resending(request) {
+            return;
+        }
+
+        // The server has handed over its own event for the restriction, unless that is replicated already.
+        self.restrictions.all.remove(&key);
+    }
+
+    /// Handles the permanent rejection of any request.
+    pub(super) fn on_restriction_refused(&mut self, request: RequestId) {
+        if let Some(key) = self.restrictions.key_of(request) {
+            self.on_restriction_missing(key);
+        }
+    }
+
+    /// Handles the status of any change.
+    pub(super) fn on_restriction_status(&mut self, key: Key, level: Option<Level>) {
+        let Some(restriction) = self.restrictions.all.get(&key) else { return };
+        match (level, &restriction.state) {
+            (Some(Level::Stored), State::Checking(_)) => self.on_restriction_missing(key),
+            (Some(Level::Replicated), _) => {
+                // A message can rely on several restrictions.
+                let held = self.remove_restriction(key);
+                let is_still_held = |mid: &Mid| {
+                    let mut states = self.restrictions.all.values().map(|other| &other.state);
+                    states.any(|state| matches!(state, State::Missing(held) if held.contains(mid)))
+                };
+                self.outbox.release_held(held.into_iter().filter(|mid| !is_still_held(mid)));
+            }
+            _ => {}
+        }
+    }
+
+    /// Lets the user decide about the messages that relied on a restriction which no server has any more.
+    pub(super) fn on_restriction_lost(&mut self, key: Key) {
+        let held = self.remove_restriction(key);
+        self.fail_dependents(held);
+    }
+
+    /// Returns the messages that were held back for it.
+    fn remove_restriction(&mut self, key: Key) -> BTreeSet<Mid> {
+        match self.restrictions.all.remove(&key).map(|restriction| restriction.state) {
+            Some(State::Missing(held)) => held,
+            _ => BTreeSet::new(),
+        }
+    }
+
+    /// Keeps the messages that rely on a restriction from the current server. The stored ones reach it by replication
+    /// together with the restriction, so they only wait. The user decides about the others.
+    fn on_restriction_missing(&mut self, key: Key) {
+        let Some(restriction) = self.restrictions.all.remove(&key) else { return };
+        if bug!(DependentMessageResent) {
+            return;
+        }
+        let is_dependent = |room: Option<RoomId>| restriction.is_needed_in(room);
+
+        for ticket in self.outbox.remove_drafts(is_dependent) {
+            let failure = Failure::Refused(Code::Conflict, self.held_back_reason());
+            self.emit(ClientEvent::Failed { ticket, failure });
+        }
+        let (stored, unanswered) = self.outbox.stored_and_unanswered(is_dependent);
+        self.fail_dependents(unanswered);
+
+        if !stored.is_empty() {
+            self.outbox.hold_back(&stored);
+            self.notify(text!(
+                "messages-held-back",
+                "some of your messages will only be delivered when your last server is back, because they \
+                 followed a change of who can read them that only it has"
+            ));
+            self.restrictions
+                .all
+                .insert(key, Restriction { state: State::Missing(stored), ..restriction });
+        }
+    }
+
+    fn fail_dependents(&mut self, messages: BTreeSet<Mid>) {
+        for mid in messages {
+            let Some((ticket, maybe_accepted)) = self.outbox.abandon(mid) else { continue };
+            let failure = Failure::refused(Code::Conflict, self.held_back_reason(), maybe_accepted);
+            self.emit(ClientEvent::Failed { ticket, failure });
+        }
+    }
+
+    fn held_back_reason(&mut self) -> String {
+        self.texts.note(text!(
+            "message-held-back",
+            "a recent change of who can read this has not reached this server; check the members and the \
+             settings before you send it again"
+        ))
+    }
+}

@@ -1,0 +1,187 @@
+//! Restrictions reach a new server before the messages that rely on them.
+
+use super::majority::CutOffServer;
+use super::*;
+use crate::features::durability::{
+    ChangeLost, ChangeStatus, Dependents, ResendRestriction, UnreplicatedRestriction, WatchChange,
+};
+use crate::features::moderation::ban::{Ban, BanAction};
+use crate::features::user_ref::UserRef;
+use crate::features::{Feature as _, Tell};
+use crate::wire::session::{Asked, MAJORITY_SINCE};
+
+const RESTRICTION: Key = Key { hlc: Hlc::at_ms(CLOCK_MS), origin: Origin::new(1), seq: 5 };
+const OLD: u16 = MAJORITY_SINCE - 1;
+
+fn update(client: &mut Client, conn: Conn, update: &impl Tell) {
+    client.handle(at(100), Input::Item(conn, Item::Fact(update.to_fact())));
+}
+
+fn next_server(minor: u16) -> Welcome {
+    Welcome { minor, origin: Origin::new(2), rooms: vec![lobby()], ..welcome("s2") }
+}
+
+/// A client with the lobby open at s1, which has this version.
+fn at_first_server(minor: u16) -> (Client, Conn) {
+    let mut client = Client::new(config(), 1);
+    client.handle_timeout(at(0));
+    let (conn, _) = dialed(&mut client);
+    accept(&mut client, 0, conn, Welcome { minor, ..welcome("s1") });
+    drain(&mut client);
+    open_lobby(&mut client, conn, Vec::new());
+    (client, conn)
+}
+
+/// Sends a message that the server stores, and returns its ID.
+fn store_message(client: &mut Client, conn: Conn) -> Mid {
+    send_text(client, 1, "he is gone");
+    let [message] = &sends(client)[..] else { panic!("no message") };
+    client.handle(at(2), Input::Item(conn, sent(message, Level::Stored)));
+    message.mid
+}
+
+/// A client whose stored message relies on a restriction.
+fn relying(sealed: Option<Vec<u8>>) -> (Client, Conn, Mid) {
+    let (mut client, conn) = at_first_server(MAJORITY_SINCE);
+    let mid = store_message(&mut client, conn);
+    let dependents = Dependents::Room(lobby().id);
+    update(&mut client, conn, &UnreplicatedRestriction::new(RESTRICTION, dependents, sealed));
+    drain(&mut client);
+    (client, conn, mid)
+}
+
+/// The only request that was sent, which must have this number.
+fn only_request(client: &mut Client, number: u16) -> Asked {
+    let mut requests = requests(client);
+    requests.retain(|request| !matches!(request, Request::Attach(_)));
+    match &requests[..] {
+        [Request::Feature(asked)] if asked.number == number => asked.clone(),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn status(level: Level) -> ChangeStatus {
+    ChangeStatus::new(Mid::default(), RESTRICTION, Some(level))
+}
+
+fn sent_mids(client: &mut Client) -> Vec<Mid> {
+    sends(client).iter().map(|send| send.mid).collect()
+}
+
+#[test]
+fn messages_wait_until_the_new_server_has_the_restriction() {
+    let (mut client, conn, mid) = relying(Some(vec![7]));
+    let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
+    let Asked { request, what, .. } = only_request(&mut client, ResendRestriction::NUMBER);
+    assert_eq!(postcard::from_bytes(&what), Ok(ResendRestriction::new(vec![7])));
+
+    client.handle(at(101), Input::Item(conn, Item::Done(Plain { request })));
+    assert_eq!(sent_mids(&mut client), [mid]);
+}
+
+#[test]
+fn replicated_restriction_is_forgotten() {
+    let (mut client, conn, mid) = relying(None);
+    update(&mut client, conn, &status(Level::Replicated));
+    fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
+    assert_eq!(sent_mids(&mut client), [mid]);
+}
+
+#[test]
+fn change_that_cannot_be_resent_keeps_the_client_at_a_cut_off_server() {
+    let (client, conn, _) = relying(None);
+    let mut old = CutOffServer::new(client, conn, &["s2", "s3"]);
+    assert_eq!(old.pass(10_000), []);
+    assert!(old.client.is_cut_off());
+
+    let (client, conn, _) = relying(Some(vec![7]));
+    assert_eq!(CutOffServer::new(client, conn, &["s2", "s3"]).pass(500).len(), 2);
+}
+
+#[test]
+fn change_during_a_probe_prevents_the_move() {
+    let (client, conn) = at_first_server(MAJORITY_SINCE);
+    let mut old = CutOffServer::new(client, conn, &["s2"]);
+    let [(probe, _)] = old.pass(500)[..] else { panic!("no dial") };
+    let request = old.connect(probe);
+
+    let change = UnreplicatedRestriction::new(RESTRICTION, Dependents::All, None);
+    old.input(Input::Item(conn, Item::Fact(change.to_fact())));
+    let outputs = old.input(Input::Item(probe, Item::Done(Plain { request })));
+    assert!(outputs.contains(&Output::Hangup(probe)) && !outputs.contains(&Output::Hangup(conn)));
+}
+
+#[test]
+fn forced_move_holds_back_stored_messages_and_asks_about_the_others() {
+    for (sealed, minor) in [(None, MAJORITY_SINCE), (Some(vec![7]), OLD)] {
+        let (mut client, conn, mid) = relying(sealed);
+        send_text(&mut client, 2, "unanswered");
+        let conn = fail_over(&mut client, conn, next_server(minor));
+        only_request(&mut client, WatchChange::NUMBER);
+
+        update(&mut client, conn, &status(Level::Stored));
+        let outputs = drain(&mut client);
+        assert!(
+            matches!(
+                &outputs[..],
+                [
+                    Output::Emit(ClientEvent::Failed {
+                        ticket: Ticket(2),
+                        failure: Failure::Unsure(..)
+                    }),
+                    Output::Emit(ClientEvent::Notice(_)),
+                ]
+            ),
+            "{outputs:?}"
+        );
+
+        send_text(&mut client, 3, "the user has decided");
+        assert_eq!(sends(&mut client).len(), 1);
+        update(&mut client, conn, &status(Level::Replicated));
+        assert_eq!(sent_mids(&mut client), [mid]);
+    }
+}
+
+#[test]
+fn held_message_fails_when_its_restriction_is_lost() {
+    let (mut client, conn, mid) = relying(None);
+    let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
+    update(&mut client, conn, &status(Level::Stored));
+    drain(&mut client);
+
+    update(&mut client, conn, &ChangeLost::new(Mid::default(), RESTRICTION));
+    let events = events(&mut client);
+    assert!(matches!(&events[..], [ClientEvent::Failed { ticket: Ticket(1), .. }]), "{events:?}");
+    assert_eq!((client.given_up(Ticket(1)), client.outstanding()), (Some(mid), (0, 0)));
+}
+
+#[test]
+fn server_that_has_the_unreplicated_change_gets_the_messages_at_once() {
+    let (mut client, conn, mid) = relying(None);
+    client.handle(at(3), Input::Item(conn, token(&[(1, RESTRICTION.seq)])));
+    fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
+    assert_eq!(sent_mids(&mut client), [mid]);
+}
+
+#[test]
+fn ban_at_an_older_server_holds_messages_back_and_is_named_when_lost() {
+    let (mut client, conn) = at_first_server(OLD);
+    let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
+    let ban = Ban { room: lobby().id, whom: UserRef::Nick("bob".into()), sentence };
+    client.ask(at(2), Ticket(9), &ban);
+    let Asked { request, mid, .. } = only_request(&mut client, Ban::NUMBER);
+    update(&mut client, conn, &ChangeStatus::new(mid, RESTRICTION, None));
+    client.handle(at(100), Input::Item(conn, Item::Done(Plain { request })));
+    store_message(&mut client, conn);
+
+    let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
+    update(&mut client, conn, &status(Level::Stored));
+    assert_eq!(sent_mids(&mut client), []);
+
+    update(&mut client, conn, &ChangeLost::new(mid, RESTRICTION));
+    let events = events(&mut client);
+    let [ClientEvent::Notice(notice), ClientEvent::Failed { .. }] = &events[..] else {
+        panic!("{events:?}")
+    };
+    assert!(notice.ends_with(": a ban in #lobby"), "{notice}");
+}

@@ -1,0 +1,424 @@
+//! Decides whether this server is fit to serve clients. A server can answer every ping and still be of no use to them.
+//!
+//! - It *withdraws* if it makes no progress although its peers do. Its clients must then use another server.
+//! - It is *cut off* if it is not part of a working majority. It keeps serving, because it may be the only server that its
+//!   users can reach, and its clients look for a better one.
+//!
+//! The servers of a site send each other a [`ProgressReport`], so that each can tell its own fault from a common one.
+
+mod delay;
+mod last_minute;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::id::{LinkId, Origin, Slot};
+use chatty_protocol::types::server::ServerState;
+use chatty_protocol::types::time::Time;
+use chatty_protocol::types::vector::Vector;
+use serde::{Deserialize, Serialize};
+
+use super::Node;
+use super::startup::START_WAIT;
+use crate::io::Severity;
+use delay::DelayMeter;
+use last_minute::LastMinute;
+
+/// The interval between measurements, and so their precision.
+const CHECK_PERIOD: Duration = Duration::from_millis(250);
+
+/// A delay that makes the other servers of the site test their disks, and that keeps a withdrawn server from returning.
+const DELAY_NOTABLE: Duration = Duration::from_secs(1);
+/// A delay that users should not have to put up with.
+const DELAY_MAX: Duration = Duration::from_secs(3);
+/// A server whose write has taken this long doesn't count towards a working majority.
+const STUCK_AFTER: Duration = Duration::from_secs(6);
+/// How many times shorter the peers' delay must be for a withdrawal. If all disks are equally slow, a server's delay can
+/// be twice that of its peers, because an event may just miss one of its writes.
+const WITHDRAW_RATIO: u32 = 4;
+/// The same for staying withdrawn.
+const STAY_RATIO: u32 = 2;
+/// The interval between writes that only test the disk.
+const TEST_WRITE_PERIOD: Duration = Duration::from_secs(1);
+/// How long a server reports an overload after it has held back a sender.
+const OVERLOAD_MEMORY: Duration = Duration::from_secs(5);
+
+/// How long the majority must be gone before clients are told. A silent link has already taken two seconds to notice.
+const CUT_OFF_AFTER: Duration = Duration::from_secs(2);
+/// How long it must be back. A flapping server stays cut off.
+const REJOIN_AFTER: Duration = Duration::from_secs(3);
+/// How long a server gets no clients by rebalancing after it was withdrawn or cut off.
+const UNSTEADY_FOR: Duration = Duration::from_mins(5);
+
+/// For how many seconds of the last minute a server must have been slow or silent before that is a problem.
+const PROBLEM_SECONDS: usize = 10;
+
+/// What a server tells the others of its site about itself. Servers before 0.6.0 send none.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct ProgressReport {
+    /// Its longest delay of the last ten seconds. It is rounded down, so that it rarely changes.
+    delay: Duration,
+    is_ready: bool,
+    is_stuck: bool,
+    is_overloaded: bool,
+    is_cut_off: bool,
+    is_steady: bool,
+}
+
+/// Another server of this site, in its current or last run.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct LocalPeer {
+    origin: Origin,
+    /// Its link, while it answers pings.
+    link: Option<LinkId>,
+    report: Option<ProgressReport>,
+    /// When it did not answer.
+    silence: LastMinute<bool>,
+}
+
+impl LocalPeer {
+    /// Its report, if it answers and accepts clients.
+    fn ready_report(&self) -> Option<ProgressReport> {
+        self.report.filter(|report| self.link.is_some() && report.is_ready)
+    }
+
+    fn is_working(&self) -> bool {
+        self.link.is_some() && self.report.is_none_or(|report| !report.is_stuck)
+    }
+
+    fn is_flapping(&self) -> bool {
+        self.silence.periods_at(true) > 1 && self.silence.seconds_at(true) >= PROBLEM_SECONDS
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Availability {
+    check_at: Time,
+    delay: DelayMeter,
+    peers: BTreeMap<Slot, LocalPeer>,
+    test_write_at: Time,
+    overloaded_until: Time,
+    is_withdrawn: bool,
+    is_cut_off: bool,
+    /// Since when the links have contradicted `is_cut_off`.
+    changing_since: Option<Time>,
+    /// Whether this run has had a majority. Starting before the other servers is not a fault.
+    has_had_majority: bool,
+    unsteady_until: Time,
+    /// The result of the last check.
+    report: Option<ProgressReport>,
+    /// Whether the links have changed since then.
+    is_outdated: bool,
+}
+
+impl Availability {
+    pub(super) fn new(now: Time) -> Self {
+        // Until then, a new run is still waiting for its links.
+        Self { check_at: now + START_WAIT, ..Self::default() }
+    }
+}
+
+/// What has gone wrong in the last minute, although it may not be wrong at this moment.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RecentFaults {
+    /// Whether the server has sent its clients away, because it makes no progress.
+    pub is_withdrawn: bool,
+    /// Whether messages have often taken seconds to reach its disk.
+    pub is_slow: bool,
+    /// The peers that keep falling silent without having restarted.
+    pub flapping_peers: Vec<Slot>,
+    /// Whether the other peers are too few for a majority, so that the fault is probably this server's.
+    pub is_often_cut_off: bool,
+}
+
+impl Node {
+    /// The state that clients, peers and operators see. Unlike [`Self::state`], it includes a withdrawal, which must not stop
+    /// this server's own work, such as paging.
+    #[doc(hidden)]
+    pub fn reported_state(&self) -> ServerState {
+        match self.state() {
+            ServerState::Stopping => ServerState::Stopping,
+            _ if self.is_withdrawn() => ServerState::CatchingUp,
+            state => state,
+        }
+    }
+
+    #[doc(hidden)]
+    pub const fn is_withdrawn(&self) -> bool {
+        self.availability.is_withdrawn
+    }
+
+    /// Whether this server has had no working majority for some seconds.
+    #[doc(hidden)]
+    pub const fn is_cut_off(&self) -> bool {
+        self.availability.is_cut_off
+    }
+
+    /// Whether a cut-off server's clients would be better off here.
+    #[doc(hidden)]
+    pub fn confirms_majority(&self) -> bool {
+        self.reported_state() == ServerState::Ready
+            && !self.is_cut_off()
+            && self.has_working_majority()
+            // If all disks are very slow, each server is cut off now and then, and moving would gain nothing.
+            && self.availability.delay.recent() < STUCK_AFTER
+    }
+
+    /// The servers that may have a majority without this one.
+    #[doc(hidden)]
+    pub fn majority_candidates(&self) -> Vec<Slot> {
+        let members = self.members();
+        let is_known_cut_off = |name: &Slot| {
+            let peer = self.availability.peers.get(name).filter(|peer| peer.link.is_some());
+            peer.and_then(|peer| peer.report).is_some_and(|report| report.is_cut_off)
+        };
+        let is_candidate = |name: &Slot| {
+            *name != members.me && !members.is_remote(name) && !is_known_cut_off(name)
+        };
+
+        if !members.is_quorum(is_candidate) {
+            return Vec::new();
+        }
+        members.serving().map(|server| server.name.clone()).filter(is_candidate).collect()
+    }
+
+    /// Whether a peer was withdrawn or cut off so recently that it may happen again.
+    #[doc(hidden)]
+    pub fn is_unsteady(&self, name: &Slot) -> bool {
+        let report = self.availability.peers.get(name).and_then(|peer| peer.report);
+        report.is_some_and(|report| !report.is_steady)
+    }
+
+    /// What the other servers of this site need to know.
+    #[doc(hidden)]
+    pub const fn progress_report(&self) -> Option<ProgressReport> {
+        self.availability.report
+    }
+
+    #[doc(hidden)]
+    pub fn on_progress_report(&mut self, name: &Slot, report: ProgressReport) {
+        if let Some(peer) = self.availability.peers.get_mut(name) {
+            peer.report = Some(report);
+        }
+    }
+
+    /// Records that senders are waiting for replication.
+    #[doc(hidden)]
+    pub fn record_overload(&mut self, now: Time) {
+        self.availability.overloaded_until = now + OVERLOAD_MEMORY;
+    }
+
+    #[doc(hidden)]
+    pub fn recent_faults(&self) -> RecentFaults {
+        let Availability { peers, delay, is_withdrawn, .. } = &self.availability;
+        let flapping = peers.iter().filter(|(_, peer)| peer.is_flapping());
+        let flapping_peers: Vec<Slot> = flapping.map(|(name, _)| name.clone()).collect();
+        RecentFaults {
+            is_withdrawn: *is_withdrawn,
+            is_slow: delay.history.seconds_at(DELAY_MAX) >= PROBLEM_SECONDS,
+            is_often_cut_off: !self.members().is_quorum(|name| !flapping_peers.contains(name)),
+            flapping_peers,
+        }
+    }
+
+    /// Starts watching a newly linked peer. A restart clears its record, because the operator may have repaired it.
+    pub(super) fn watch_peer(&mut self, link: LinkId, name: &Slot, origin: Origin) {
+        if self.members().is_remote(name) {
+            return;
+        }
+        let earlier = self.availability.peers.remove(name).filter(|peer| peer.origin == origin);
+        let silence = earlier.map(|peer| peer.silence).unwrap_or_default();
+        let peer = LocalPeer { origin, link: Some(link), report: None, silence };
+        self.availability.peers.insert(name.clone(), peer);
+    }
+
+    pub(super) fn unwatch_link(&mut self, link: LinkId) {
+        for peer in self.availability.peers.values_mut() {
+            peer.link.take_if(|watched| *watched == link);
+        }
+        self.availability.is_outdated = true;
+    }
+
+    /// When to check next. While nothing is going on, the timer of the pings is enough.
+    pub(super) fn availability_deadline(&self) -> Option<Time> {
+        let availability = &self.availability;
+        let is_active = availability.is_outdated
+            || availability.report.is_none()
+            || availability.is_withdrawn
+            || availability.changing_since.is_some()
+            || availability.delay.is_waiting()
+            || availability.delay.recent() >= DELAY_NOTABLE
+            || self.broadcast.saving_since().is_some();
+        is_active.then_some(availability.check_at)
+    }
+
+    /// Measures the delay and the links, and decides whether to withdraw or to report being cut off.
+    #[doc(hidden)]
+    pub fn check_availability(&mut self, now: Time) {
+        if now < self.availability.check_at {
+            return;
+        }
+        self.availability.check_at = now + CHECK_PERIOD;
+        self.availability.is_outdated = false;
+
+        self.check_peers(now);
+        let missing = self.missing_events();
+        let writing_since = self.broadcast.saving_since();
+        let durable = self.broadcast.durable();
+        self.availability.delay.measure(now, writing_since, durable, missing);
+        self.test_disk(now);
+
+        self.decide_withdrawal();
+        self.decide_cut_off(now);
+        self.update_report(now);
+    }
+
+    fn check_peers(&mut self, now: Time) {
+        let members = &self.broadcast.members;
+        self.availability.peers.retain(|name, _| {
+            !members.is_remote(name) && members.others().any(|server| server.name == *name)
+        });
+
+        for (link, peer) in &self.links {
+            if let Some(watched) = self.availability.peers.get_mut(&peer.slot) {
+                watched.link = Some(*link).filter(|link| self.health.is_answering(now, *link));
+            }
+        }
+        for peer in self.availability.peers.values_mut() {
+            peer.silence.record(now, peer.link.is_none());
+        }
+    }
+
+    /// The events that responsive peers of this site hold and this disk lacks. A server that is still starting is
+    /// expected to lack some, and accepts no clients anyway.
+    fn missing_events(&self) -> Vector {
+        if self.is_starting() || self.is_joining() {
+            return Vector::new();
+        }
+        let links = self.availability.peers.values().filter_map(|peer| peer.link);
+        self.broadcast.unsaved_claims(links)
+    }
+
+    /// Keeps the disk busy while this server is withdrawn or a peer is slow, so that the delays can be compared even if nobody
+    /// is chatting.
+    fn test_disk(&mut self, now: Time) {
+        let availability = &mut self.availability;
+        let mut reports = availability.peers.values().filter_map(LocalPeer::ready_report);
+        let is_needed =
+            availability.is_withdrawn || reports.any(|report| report.delay >= DELAY_NOTABLE);
+
+        if is_needed && availability.test_write_at <= now {
+            availability.test_write_at = now + TEST_WRITE_PERIOD;
+            self.broadcast.write_time();
+        }
+    }
+
+    fn is_stuck(&self) -> bool {
+        self.availability.delay.disk_wait >= STUCK_AFTER
+    }
+
+    fn decide_withdrawal(&mut self) {
+        if self.is_withdrawn() && !self.has_better_peer() {
+            self.availability.is_withdrawn = false;
+            self.log(Severity::Info, "accepting clients again".into());
+        } else if !self.is_withdrawn() && self.is_at_fault() && !bug!(NeverWithdraws) {
+            self.availability.is_withdrawn = true;
+            let cause = if self.availability.delay.disk_wait >= DELAY_NOTABLE {
+                "its disk is much slower than the other servers'"
+            } else {
+                "it gets messages much later than the other servers"
+            };
+            self.log(Severity::Warn, format!("this server is sending its clients away: {cause}"));
+        }
+    }
+
+    /// Whether this server is too slow, and a majority without it has proved that the fault is not a common one.
+    fn is_at_fault(&self) -> bool {
+        let delay = self.availability.delay.current;
+        if delay < DELAY_MAX {
+            return false;
+        }
+        let missing = self.missing_events();
+        let durable = self.broadcast.durable();
+
+        self.members().is_quorum(|name| {
+            let peer = self.availability.peers.get(name);
+            let Some(report) = peer.and_then(LocalPeer::ready_report) else { return false };
+
+            let is_quicker =
+                report.delay <= delay / WITHDRAW_RATIO || bug!(WithdrawsWithoutEvidence);
+            // In an overload the slowest server falls behind, and its clients would only add to the others' load.
+            let has_room = !report.is_overloaded || self.is_stuck() || bug!(WithdrawsInOverload);
+            let is_ahead = missing
+                .iter()
+                .any(|(log, _)| self.broadcast.on_disk_of(name, log) > durable.upto(log));
+            is_quicker && has_room && is_ahead
+        })
+    }
+
+    /// Whether this server was slow in the last ten seconds, and some peer can serve its clients better.
+    fn has_better_peer(&self) -> bool {
+        let delay = self.availability.delay.recent();
+        let mut reports = self.availability.peers.values().filter_map(LocalPeer::ready_report);
+        let has_quicker_peer = reports.any(|report| report.delay <= delay / STAY_RATIO);
+        delay >= DELAY_NOTABLE && (has_quicker_peer || bug!(WithdrawalOutlastsPeers))
+    }
+
+    /// Whether this server's disk works, and it forms a majority with peers of its site that answer and whose disks work.
+    fn has_working_majority(&self) -> bool {
+        let members = self.members();
+        let is_working = |name: &Slot| {
+            *name == members.me
+                || self.availability.peers.get(name).is_some_and(LocalPeer::is_working)
+        };
+        !self.is_stuck() && members.is_quorum(is_working)
+    }
+
+    fn decide_cut_off(&mut self, now: Time) {
+        let members = self.members();
+        // A site that can never have a majority of its own is built to work without one, and a single server has nobody to lose.
+        let is_exempt = !members.is_quorum(|name| !members.is_remote(name))
+            || members.others().next().is_none();
+        let has_majority = is_exempt || self.has_working_majority();
+
+        let availability = &mut self.availability;
+        availability.has_had_majority |= has_majority;
+        if has_majority != availability.is_cut_off {
+            availability.changing_since = None;
+            return;
+        }
+
+        let since = *availability.changing_since.get_or_insert(now);
+        let wait = if has_majority { REJOIN_AFTER } else { CUT_OFF_AFTER };
+        if now.since(since) >= wait {
+            availability.is_cut_off = !has_majority;
+            availability.changing_since = None;
+        }
+    }
+
+    fn update_report(&mut self, now: Time) {
+        let is_ready = self.reported_state() == ServerState::Ready;
+        let is_stuck = self.is_stuck();
+        let availability = &mut self.availability;
+
+        let is_losing_majority = availability.is_cut_off
+            && availability.has_had_majority
+            && availability.changing_since.is_none();
+        if availability.is_withdrawn || is_losing_majority {
+            availability.unsteady_until = now + UNSTEADY_FOR;
+        }
+
+        let periods = availability.delay.recent().as_millis() / CHECK_PERIOD.as_millis();
+        availability.report = Some(ProgressReport {
+            delay: CHECK_PERIOD * u32::try_from(periods).unwrap_or(u32::MAX),
+            is_ready,
+            is_stuck,
+            is_overloaded: now < availability.overloaded_until,
+            is_cut_off: availability.is_cut_off,
+            is_steady: availability.unsteady_until <= now,
+        });
+    }
+}
