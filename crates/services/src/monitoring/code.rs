@@ -57,6 +57,12 @@ codes! {
     /// A write has failed, or has taken over 30 s.
     /// - What to do: Read the logs, and replace the disk if it is broken.
     DiskFailing = "disk_failing",
+    /// The server has [withdrawn](../operate/guarantees.md#failover), or for 10 s of the last minute messages have taken over 3 s to reach its disk.
+    /// - What to do: Check its disk, its load and its network.
+    Slow = "slow",
+    /// The server has lost contact with the others more than once in the last minute, for 10 s in all, without restarting.
+    /// - What to do: Check its network, and whether its machine is being paused.
+    OftenCutOff = "often_cut_off",
     /// The data was replaced by an older copy.
     /// - What to do: Stop any copy of the server, then run `chatty-server join` on it.
     DiskRolledBack = "disk_rolled_back",

@@ -3,6 +3,7 @@
 //! Anyone who can reach a server can read these texts, so they contain no paths or public addresses. They
 //! also avoid figures that keep changing, since every change is sent to all servers and the owner.
 
+mod availability;
 mod backups;
 mod paging;
 
@@ -63,6 +64,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     let mut search = Search { server, me: &server.name, found: Vec::new() };
     search.links();
     search.disk(host);
+    search.availability(&host.recent_faults);
     search.data();
     search.files(host);
     search.clock();

@@ -8,6 +8,7 @@ use std::time::SystemTime;
 use chatty_core::chat::email::EmailOutcome;
 use chatty_core::chat::features::room::paging::PagingHealth;
 use chatty_core::id::Slot;
+use chatty_core::node::availability::RecentFaults;
 use chatty_core::node::membership::Rival;
 use chatty_core::node::settings::Settings;
 use rustix::process::{Resource, getrlimit};
@@ -23,6 +24,7 @@ const OPEN_FILES: &str = "/proc/self/fd";
 pub(super) struct Host {
     /// `None` if the system does not say.
     pub(super) disk: Option<DiskSpace>,
+    pub(super) recent_faults: RecentFaults,
     pub(super) web_certificate: WebCertificate,
     pub(super) settings: Settings,
     /// The setting `limits.files`.

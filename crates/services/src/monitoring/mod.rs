@@ -166,6 +166,7 @@ impl Monitor {
                     .map(|(key, ..)| key),
             );
             let paging = self.inbox.request(|replica, now| replica.paging_health(now)).await;
+            let recent_faults = self.inbox.request(|replica, _| replica.recent_faults()).await;
             let backups = self.backups.borrow().clone();
             let mut findings = Findings::default();
             findings.version = env!("CARGO_PKG_VERSION").into();
@@ -178,6 +179,7 @@ impl Monitor {
             };
             let host = Host {
                 disk,
+                recent_faults: recent_faults.unwrap_or_default(),
                 scarce,
                 left_at_sites: former.at_sites,
                 with_old_keys: former.with_old_keys.into_keys().collect(),

@@ -107,8 +107,14 @@ async fn serve(stream: TcpStream, gateway: WebGateway, audience: Audience) {
                 Ok(()) => plain_text(StatusCode::OK, gateway.0.name.as_str()),
                 Err(reason) => plain_text(StatusCode::SERVICE_UNAVAILABLE, reason),
             },
-            (_, "/health" | "/metrics" | "/ready") => empty(StatusCode::METHOD_NOT_ALLOWED),
-            _ => plain_text(StatusCode::NOT_FOUND, "not found; try /health, /ready or /metrics"),
+            (&Method::GET | &Method::HEAD, "/majority") => gateway.majority().await,
+            (_, "/health" | "/metrics" | "/ready" | "/majority") => {
+                empty(StatusCode::METHOD_NOT_ALLOWED)
+            }
+            _ => plain_text(
+                StatusCode::NOT_FOUND,
+                "not found; try /health, /ready, /majority or /metrics",
+            ),
         })
     });
     let connection = http1::Builder::new()

@@ -33,6 +33,7 @@ pub(super) enum Route {
     Dashboard,
     RootCertificate,
     Ready,
+    Majority,
     Cluster,
     Asset,
 }
@@ -50,7 +51,7 @@ enum Requires {
 }
 
 /// A path that ends with a slash is a prefix. The longest match applies.
-const ROUTES: [(&str, Route, Requires); 18] = [
+const ROUTES: [(&str, Route, Requires); 19] = [
     ("/", Route::Asset, Requires::OwnHost),
     (api::PREFIX, Route::Api, Requires::OwnHost),
     (files::PREFIX, Route::File, Requires::OwnOrigin),
@@ -69,6 +70,7 @@ const ROUTES: [(&str, Route, Requires); 18] = [
     ("/irc", Route::Irc, Requires::OwnOrigin),
     ("/ws", Route::WebSocket, Requires::OwnOrigin),
     ("/ready", Route::Ready, Requires::OwnOrigin),
+    ("/majority", Route::Majority, Requires::OwnOrigin),
     ("/cluster.json", Route::Cluster, Requires::OwnOrigin),
     ("/invitation.json", Route::Invitation, Requires::OwnOrigin),
     ("/live.json", Route::Dashboard, Requires::OwnOrigin),

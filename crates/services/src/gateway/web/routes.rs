@@ -225,6 +225,7 @@ impl WebGateway {
                 return upgrade::upgrade(self, request, caller);
             }
             Route::Ready => self.ready().await.unwrap_or_else(|refused| refused),
+            Route::Majority => self.majority().await,
             Route::Cluster => {
                 let cluster = Cluster::of(
                     self.0.name.as_str(),
@@ -275,6 +276,18 @@ impl WebGateway {
             set_header(&mut refused, CONNECTION, "close");
         }
         Err(refused)
+    }
+
+    /// Responds with this server's name if it accepts clients and is part of a working majority. Unlike [`Self::ready`], it
+    /// never closes a listener, because a cut-off server may be the only one that its users can reach.
+    pub(super) async fn majority(&self) -> HttpResponse {
+        if let Err(reason) = self.accepts_clients().await {
+            return plain_text(StatusCode::SERVICE_UNAVAILABLE, reason);
+        }
+        match self.0.inbox.request(|replica, _| replica.is_cut_off()).await {
+            Some(false) => plain_text(StatusCode::OK, self.0.name.as_str()),
+            Some(true) | None => plain_text(StatusCode::SERVICE_UNAVAILABLE, "no majority"),
+        }
     }
 
     /// Whether this server takes clients.
