@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::id::{LinkId, Origin, Slot};
-use chatty_protocol::types::server::ServerState;
+use chatty_protocol::types::server::{LinkState, ServerState};
 use chatty_protocol::types::time::Time;
 use chatty_protocol::types::vector::Vector;
 use serde::{Deserialize, Serialize};
@@ -167,7 +167,7 @@ impl Node {
             && self.availability.delay.recent() < STUCK_AFTER
     }
 
-    /// The servers that may have a majority without this one.
+    /// The servers of this site that may have a majority without this one.
     #[doc(hidden)]
     pub fn majority_candidates(&self) -> Vec<Slot> {
         let members = self.members();
@@ -175,9 +175,7 @@ impl Node {
             let peer = self.availability.peers.get(name).filter(|peer| peer.link.is_some());
             peer.and_then(|peer| peer.report).is_some_and(|report| report.is_cut_off)
         };
-        let is_candidate = |name: &Slot| {
-            *name != members.me && !members.is_remote(name) && !is_known_cut_off(name)
-        };
+        let is_candidate = |name: &Slot| *name != members.me && !is_known_cut_off(name);
 
         if !members.is_quorum(is_candidate) {
             return Vec::new();
@@ -367,21 +365,25 @@ impl Node {
         delay >= DELAY_NOTABLE && (has_quicker_peer || bug!(WithdrawalOutlastsPeers))
     }
 
-    /// Whether this server's disk works, and it forms a majority with peers of its site that answer and whose disks work.
+    /// Whether this server's disk works, and it forms a majority with peers that answer and whose disks work.
     fn has_working_majority(&self) -> bool {
-        let members = self.members();
-        let is_working = |name: &Slot| {
-            *name == members.me
-                || self.availability.peers.get(name).is_some_and(LocalPeer::is_working)
-        };
-        !self.is_stuck() && members.is_quorum(is_working)
+        !self.is_stuck() && self.members().is_quorum(|name| self.is_working(name))
+    }
+
+    fn is_working(&self, name: &Slot) -> bool {
+        if self.members().is_remote(name) {
+            // Servers of other sites send no reports, and are rarely pinged.
+            let mut links = self.links.iter().filter(|(_, peer)| peer.slot == *name);
+            return links.any(|(link, _)| self.health.link(*link).0 == LinkState::Up);
+        }
+        *name == self.members().me
+            || self.availability.peers.get(name).is_some_and(LocalPeer::is_working)
     }
 
     fn decide_cut_off(&mut self, now: Time) {
         let members = self.members();
-        // A site that can never have a majority of its own is built to work without one, and a single server has nobody to lose.
-        let is_exempt = !members.is_quorum(|name| !members.is_remote(name))
-            || members.others().next().is_none();
+        // A site without a vote is built to work alone, and a single server has nobody to lose.
+        let is_exempt = members.may_be_away(&members.me) || members.others().next().is_none();
         let has_majority = is_exempt || self.has_working_majority();
 
         let availability = &mut self.availability;
