@@ -14,7 +14,7 @@ use super::{Client, Phase};
 use crate::features::account::delete::DeleteAccount;
 use crate::features::invite::UseInvitation;
 use crate::text;
-use crate::types::id::{AccountId, Origin};
+use crate::types::id::AccountId;
 use crate::types::time::Time;
 use crate::wire::session::{Attach, CLIENT_MINOR, Code, IDS_SINCE, Plain, Request, Welcome, Why};
 
@@ -243,13 +243,12 @@ impl Client {
         self.sites = super::sites::Sites::default();
         let outage = self.lost_at.take().map(|at| now.since(at));
         let is_behind = !welcome.stale.is_empty();
-        let stale: Vec<Origin> = welcome.stale.iter().map(|(origin, _)| *origin).collect();
         self.emit(ClientEvent::Attached(Attached {
             server: welcome.server,
             addr,
             account: welcome.account,
             nick: welcome.nick.clone(),
-            stale: welcome.stale,
+            stale: welcome.stale.clone(),
             outage,
         }));
         self.set_cut_off(false);
@@ -271,7 +270,7 @@ impl Client {
             let request = self.request_id();
             self.requests.submit_internal(request, legacy_request, room);
         }
-        self.resume_restrictions(welcome.minor, welcome.origin, &stale);
+        self.resume_restrictions(welcome.minor, welcome.origin, &welcome.stale);
         // Measure the round trip before a hint needs it.
         self.ping(now);
         self.pump(now);

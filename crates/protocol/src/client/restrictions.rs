@@ -126,17 +126,24 @@ impl Client {
         }
     }
 
-    /// Brings the restrictions to a new server, which runs as `origin` and lacks events of the logs in `stale`.
-    pub(super) fn resume_restrictions(&mut self, minor: u16, origin: Origin, stale: &[Origin]) {
+    /// Brings the restrictions to a new server, which runs as `origin` and lacks the events that `stale` counts.
+    pub(super) fn resume_restrictions(
+        &mut self,
+        minor: u16,
+        origin: Origin,
+        stale: &[(Origin, u64)],
+    ) {
         self.restrictions.is_arriving = true;
         if bug!(RestrictionNotResent) {
             self.restrictions.all.clear();
         }
 
         for (key, restriction) in self.restrictions.all.clone() {
-            // The server has fetched what the cursor covers, unless it says otherwise.
-            let is_present = key.origin == origin
-                || (self.cursor.covers(key.event()) && !stale.contains(&key.origin));
+            // The server has fetched what the cursor covers, apart from the newest events that it says it lacks.
+            let lacked = stale.iter().find(|(log, _)| *log == key.origin).map_or(0, |(_, n)| *n);
+            let fetched = self.cursor.upto(key.event().log).saturating_sub(lacked);
+            let is_present = key.origin == origin || fetched >= key.seq;
+
             let watch = WatchChange::new(Mid::default(), key);
             let can_watch = minor >= CHANGE_STATUS_SINCE;
             let sealed = restriction.sealed.filter(|_| minor >= MAJORITY_SINCE);

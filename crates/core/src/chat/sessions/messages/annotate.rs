@@ -8,7 +8,6 @@ use crate::chat::features::Refusal;
 use crate::chat::registers::ANNOTATION;
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::write::Author;
-use crate::chat::sessions::restrictions;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::text;
@@ -150,7 +149,6 @@ impl RequestContext<'_> {
             kind,
             trailer,
         )?;
-        restrictions::hand_over_for(self.chat, self.node, self.id, message.room);
         self.rerun_when_settled();
         Ok(())
     }

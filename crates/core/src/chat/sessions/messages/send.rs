@@ -443,7 +443,6 @@ impl Chat {
             deadline: node.ack_deadline(now.time),
         };
         self.sessions.acks.wait(key.event(), waiter);
-        restrictions::hand_over_for(self, node, id, room);
     }
 
     /// Acknowledges the messages and changes that have become safe.

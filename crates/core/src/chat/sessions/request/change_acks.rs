@@ -8,8 +8,8 @@ use crate::chat::features::account::positions::{ReadTime, SaveCursor};
 use crate::chat::features::account::push::SubscribePush;
 use crate::chat::features::durability::{ChangeLost, ChangeStatus};
 use crate::chat::features::{Feature as _, Tell as _};
-use crate::chat::sessions::Sessions;
 use crate::chat::sessions::messages::acks::AckWaiter;
+use crate::chat::sessions::{Sessions, restrictions};
 use crate::node::Node;
 use crate::types::id::{EventId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Key, Now};
@@ -45,6 +45,8 @@ impl RequestContext<'_> {
 
     /// Reports when a change is replicated, and before that if it is overdue.
     pub(crate) fn watch_change(&mut self, mid: Mid, key: Key) {
+        // Without a majority, the status alone would not say whether this server has the change.
+        restrictions::confirm(self.chat, self.node, self.id, key);
         watch(self.chat, self.node, self.now, self.id, mid, key);
     }
 }

@@ -22,7 +22,7 @@ use crate::node::Node;
 use crate::store::register::write_of;
 use crate::store::{Batch, Entry, LoadedState};
 use crate::types::event::{Change, Event, Kick, Role};
-use crate::types::id::{Log, Mid, RoomId, SessionId};
+use crate::types::id::{Log, Mid, SessionId};
 use crate::types::time::{Key, Now};
 use crate::wire::session::Level;
 use kinds::RestrictionKind;
@@ -93,12 +93,15 @@ impl Restrictions {
     }
 }
 
-/// Records the restrictions in a batch that has been applied, and gives them to their authors.
+/// Records the restrictions in a batch that has been applied, and gives them to the clients that need them.
 pub(crate) fn on_persisted(chat: &mut Chat, node: &mut Node, now: Now, batch: &Batch) {
     let mut previous: Option<&Entry> = None;
     for entry in &batch.entries {
         if matches!(entry.event.kind, Change::KIND | Kick::KIND | Role::KIND) {
             record(chat, node, entry, previous);
+        }
+        if !chat.restrictions.unreplicated.is_empty() && entry.log == node.own_log() {
+            hand_over_to_sender(chat, node, &entry.event);
         }
         previous = Some(entry);
     }
@@ -132,27 +135,43 @@ fn is_audit(event: &Event) -> bool {
     event.kind == Change::KIND && Change::feature_of(&event.body) == AUDIT
 }
 
-/// Gives a session the restrictions that its message in this room relies on.
-pub(crate) fn hand_over_for(chat: &mut Chat, node: &mut Node, session: SessionId, room: RoomId) {
-    if chat.restrictions.unreplicated.is_empty() || bug!(OthersRestrictionStays) {
-        return;
-    }
+/// Gives the sender of a message or an edit the restrictions that it relies on.
+fn hand_over_to_sender(chat: &mut Chat, node: &mut Node, event: &Event) {
+    let is_resent = event.identity().is_some() || event.annotation().is_some();
     // A room without a name is a direct conversation.
-    if chat.rooms.name(room).is_some() && !is_restricted(&chat.rooms, room) {
+    let is_public =
+        chat.rooms.name(event.room).is_some() && !is_restricted(&chat.rooms, event.room);
+    if !is_resent || is_public || bug!(OthersRestrictionStays) {
         return;
     }
 
-    let relied_on = chat.restrictions.all().filter(|restriction| {
-        [Dependents::All, Dependents::Room(room)].contains(&restriction.dependents)
-    });
+    let in_room = Dependents::Room(event.room);
+    let relied_on = chat
+        .restrictions
+        .all()
+        .filter(|restriction| [Dependents::All, in_room].contains(&restriction.dependents));
     let keys: Vec<Key> = relied_on.map(|restriction| restriction.key).collect();
-    for key in keys {
-        hand_over(chat, node, session, key, Some(room));
+
+    let sessions: Vec<SessionId> = chat.sessions.index.of(event.actor).collect();
+    for session in sessions {
+        keys.iter().for_each(|key| hand_over(chat, node, session, *key, Some(in_room)));
     }
 }
 
-/// Gives a session a restriction, unless it is replicated. With `room`, only the session's messages there rely on it.
-fn hand_over(chat: &mut Chat, node: &mut Node, session: SessionId, key: Key, room: Option<RoomId>) {
+/// Tells a session that this server has an unreplicated restriction which the session brought no copy of.
+pub(crate) fn confirm(chat: &mut Chat, node: &mut Node, session: SessionId, key: Key) {
+    // The client knows which of its messages rely on it.
+    hand_over(chat, node, session, key, Some(Dependents::None));
+}
+
+/// Gives a session a restriction, unless it is replicated. `dependents` replaces the restriction's own.
+fn hand_over(
+    chat: &mut Chat,
+    node: &mut Node,
+    session: SessionId,
+    key: Key,
+    dependents: Option<Dependents>,
+) {
     // Gateways and the HTTP API never resend anything.
     let sessions = &chat.sessions;
     if !sessions.knows_majority(session) || sessions.is_gateway(session) || sessions.is_api(session)
@@ -160,9 +179,10 @@ fn hand_over(chat: &mut Chat, node: &mut Node, session: SessionId, key: Key, roo
         return;
     }
     let of_log = chat.restrictions.unreplicated.get_mut(&key.event().log);
-    let Some(restriction) = of_log.and_then(|of_log| of_log.get_mut(&key.seq)) else { return };
+    let found = of_log.and_then(|of_log| of_log.get_mut(&key.seq));
+    let Some(restriction) = found.filter(|restriction| restriction.key == key) else { return };
 
-    let dependents = room.map_or(restriction.dependents, Dependents::Room);
+    let dependents = dependents.unwrap_or(restriction.dependents);
     if restriction.holders.entry(session).or_default().insert(dependents) {
         let update = UnreplicatedRestriction::new(key, dependents, restriction.sealed.clone());
         chat.send_update(node, vec![session], &update);

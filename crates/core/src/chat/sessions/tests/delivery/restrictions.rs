@@ -204,3 +204,28 @@ fn watched_change_is_lost_only_if_no_server_can_have_it() {
     world.input(Input::Frame(LinkId(3), RemoteWriter::new(3).bans(AccountId::new(9))));
     assert_eq!(pass(&mut world, &[2, 3]), [ChangeLost::new(Mid::new(1), lost)]);
 }
+
+#[test]
+fn message_in_the_same_write_as_the_ban_takes_it_along() {
+    let mut team = Team::new();
+    let cid = team.sessions[2];
+    team.world.fsync = Fsync::Manual;
+    team.ban_bob();
+    team.world.send_message(cid, room("tea"), 1, "he is gone");
+    team.world.persist_all();
+    assert_eq!(updates::<UnreplicatedRestriction>(&mut team.world, cid).len(), 2);
+}
+
+#[test]
+fn server_without_a_majority_confirms_that_it_has_a_restriction() {
+    let mut team = Team::new();
+    let cid = team.sessions[2];
+    let key = team.ban_bob()[0].key;
+    let guessed = Key { hlc: Hlc::default(), ..key };
+    let confirmed = [guessed, key].map(|key| {
+        let request = team.world.request();
+        team.world.submit(cid, numbered_request(request.0, &WatchChange::new(Mid::default(), key)));
+        updates::<UnreplicatedRestriction>(&mut team.world, cid).len()
+    });
+    assert_eq!(confirmed, [0, 1]);
+}
