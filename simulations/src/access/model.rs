@@ -236,6 +236,8 @@ pub(super) struct Model {
     pub(super) interactions: BTreeSet<(AccountId, AccountId, RoomId)>,
     pub(super) reset_links: Pool<Secret>,
     pub(super) personal_links: Pool<Secret>,
+    /// The sealed restrictions that servers have given to any client.
+    pub(super) restrictions: Pool<Vec<u8>>,
     pub(super) addresses: BTreeMap<String, Address>,
     pub(super) email_links: EmailLinks,
     pub(super) tickets: Vec<(FileTicket, Holder)>,

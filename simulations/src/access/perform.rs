@@ -7,6 +7,7 @@ use chatty_core::chat::features::account::gateway::StartGateway;
 use chatty_core::chat::features::account::login::{LoggedIn, Login};
 use chatty_core::chat::features::account::reset::ResetLink;
 use chatty_core::chat::features::apps::{AppCredentials, BOT_TOKEN_PREFIX};
+use chatty_core::chat::features::durability::UnreplicatedRestriction;
 use chatty_core::chat::features::invite::{CreatedInvitation, PersonalInvitations, UseInvitation};
 use chatty_core::chat::features::members::profile::Profile;
 use chatty_core::chat::features::room::webhooks::CreatedWebhook;
@@ -409,6 +410,9 @@ impl Explorer {
         );
         self.model.rooms.extend(new);
         self.model.reset_links.extend(reply.updates::<ResetLink>().map(|it| (id, it.secret)));
+        let restrictions = reply.updates::<UnreplicatedRestriction>();
+        let sealed = restrictions.filter_map(|restriction| restriction.sealed);
+        self.model.restrictions.extend(sealed.zip(0..).map(|(sealed, nth)| (id ^ nth, sealed)));
         let personal = reply.updates::<PersonalInvitations>().flat_map(|it| it.invitations);
         self.model.personal_links.extend(personal.map(|it| (id, it.secret)));
 

@@ -49,7 +49,7 @@ use chatty_core::chat::features::timeline::{
 };
 use chatty_core::chat::features::{
     Close, History, Keep, Kick, Mark, Nick, Open, Role, Topic, TopicLine, Who, durability::*,
-    invite::*, profiles::*,
+    invite::*, majority::CheckMajority, profiles::*,
 };
 use chatty_core::event::{Rank, Retention};
 use chatty_core::id::{AccountId, RoomId};
@@ -119,6 +119,7 @@ macro_rules! generators {
 generators! { d;
     // Logging in.
     Anonymous Nothing CheckName => Self { name: "newcomer".into() };
+    Anonymous Nothing CheckMajority => Self::new();
     Anonymous Nothing Login => d.login();
     Anonymous Nothing LoginWithCode => d.login_with_code();
     Anonymous Nothing ProviderLogin => {
@@ -678,6 +679,18 @@ generators! { d;
         Self::new(message.identity.room, message.key)
     };
     Chat Nothing WatchChange => Self::new(d.mid, d.message()?.key);
+    Chat Nothing ResendRestriction => {
+        let Explorer { dice, model, .. } = &mut *d.explorer;
+        let mut sealed = dice.pick(&model.restrictions)?.1.clone();
+
+        // Anyone may bring a restriction that a server has sealed, but nobody may change it.
+        if d.one_in(4) {
+            let position = d.explorer.dice.below(sealed.len());
+            sealed[position] ^= 1;
+            d.need = Need::Impossible;
+        }
+        Self::new(sealed)
+    };
     Chat Nothing NextExportStep => Self::new(d.flip().then_some(d.room));
     Chat Nothing GetExportDetails => Self::new(d.room);
 

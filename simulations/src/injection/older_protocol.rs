@@ -3,11 +3,14 @@
 //! It is the current server behind a translator. Each side takes the other for the older release, and
 //! the requests that came later are unknown.
 
+use chatty_core::chat::features::Feature as _;
+use chatty_core::chat::features::durability::ResendRestriction;
+use chatty_core::chat::features::majority::CheckMajority;
 use chatty_core::session::{Item, MAJORITY_SINCE, Request, Welcome};
 
 const OLDER_MINOR: u16 = MAJORITY_SINCE - 1;
 /// The requests that the older release lacks.
-const NEWER_REQUESTS: [u16; 0] = [];
+const NEWER_REQUESTS: [u16; 2] = [CheckMajority::NUMBER, ResendRestriction::NUMBER];
 /// No release has a request with this number.
 const UNKNOWN_REQUEST: u16 = u16::MAX;
 

@@ -175,7 +175,8 @@ impl World {
         let user = &self.users[p];
         let current = self.server_of(p);
         let known = self.swarm.founding.map(|_| user.client().servers());
-        let is_pinned = self.may_be_pinned(p);
+        let has_older_server = self.servers.iter().any(|server| server.has_older_protocol);
+        let is_pinned = has_older_server || self.may_be_pinned(p);
 
         for (n, condition) in conditions.iter().enumerate() {
             let name = &self.servers[n].slot;

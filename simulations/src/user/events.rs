@@ -1,10 +1,10 @@
 //! Handles the events that a user's program receives from its client, and checks the guarantees
 //! that apply immediately.
 
-use chatty_core::client::{Answer, ClientEvent, MessageState, Ticket};
+use chatty_core::client::{Answer, ClientEvent, Failure, MessageState, Ticket};
 use chatty_core::event::Body;
 use chatty_core::id::RoomId;
-use chatty_core::session::{Code, Line, Refused};
+use chatty_core::session::{Code, Level, Line, Refused};
 
 use super::{AwaitedRequest, PRIVATE_ROOM, SimUser};
 use crate::history::ClientOp;
@@ -27,7 +27,15 @@ impl SimUser {
             }
             ClientEvent::Failed { ticket, failure } => {
                 if let Some(output) = self.sent.get_mut(&ticket) {
-                    if output.level.is_some() {
+                    // A stored message is given up if the access change that it relies on is lost.
+                    let is_given_up = output.level == Some(Level::Stored)
+                        && output.direct
+                        && matches!(
+                            failure,
+                            Failure::Refused(Code::Conflict, _)
+                                | Failure::Unsure(Code::Conflict, _)
+                        );
+                    if output.level.is_some() && !is_given_up {
                         return Err(format!("{:?} was acknowledged, then failed", output.text));
                     }
                     output.refused = Some(failure.to_string());

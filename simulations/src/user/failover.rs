@@ -55,7 +55,7 @@ impl SimUser {
 
     /// Whether the user sees the notice that their server has no majority.
     pub(crate) fn shows_cut_off(&self) -> bool {
-        false
+        self.client().is_cut_off()
     }
 
     /// The messages that the client is still trying to get replicated.
