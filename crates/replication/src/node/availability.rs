@@ -167,6 +167,16 @@ impl Node {
             && self.availability.delay.recent() < STUCK_AFTER
     }
 
+    /// Whether a write is taking long, and the disks of all ready peers are about as slow.
+    #[doc(hidden)]
+    pub fn is_slow_like_its_peers(&self) -> bool {
+        let Availability { delay, peers, .. } = &self.availability;
+        let quickest =
+            peers.values().filter_map(LocalPeer::ready_report).map(|report| report.delay).min();
+        delay.disk_wait >= CHECK_PERIOD
+            && quickest.is_some_and(|quickest| quickest > delay.disk_wait / WITHDRAW_RATIO)
+    }
+
     /// The servers of this site that may have a majority without this one.
     #[doc(hidden)]
     pub fn majority_candidates(&self) -> Vec<Slot> {

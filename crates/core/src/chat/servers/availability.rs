@@ -71,6 +71,20 @@ pub(crate) fn on_report(node: &mut Node, server: &Slot, event: &RawEphemeral) {
     }
 }
 
+/// Keeps a client whose pong waits for the disk, if it would wait as long at any other server. Over QUIC, the acknowledgement of
+/// its packets does that, but a browser can't see those.
+pub(crate) fn on_ping(chat: &mut Chat, node: &mut Node, session: SessionId) {
+    let sessions = &chat.sessions;
+    if sessions.is_waiting(session)
+        && sessions.knows_majority(session)
+        && node.is_slow_like_its_peers()
+    {
+        let status = chat.announced.cut_off_status();
+        let status = status.unwrap_or_else(|| MajorityStatus::new(true, Vec::new()));
+        chat.send_update(node, vec![session], &status);
+    }
+}
+
 fn announce_majority(chat: &mut Chat, node: &mut Node) {
     let is_cut_off = node.is_cut_off() && !bug!(CutOffUnreported);
     let candidates = is_cut_off.then(|| node.majority_candidates());

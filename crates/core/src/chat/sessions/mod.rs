@@ -188,6 +188,11 @@ impl Sessions {
         self.all.get(&id).is_some_and(|session| session.client.majority)
     }
 
+    /// Whether a live session has requests or responses that are held back.
+    pub(crate) fn is_waiting(&self, id: SessionId) -> bool {
+        self.schedule.blocked.contains(&id) && self.all.get(&id).is_some_and(Session::is_live)
+    }
+
     pub(crate) fn contains(&self, id: SessionId) -> bool {
         self.all.contains_key(&id)
     }

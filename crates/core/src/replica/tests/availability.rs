@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use super::*;
-use crate::chat::features::Tell as _;
 use crate::chat::features::majority::MajorityStatus;
+use crate::chat::features::{Nick, Tell as _};
 use crate::kit::{Disk, Servers};
+use crate::types::id::RequestId;
+use crate::wire::session::Plain;
 
 fn cluster(size: u8) -> Servers {
     let mut servers = Servers::new((1..=size).map(|n| config(n, size)).collect(), &Disk::default());
@@ -188,5 +190,28 @@ fn flapping_is_a_fault_for_a_minute_and_restarts_are_not() {
 
         pass(&mut servers, 60_000);
         assert_eq!(replica(&servers, 0).recent_faults(), Default::default());
+    }
+}
+
+#[test]
+fn waiting_client_gets_signs_of_life_only_if_all_disks_are_slow() {
+    for slow_peers in [&[1, 2][..], &[1]] {
+        let mut servers = cluster(3);
+        attach(&mut servers, 0, 1);
+        for n in slow_peers {
+            servers.stalled_disk = Some(*n);
+            attach(&mut servers, 0, 10 + *n as u64);
+            pass(&mut servers, 2000);
+        }
+
+        servers.stalled_disk = Some(0);
+        let nick = Nick { request: RequestId(1), nick: "ann".into() };
+        servers.input(0, Input::Request(SessionId(1), nick.into()));
+        pass(&mut servers, 1000);
+        servers.delivered.clear();
+        servers
+            .input(0, Input::Request(SessionId(1), Request::Ping(Plain { request: RequestId(2) })));
+        servers.settle();
+        assert_eq!(take_statuses(&mut servers).len(), usize::from(slow_peers.len() == 2));
     }
 }

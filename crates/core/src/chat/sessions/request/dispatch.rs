@@ -22,6 +22,7 @@ use crate::chat::features::timeline::tagged::SendTagged;
 use crate::chat::features::timeline::urgent::SendMessage;
 use crate::chat::features::{Effect, Feature as _, feature};
 use crate::chat::gate::{Handler, scopes_of};
+use crate::chat::servers::availability;
 use crate::chat::sessions::connect::admission::is_invitation;
 use crate::chat::sessions::messages::recent::MidLookup;
 use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size};
@@ -124,11 +125,15 @@ impl Chat {
                     }
                     return self.refuse_at_once(node, id, rejection);
                 }
-                if !matches!(request, Request::Ping(_)) {
+                let is_ping = matches!(request, Request::Ping(_));
+                if !is_ping {
                     session.requests.last = now.time;
                 }
                 self.sessions.enqueue_request(id, request, bytes, cost);
                 self.pump(node, now, id);
+                if is_ping {
+                    availability::on_ping(self, node, id);
+                }
             }
         }
     }
