@@ -119,7 +119,7 @@ macro_rules! generators {
 generators! { d;
     // Logging in.
     Anonymous Nothing CheckName => Self { name: "newcomer".into() };
-    Anonymous Nothing CheckMajority => Self::new();
+    Anonymous Nothing CheckMajority => Self::new(Default::default());
     Anonymous Nothing Login => d.login();
     Anonymous Nothing LoginWithCode => d.login_with_code();
     Anonymous Nothing ProviderLogin => {

@@ -14,6 +14,7 @@ use crate::features::Tell as _;
 use crate::features::majority::{CheckMajority, MajorityStatus};
 use crate::types::id::{Mid, Slot};
 use crate::types::time::Time;
+use crate::types::vector::Vector;
 use crate::wire::session::{CLIENT_MINOR, Item};
 
 /// How long a candidate has to connect, and then again to answer.
@@ -32,6 +33,8 @@ pub(super) struct Search {
     candidates: Vec<Slot>,
     /// The connections of the current attempt, and their addresses.
     probes: Vec<(Conn, String)>,
+    /// The events that a candidate must have in that attempt.
+    needs: Vector,
     /// When that attempt ends, or else the next begins.
     pub(super) due: Time,
     pause: Duration,
@@ -74,8 +77,14 @@ impl Client {
             // All clients of the server are told at the same moment.
             let session = session.conn;
             let due = now + self.jittered(PAUSE_MIN);
-            self.search =
-                Some(Search { session, candidates, probes: Vec::new(), due, pause: PAUSE_MIN });
+            self.search = Some(Search {
+                session,
+                candidates,
+                probes: Vec::new(),
+                needs: Vector::new(),
+                due,
+                pause: PAUSE_MIN,
+            });
         }
     }
 
@@ -101,11 +110,12 @@ impl Client {
             return;
         };
         let addresses = self.dialer.addresses_of(&search.candidates, &session.addr);
-        if addresses.is_empty() || self.restrictions.forbids_moving() {
+        if addresses.is_empty() {
             return self.end_attempt(now);
         }
 
         search.due = now + PROBE_TIMEOUT;
+        search.needs = self.restrictions.needed_elsewhere();
         for addr in addresses {
             self.last_conn += 1;
             let conn = Conn(self.last_conn);
@@ -145,18 +155,23 @@ impl Client {
     }
 
     pub(super) fn on_probe_connected(&mut self, now: Time, conn: Conn) {
-        if let Some(search) = &mut self.search {
-            search.due = now + PROBE_TIMEOUT;
-        }
-        let check = OutgoingRequest::feature(&CheckMajority::new(), Mid::default());
+        let Some(search) = &mut self.search else { return };
+        search.due = now + PROBE_TIMEOUT;
+
+        let check = CheckMajority::new(search.needs.clone());
+        let check = OutgoingRequest::feature(&check, Mid::default());
         let request = check.request(self.request_id(), None, CLIENT_MINOR);
         self.send(conn, request);
     }
 
     pub(super) fn on_probe_item(&mut self, now: Time, conn: Conn, item: &Item) {
+        // The user may have changed a room's access since the attempt began.
+        let has_asked_enough =
+            |search: &Search| search.needs.covers_all(&self.restrictions.needed_elsewhere());
         match item {
-            // The user may have changed a room's access since the attempt began.
-            Item::Done(_) if !self.restrictions.forbids_moving() => self.move_to_probe(now, conn),
+            Item::Done(_) if self.search.as_ref().is_some_and(has_asked_enough) => {
+                self.move_to_probe(now, conn)
+            }
             Item::Done(_) | Item::Refused(_) | Item::Leaving(_) => self.drop_probe(now, conn),
             _ => {}
         }

@@ -1,8 +1,8 @@
 //! The unreplicated restrictions, such as bans, that this account made or its messages rely on.
 //!
 //! A new server must have each of them before it gets anything else, or it would show a message to the user who was just
-//! banned. Most can be resent. The others, and all if either server is too old, keep the client from moving by choice. If it
-//! has to move, the messages that rely on them are held back.
+//! banned. Most can be resent. The others, and all if either server is too old, keep the client from choosing a server that lacks
+//! them. If it has to move to one, the messages that rely on them are held back.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,6 +17,7 @@ use crate::features::durability::{
 use crate::text;
 use crate::types::id::{Mid, Origin, RequestId, RoomId};
 use crate::types::time::{Key, Time};
+use crate::types::vector::Vector;
 use crate::wire::session::{CHANGE_STATUS_SINCE, Code, Level, MAJORITY_SINCE};
 
 /// The maximum number of restrictions, twice what one server hands out. One more replaces the oldest.
@@ -73,14 +74,16 @@ impl Restriction {
 }
 
 impl Restrictions {
-    /// Whether the current server has a restriction that messages rely on and that can't be resent.
-    pub(super) fn forbids_moving(&self) -> bool {
-        let is_tied = |restriction: &Restriction| {
+    /// The restrictions at the current server that messages rely on and that can't be resent. The client moves by choice only
+    /// to a server that has them.
+    pub(super) fn needed_elsewhere(&self) -> Vector {
+        let needed = self.all.iter().filter(|(_, restriction)| {
             restriction.state == State::Present
                 && restriction.sealed.is_none()
                 && restriction.has_dependents()
-        };
-        self.all.values().any(is_tied) && !bug!(MovesDespiteAccessChange)
+                && !bug!(MovesDespiteAccessChange)
+        });
+        needed.map(|(key, _)| (key.event().log, key.seq)).collect()
     }
 
     pub(super) fn is_any_missing(&self) -> bool {

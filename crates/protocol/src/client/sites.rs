@@ -80,7 +80,7 @@ impl Client {
     /// Leaves the current server, if this new connection is to a nearer one.
     pub(super) fn move_if_nearer(&mut self, now: Time, conn: Conn) {
         let Phase::Attached(session) = &self.phase else { return };
-        if session.detach.is_some() || self.restrictions.forbids_moving() {
+        if session.detach.is_some() || !self.restrictions.needed_elsewhere().is_empty() {
             return self.cancel_probes();
         }
         let Some((_, addr)) = self.sites.probes.extract_if(.., |it| it.0 == conn).next() else {

@@ -15,7 +15,7 @@ impl FeatureHandler for CheckMajority {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if !context.confirms_majority() && !bug!(MovesUnconfirmed) {
+        if !context.confirms_majority(&self.needs) && !bug!(MovesUnconfirmed) {
             return Err((Why::NotReady, "this server is not part of a working majority".into()));
         }
         context.done();

@@ -44,11 +44,17 @@ impl CutOffServer {
 
     /// Lets a probe connect, and returns its request.
     pub(super) fn connect(&mut self, probe: Conn) -> RequestId {
+        self.connect_needing(probe, Vector::new())
+    }
+
+    /// The same, if the probe must ask for these events.
+    pub(super) fn connect_needing(&mut self, probe: Conn, needs: Vector) -> RequestId {
         let outputs = self.input(Input::Connected(probe));
         let [Output::Request(conn, Request::Feature(asked))] = &outputs[..] else {
             panic!("{outputs:?}")
         };
         assert_eq!((*conn, asked.number), (probe, CheckMajority::NUMBER));
+        assert_eq!(postcard::from_bytes(&asked.what), Ok(CheckMajority::new(needs)));
         asked.request
     }
 }

@@ -88,14 +88,17 @@ fn replicated_restriction_is_forgotten() {
 }
 
 #[test]
-fn change_that_cannot_be_resent_keeps_the_client_at_a_cut_off_server() {
-    let (client, conn, _) = relying(None);
-    let mut old = CutOffServer::new(client, conn, &["s2", "s3"]);
-    assert_eq!(old.pass(10_000), []);
-    assert!(old.client.is_cut_off());
+fn candidate_must_already_have_a_change_that_cannot_be_resent() {
+    for (sealed, upto) in [(None, RESTRICTION.seq), (Some(vec![7]), 0)] {
+        let (client, conn, _) = relying(sealed);
+        let mut old = CutOffServer::new(client, conn, &["s2"]);
+        let [(probe, _)] = old.pass(500)[..] else { panic!("no dial") };
+        let request =
+            old.connect_needing(probe, Vector::from_iter([(RESTRICTION.event().log, upto)]));
 
-    let (client, conn, _) = relying(Some(vec![7]));
-    assert_eq!(CutOffServer::new(client, conn, &["s2", "s3"]).pass(500).len(), 2);
+        let outputs = old.input(Input::Item(probe, Item::Done(Plain { request })));
+        assert!(outputs.contains(&Output::Hangup(conn)), "{outputs:?}");
+    }
 }
 
 #[test]

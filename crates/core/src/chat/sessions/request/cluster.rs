@@ -73,9 +73,9 @@ impl RequestContext<'_> {
         self.node.has_quorum()
     }
 
-    /// Whether a cut-off server's clients would be better off here.
-    pub(crate) fn confirms_majority(&self) -> bool {
-        self.node.confirms_majority()
+    /// Whether a cut-off server's clients would be better off here, if they need these events.
+    pub(crate) fn confirms_majority(&self, needs: &Vector) -> bool {
+        self.node.confirms_majority() && self.node.broadcast.durable().covers_all(needs)
     }
 
     /// Whether this server is linked to all others, apart from sites without a vote.

@@ -407,7 +407,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &ListResetLinks::default()),
         numbered_request(n, &WatchChange::new(Default::default(), crate::types::time::Key::MIN)),
         numbered_request(n, &ResendRestriction::new(vec![1; 64])),
-        numbered_request(n, &CheckMajority::new()),
+        numbered_request(n, &CheckMajority::new(Default::default())),
         numbered_request(n, &AddCertificate(Fingerprint([1; 32]))),
         numbered_request(
             n,
