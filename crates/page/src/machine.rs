@@ -360,7 +360,7 @@ impl Machine {
 
     /// Reports that a connection has opened.
     pub fn connected(&mut self, now_ms: f64, conn: u32) {
-        self.busy_until = self.at(now_ms) + ACTIVE_AFTER_INPUT;
+        self.at(now_ms);
         self.open.push((conn, FrameBuffer::default()));
         self.net(Input::Connected(Conn(conn.into())));
     }
@@ -574,6 +574,7 @@ impl Machine {
             self.current = Some(conn);
             self.connected_at = self.now;
             self.uploading_until = self.now;
+            self.busy_until = self.now + ACTIVE_AFTER_INPUT;
         }
         if self.current == Some(conn) {
             self.estimate_upload(request, frame.len());

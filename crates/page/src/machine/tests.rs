@@ -1,5 +1,6 @@
 //! Drives the state machine as the web app does, against minimal fake servers.
 
+use chatty_protocol::features::majority::MajorityStatus;
 use chatty_protocol::features::refusal_detail::RefusalDetail;
 use chatty_protocol::features::{Open, Tell as _};
 use chatty_protocol::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, Slot};
@@ -100,6 +101,14 @@ impl Page {
             self.machine().disconnected(now, conn, "closed".into());
         }
         self.work();
+    }
+
+    /// The only connected server reports that `s2` may have a majority without it.
+    fn cut_off(&mut self) {
+        let conn = *self.conns.keys().next().unwrap();
+        let status = MajorityStatus::new(false, vec![Slot::new("s2").unwrap()]);
+        let now = self.at_ms;
+        self.machine().bytes_in(now, conn, &frame(&Item::Fact(status.to_fact())).unwrap());
     }
 
     fn work(&mut self) {
@@ -228,6 +237,22 @@ fn starts_at_own_server_and_fails_over() {
     page.kill(S1);
     assert_eq!(page.dialled, [S1, S2], "at its page, and none where only programs are");
     assert_eq!(page.screen()["connection"], "connected");
+}
+
+#[test]
+fn stays_at_a_cut_off_server_with_a_notice_until_another_has_a_majority() {
+    let mut page = Page { dead: vec![S2], ..Page::default() }.open();
+    page.cut_off();
+    page.advance(1000.0);
+    assert_eq!(Vec::from_iter(page.conns.values()), [S1]);
+    assert_eq!(page.screen()["connection"], "connected");
+    assert_eq!(page.screen()["is_cut_off"], true);
+
+    page.dead.clear();
+    page.advance(5000.0);
+    assert_eq!(Vec::from_iter(page.conns.values()), [S2]);
+    assert_eq!(page.screen()["connection"], "connected");
+    assert_eq!(page.screen()["is_cut_off"], false);
 }
 
 #[test]
