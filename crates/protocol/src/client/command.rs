@@ -88,6 +88,7 @@ impl Client {
     /// Takes over the unsent messages of a client of the same account that has ended, and returns their tickets.
     pub fn adopt_journal(&mut self, now: Time, journal: &super::Journal) -> Vec<Ticket> {
         let tickets = self.outbox.adopt(now, journal);
+        self.adopt_restrictions(journal);
         journal
             .messages()
             .values()

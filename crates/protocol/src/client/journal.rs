@@ -8,10 +8,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::restrictions::RESTRICTIONS_MAX;
+use crate::features::durability::{Dependents, UnreplicatedRestriction};
 use crate::types::extension::Extensions;
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::message::{Extras, Reply};
 use crate::types::strings::hex;
+use crate::types::time::Key;
 use crate::wire::session::{Level, Target, by_id, id_and_name};
 
 /// The highest valid message number. The next client continues from the highest number that it
@@ -106,6 +109,23 @@ pub struct Journal {
     rooms: BTreeMap<u64, RoomId>,
     /// The extras of the messages that are replies or have files.
     extras: BTreeMap<u64, Extras>,
+    /// The unreplicated restrictions that the messages may rely on.
+    restrictions: BTreeMap<(Key, Dependents), Option<Vec<u8>>>,
+}
+
+/// A restriction is recorded as a message to a room whose name is this prefix, followed by the encoded restriction.
+const RESTRICTION_PREFIX: &str = "\0restriction ";
+
+/// The records of a restriction. The second one keeps versions before 0.6.0 from sending the first.
+pub(super) fn restriction_notes(restriction: &UnreplicatedRestriction) -> [Note; 2] {
+    let encoded = hex::encode(&crate::types::to_bytes(restriction));
+    let to = Target::Room(format!("{RESTRICTION_PREFIX}{encoded}"));
+    [Note::Said { nth: 0, to, text: String::new(), level: Level::Stored }, Note::Done { nth: 0 }]
+}
+
+fn restriction_in(to: &Target) -> Option<UnreplicatedRestriction> {
+    let Target::Room(name) = to else { return None };
+    postcard::from_bytes(&hex::decode(name.strip_prefix(RESTRICTION_PREFIX)?)?).ok()
 }
 
 /// [`Note`] can't grow, so a message with extras is recorded as one to a room whose name is this
@@ -147,6 +167,9 @@ impl Journal {
         match note {
             Note::Account(account) => self.account = Some(account),
             Note::Said { nth, mut to, text, level } => {
+                if let Some(restriction) = restriction_in(&to) {
+                    return self.add_restriction(restriction);
+                }
                 if let Some((recipient, extras)) = extras_in(&to) {
                     to = recipient;
                     self.extras.insert(nth, extras);
@@ -173,8 +196,26 @@ impl Journal {
                 self.messages.remove(&nth);
                 self.rooms.remove(&nth);
                 self.extras.remove(&nth);
+                if self.messages.is_empty() {
+                    self.restrictions.clear();
+                }
             }
         }
+    }
+
+    fn add_restriction(&mut self, restriction: UnreplicatedRestriction) {
+        let UnreplicatedRestriction { key, dependents, sealed } = restriction;
+        self.restrictions.insert((key, dependents), sealed);
+        if self.restrictions.len() > RESTRICTIONS_MAX {
+            self.restrictions.pop_first();
+        }
+    }
+
+    /// The restrictions that must reach a server before the messages. Some may have been replicated since.
+    pub(super) fn restrictions(&self) -> impl Iterator<Item = UnreplicatedRestriction> {
+        self.restrictions.iter().map(|((key, dependents), sealed)| {
+            UnreplicatedRestriction::new(*key, *dependents, sealed.clone())
+        })
     }
 
     /// The shortest list of records that reproduces this state.
@@ -186,6 +227,7 @@ impl Journal {
             notes.push(Note::Said { nth: *nth, to, text, level });
             notes.extend(mid.map(|mid| Note::Named { nth: *nth, mid }));
         }
+        notes.extend(self.restrictions().flat_map(|restriction| restriction_notes(&restriction)));
         notes
     }
 

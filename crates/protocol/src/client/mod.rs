@@ -162,7 +162,9 @@ impl Client {
         let dialer = Dialer::new(&config, &mut rng);
         let mut outbox = Outbox::new();
         let mut tip = ServerClock::default();
+        let mut restrictions = Restrictions::default();
         if let Some(journal) = &config.journal {
+            journal.restrictions().for_each(|restriction| restrictions.insert(restriction));
             let newest = outbox.restore(Time::default(), journal);
             newest.into_iter().for_each(|mid| tip.used(mid));
         }
@@ -192,7 +194,7 @@ impl Client {
             outbox,
             requests: PendingRequests::default(),
             changes: UnreplicatedChanges::default(),
-            restrictions: Restrictions::default(),
+            restrictions,
             rereads: Refetches::default(),
             updates: SeenUpdates::default(),
             refused_for: None,
@@ -427,6 +429,7 @@ impl Client {
 
     /// Emits the pending journal records.
     fn flush_journal(&mut self) {
+        self.journal_restrictions();
         if let Some((batch, notes)) = self.outbox.take_notes() {
             self.outputs.push_back(Output::Keep(batch, notes));
         }

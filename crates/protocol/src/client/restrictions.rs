@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::io::{ClientEvent, Failure};
+use super::journal::Journal;
 use super::request::OutgoingRequest;
 use super::{Client, Phase};
 use crate::bugs::bug;
@@ -21,7 +22,7 @@ use crate::types::vector::Vector;
 use crate::wire::session::{CHANGE_STATUS_SINCE, Code, Level, MAJORITY_SINCE};
 
 /// The maximum number of restrictions, twice what one server hands out. One more replaces the oldest.
-const RESTRICTIONS_MAX: usize = 2048;
+pub(super) const RESTRICTIONS_MAX: usize = 2048;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Restrictions {
@@ -35,6 +36,7 @@ struct Restriction {
     dependents: BTreeSet<Dependents>,
     sealed: Option<Vec<u8>>,
     state: State,
+    is_journaled: bool,
 }
 
 /// Whether the current server has a restriction.
@@ -110,7 +112,7 @@ impl Restrictions {
             self.all.pop_first();
         }
         let restriction = self.all.entry(key).or_default();
-        restriction.dependents.insert(dependents);
+        restriction.is_journaled &= !restriction.dependents.insert(dependents);
         if matches!(restriction.state, State::Resending(_) | State::Checking(_)) {
             restriction.state = State::Present;
         }
@@ -141,35 +143,69 @@ impl Client {
             self.restrictions.all.clear();
         }
 
-        for (key, restriction) in self.restrictions.all.clone() {
+        let keys: Vec<Key> = self.restrictions.all.keys().copied().collect();
+        for key in keys {
             // The server has fetched what the cursor covers, apart from the newest events that it says it lacks.
             let lacked = stale.iter().find(|(log, _)| *log == key.origin).map_or(0, |(_, n)| *n);
             let fetched = self.cursor.upto(key.event().log).saturating_sub(lacked);
-            let is_present = key.origin == origin || fetched >= key.seq;
+            self.bring_restriction(key, minor, key.origin == origin || fetched >= key.seq);
+        }
+    }
 
-            let watch = WatchChange::new(Mid::default(), key);
-            let can_watch = minor >= CHANGE_STATUS_SINCE;
-            let sealed = restriction.sealed.filter(|_| minor >= MAJORITY_SINCE);
+    /// Takes over the restrictions of a client that has ended, along with its messages.
+    pub(super) fn adopt_restrictions(&mut self, journal: &Journal) {
+        let keys: BTreeSet<Key> =
+            journal.restrictions().map(|restriction| restriction.key).collect();
+        journal.restrictions().for_each(|restriction| self.restrictions.insert(restriction));
 
-            let state = match (restriction.state, sealed) {
-                _ if is_present => State::Present,
-                (_, Some(sealed)) => {
-                    State::Resending(self.ask_first(&ResendRestriction { sealed }))
-                }
-                (State::Missing(held), None) => {
-                    self.outbox.hold_back(&held);
-                    State::Missing(held)
-                }
-                (_, None) if can_watch => State::Checking(self.ask_first(&watch)),
-                (_, None) => {
-                    self.on_restriction_missing(key);
-                    continue;
-                }
-            };
-            if can_watch && matches!(state, State::Present | State::Missing(_)) {
-                self.ask_first(&watch);
+        let Phase::Attached(session) = &self.phase else { return };
+        let minor = session.minor;
+        for key in keys {
+            self.restrictions.is_arriving = true;
+            self.bring_restriction(key, minor, false);
+        }
+    }
+
+    /// Makes sure that a server of version `minor` has a restriction, and that it reports when that is replicated.
+    fn bring_restriction(&mut self, key: Key, minor: u16, is_present: bool) {
+        let Some(restriction) = self.restrictions.all.get(&key).cloned() else { return };
+        let watch = WatchChange::new(Mid::default(), key);
+        let can_watch = minor >= CHANGE_STATUS_SINCE;
+        let sealed = restriction.sealed.filter(|_| minor >= MAJORITY_SINCE);
+
+        let state = match (restriction.state, sealed) {
+            _ if is_present => State::Present,
+            (_, Some(sealed)) => State::Resending(self.ask_first(&ResendRestriction { sealed })),
+            (State::Missing(held), None) => {
+                self.outbox.hold_back(&held);
+                State::Missing(held)
             }
-            self.restrictions.all.entry(key).and_modify(|restriction| restriction.state = state);
+            (_, None) if can_watch => State::Checking(self.ask_first(&watch)),
+            (_, None) => return self.on_restriction_missing(key),
+        };
+        if can_watch && matches!(state, State::Present | State::Missing(_)) {
+            self.ask_first(&watch);
+        }
+        self.restrictions.all.entry(key).and_modify(|restriction| restriction.state = state);
+    }
+
+    /// Records the restrictions beside the messages, because the client that resends those after a restart needs them too.
+    pub(super) fn journal_restrictions(&mut self) {
+        // The journal forgets them with its last message.
+        let has_messages = self.outbox.len() > 0;
+        for (key, restriction) in &mut self.restrictions.all {
+            let was_journaled = std::mem::replace(&mut restriction.is_journaled, has_messages);
+            if was_journaled || !has_messages {
+                continue;
+            }
+            for dependents in &restriction.dependents {
+                let sealed = restriction.sealed.clone();
+                self.outbox.note_restriction(&UnreplicatedRestriction::new(
+                    *key,
+                    *dependents,
+                    sealed,
+                ));
+            }
         }
     }
 

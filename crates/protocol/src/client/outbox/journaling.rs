@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 
 use super::{Outbox, OutboxMessage};
 use crate::client::io::Ticket;
-use crate::client::journal::{Journal, Note, journal_target};
+use crate::client::journal::{Journal, Note, journal_target, restriction_notes};
+use crate::features::durability::UnreplicatedRestriction;
 use crate::types::id::{AccountId, Mid};
 use crate::types::time::Time;
 
@@ -104,6 +105,12 @@ impl Outbox {
 
     pub(in crate::client) fn note_account(&mut self, account: AccountId) {
         self.notes.add(|| Note::Account(account));
+    }
+
+    pub(in crate::client) fn note_restriction(&mut self, restriction: &UnreplicatedRestriction) {
+        for note in restriction_notes(restriction) {
+            self.notes.add(|| note);
+        }
     }
 
     /// Takes the next batch of records, with its number.

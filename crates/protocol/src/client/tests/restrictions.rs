@@ -188,3 +188,44 @@ fn ban_at_an_older_server_holds_messages_back_and_is_named_when_lost() {
     };
     assert!(notice.ends_with(": a ban in #lobby"), "{notice}");
 }
+
+/// What a client leaves behind if it ends while its message relies on a restriction.
+fn journal_with_restriction() -> Vec<Note> {
+    let mut client = Client::new(Config { journal: Some(Journal::default()), ..config() }, 1);
+    client.handle_timeout(at(0));
+    let (conn, _) = dialed(&mut client);
+    accept(&mut client, 0, conn, Welcome { minor: MAJORITY_SINCE, ..welcome("s1") });
+    let restriction = UnreplicatedRestriction::new(RESTRICTION, Dependents::All, Some(vec![7]));
+    update(&mut client, conn, &restriction);
+    send_text(&mut client, 1, "he is gone");
+
+    let notes_of = |output| if let Output::Keep(_, notes) = output { notes } else { Vec::new() };
+    drain(&mut client).into_iter().flat_map(notes_of).collect()
+}
+
+#[test]
+fn restriction_outlasts_a_restart_with_its_messages() {
+    let journal = Journal::from_iter(journal_with_restriction());
+    assert_eq!(Journal::from_iter(journal.notes()), journal);
+
+    let mut restarted = Client::new(Config { journal: Some(journal.clone()), ..config() }, 2);
+    restarted.handle_timeout(at(0));
+    let (conn, _) = dialed(&mut restarted);
+    accept(&mut restarted, 0, conn, next_server(MAJORITY_SINCE));
+
+    let (mut adopting, other_conn) = at_first_server(MAJORITY_SINCE);
+    adopting.adopt_journal(at(3), &journal);
+
+    for (mut client, conn) in [(restarted, conn), (adopting, other_conn)] {
+        let Asked { request, .. } = only_request(&mut client, ResendRestriction::NUMBER);
+        client.handle(at(101), Input::Item(conn, Item::Done(Plain { request })));
+        assert_eq!(sent_mids(&mut client).len(), 1);
+    }
+}
+
+#[test]
+fn journal_forgets_restrictions_with_its_last_message() {
+    let mut journal = Journal::from_iter(journal_with_restriction());
+    journal.apply(Note::Done { nth: 1 });
+    assert_eq!(journal.notes(), [Note::Account(ME)]);
+}
