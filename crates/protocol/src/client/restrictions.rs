@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::io::{ClientEvent, Failure};
 use super::journal::Journal;
 use super::request::OutgoingRequest;
+use super::rooms::Rooms;
 use super::{Client, Phase};
 use crate::bugs::bug;
 use crate::features::Feature;
@@ -17,9 +18,10 @@ use crate::features::durability::{
 };
 use crate::text;
 use crate::types::id::{Mid, Origin, RequestId, RoomId};
+use crate::types::strings::name::fold;
 use crate::types::time::{Key, Time};
 use crate::types::vector::Vector;
-use crate::wire::session::{CHANGE_STATUS_SINCE, Code, Level, MAJORITY_SINCE};
+use crate::wire::session::{CHANGE_STATUS_SINCE, Code, Level, MAJORITY_SINCE, Target};
 
 /// The maximum number of restrictions, twice what one server hands out. One more replaces the oldest.
 pub(super) const RESTRICTIONS_MAX: usize = 2048;
@@ -57,14 +59,22 @@ impl Restriction {
         self.dependents.iter().any(|dependents| *dependents != Dependents::None)
     }
 
-    /// Whether a message relies on it. A message whose room is not known yet may.
-    fn is_needed_in(&self, room: Option<RoomId>) -> bool {
-        match room {
-            Some(room) => [Dependents::All, Dependents::Room(room)]
-                .iter()
-                .any(|dependents| self.dependents.contains(dependents)),
-            None => self.has_dependents(),
-        }
+    /// Whether a message may rely on it. Its `room` is unknown if that is not open, and no server has stored the message.
+    fn is_needed_by(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
+        let may_be_for = |restricted: RoomId| match (room, rooms.known_name(restricted), to) {
+            (Some(room), ..) => room == restricted,
+            (None, None, _) => true,
+            // A room's first name still leads to it after a rename.
+            (None, Some(known), Target::Room(name)) => {
+                fold(known) == fold(name) || RoomId::public(name) == restricted
+            }
+            (None, Some(_), Target::Nick(_) | Target::Account(_)) => false,
+        };
+        self.dependents.iter().any(|dependents| match dependents {
+            Dependents::None => false,
+            Dependents::Room(restricted) => may_be_for(*restricted),
+            Dependents::All => true,
+        })
     }
 
     const fn request(&self) -> Option<RequestId> {
@@ -284,13 +294,14 @@ impl Client {
         if bug!(DependentMessageResent) {
             return;
         }
-        let is_dependent = |room: Option<RoomId>| restriction.is_needed_in(room);
+        let rooms = &self.rooms;
+        let is_dependent = |to: &Target, room| restriction.is_needed_by(rooms, to, room);
+        let (stored, unanswered) = self.outbox.stored_and_unanswered(is_dependent);
 
         for ticket in self.outbox.remove_drafts(is_dependent) {
             let failure = Failure::Refused(Code::Conflict, self.held_back_reason());
             self.emit(ClientEvent::Failed { ticket, failure });
         }
-        let (stored, unanswered) = self.outbox.stored_and_unanswered(is_dependent);
         self.fail_dependents(unanswered);
 
         if !stored.is_empty() {

@@ -5,14 +5,15 @@ use std::collections::BTreeSet;
 use super::Outbox;
 use crate::client::io::Ticket;
 use crate::types::id::{Mid, RoomId};
+use crate::wire::session::Target;
 
 impl Outbox {
     /// Removes the drafts for some rooms.
     pub(in crate::client) fn remove_drafts(
         &mut self,
-        is_for: impl Fn(Option<RoomId>) -> bool,
+        is_for: impl Fn(&Target, Option<RoomId>) -> bool,
     ) -> Vec<Ticket> {
-        let drafts = self.drafts.iter().filter(|draft| is_for(draft.room));
+        let drafts = self.drafts.iter().filter(|draft| is_for(&draft.to, draft.room));
         let tickets: Vec<Ticket> = drafts.map(|draft| draft.ticket).collect();
         tickets.iter().for_each(|ticket| self.withdraw(*ticket));
         tickets
@@ -21,9 +22,10 @@ impl Outbox {
     /// The messages for some rooms that a server has stored, and those that none has acknowledged.
     pub(in crate::client) fn stored_and_unanswered(
         &self,
-        is_for: impl Fn(Option<RoomId>) -> bool,
+        is_for: impl Fn(&Target, Option<RoomId>) -> bool,
     ) -> (BTreeSet<Mid>, BTreeSet<Mid>) {
-        let messages = self.retained.iter().filter(|(_, message)| is_for(message.room));
+        let messages =
+            self.retained.iter().filter(|(_, message)| is_for(&message.to, message.room));
         let is_stored = |mid: &Mid| self.retained.get(mid).is_some_and(|one| one.reached.is_some());
         messages.map(|(mid, _)| *mid).partition(is_stored)
     }

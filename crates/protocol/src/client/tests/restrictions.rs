@@ -229,3 +229,16 @@ fn journal_forgets_restrictions_with_its_last_message() {
     journal.apply(Note::Done { nth: 1 });
     assert_eq!(journal.notes(), [Note::Account(ME)]);
 }
+
+#[test]
+fn message_to_another_room_that_is_not_open_is_not_held_back() {
+    let (mut client, conn, _) = relying(None);
+    let to = Target::Room("elsewhere".into());
+    let send = Command::Send { ticket: Ticket(2), to, text: "hi".into(), level: Level::Stored };
+    client.handle(at(3), Input::Command(send));
+
+    let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
+    update(&mut client, conn, &status(Level::Stored));
+    let texts = Vec::from_iter(sends(&mut client).into_iter().map(|send| send.text));
+    assert_eq!(texts, ["hi"]);
+}
