@@ -5,6 +5,7 @@ mod changes;
 mod clocks;
 mod disk_identity;
 mod disks;
+mod half_dead;
 mod incomplete_history;
 mod overload;
 mod switched_off;

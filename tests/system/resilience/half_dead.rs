@@ -1,0 +1,162 @@
+//! A server loses its peers or its disk, but still answers its clients. `scripts/dev rounds
+//! half-dead` measures how long they wait.
+
+use chatty_client::{Chat, Cluster, Event, Events, IdentityAt, Options, Start};
+use chatty_tests::{Faults, IrcLine, LONG, Terminal, TestCluster, eventually, http_request, texts};
+
+const ROOM: &str = "lobby";
+/// The start of the notice that a client shows if it finds no server with a majority.
+const NOTICE: &str = "Your server has lost contact with the others.";
+
+#[track_caller]
+fn status_of(cluster: &TestCluster, server: &str, path: &str) -> u16 {
+    http_request("GET", &(cluster.web_address(server) + path), &[], b"").status
+}
+
+#[track_caller]
+fn wait_for_status(cluster: &TestCluster, server: &str, path: &str, expected: u16) {
+    eventually(&format!("{server} answers {path} with {expected}"), LONG, || {
+        let status = status_of(cluster, server, path);
+        if status == expected { Ok(()) } else { Err(status.to_string()) }
+    });
+}
+
+/// Returns the texts that a library client receives, up to and including this one.
+async fn receive_until(events: &mut Events, last: &str) -> Vec<String> {
+    let mut received = Vec::new();
+    while received.last().is_none_or(|text| text != last) {
+        let event = tokio::time::timeout(LONG, events.next()).await.expect("another event");
+        if let Event::Message(message) = event.expect("the session goes on") {
+            received.push(message.text);
+        }
+    }
+    received
+}
+
+fn is_notice(line: &IrcLine) -> bool {
+    line.command == "NOTICE" && line.text().contains(NOTICE)
+}
+
+#[test]
+fn clients_leave_a_cut_off_server_which_stays_ready_but_has_no_majority() {
+    let cluster = TestCluster::up(3);
+    let faults = Faults::prepare(&cluster);
+    let mut writer = cluster.user("ann").on("s1").sender(ROOM);
+    let first = writer.send_line("before the cut");
+    assert_eq!(writer.replicated(first).1["server"], "s1");
+    let reader = cluster.user("bob").on("s1").tail_with(&[ROOM, "--last", "1"]);
+    reader.shows("before the cut");
+    assert_eq!(status_of(&cluster, "s1", "/majority"), 200);
+
+    faults.cut_off("s1");
+    let stranded = writer.send_line("to the cut-off server");
+    cluster.user("cid").on("s2").send(ROOM, "from the majority");
+
+    assert_ne!(writer.replicated(stranded).1["server"], "s1");
+    reader.shows("from the majority");
+    wait_for_status(&cluster, "s1", "/majority", 503);
+    assert_eq!(status_of(&cluster, "s1", "/ready"), 200, "some users may reach no other server");
+    assert_eq!(status_of(&cluster, "s2", "/majority"), 200);
+
+    // Now s1 passes on its own copy of the message that was resent.
+    faults.heal();
+    wait_for_status(&cluster, "s1", "/majority", 200);
+    assert!(writer.finish().success(), "{}", writer.stderr());
+    let history = cluster.converged_history(ROOM);
+    assert_eq!(history.len(), 3, "{:?}", texts(&history));
+    reader.assert_shows_each_once(&history);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn server_with_a_hung_disk_is_not_ready_sends_its_clients_away_and_is_reported() {
+    let cluster = TestCluster::up_with_irc(3);
+    let faults = Faults::prepare(&cluster);
+    let options = Options {
+        nick: Some("ann".into()),
+        identity: IdentityAt::Nowhere,
+        start: Start::At("s1".into()),
+        patience: LONG,
+        ..Options::default()
+    };
+    let servers = Cluster::load(&cluster.dir()).expect("a cluster");
+    let (ann, mut events) = Chat::connect(&servers, options).await.expect("s1 runs");
+    ann.join(ROOM, 0).await.expect("a public room");
+    let mut bob = cluster.irc("s1", "bob");
+    bob.command("JOIN #lobby");
+    cluster.wait_converged();
+
+    // Both clients only read, so no timeout of their own can move them.
+    faults.hang_disk("s1");
+    let cid = cluster.user("cid").on("s2");
+    cid.send(ROOM, "the disk hangs");
+
+    wait_for_status(&cluster, "s1", "/ready", 503);
+    assert_eq!(status_of(&cluster, "s2", "/ready"), 200);
+    bob.read_to_end();
+
+    cid.send(ROOM, "it still hangs");
+    let received = receive_until(&mut events, "it still hangs").await;
+    assert_eq!(received, ["the disk hangs", "it still hangs"]);
+    assert_ne!(ann.state().server.expect("a server").as_str(), "s1");
+
+    eventually("health names the server", LONG, || {
+        let health = cid.run(&["health"]);
+        let problems = health.objects[0]["problems"].as_array().expect("a list");
+        let slow = problems.iter().filter(|problem| problem["code"] == "slow");
+        let servers: Vec<_> = slow.map(|problem| &problem["server"]).collect();
+        if servers == ["s1"] { Ok(()) } else { Err(format!("{health:?}")) }
+    });
+}
+
+#[test]
+fn partition_leaves_both_sides_chatting_with_the_notice_only_on_the_smaller_one() {
+    let cluster = TestCluster::up_with_irc(3);
+    let faults = Faults::prepare(&cluster);
+    let ann = faults.user("ann").on("s1");
+    let bob = faults.user("bob").on("s2");
+    let [anns_terminal, bobs_terminal] = [&ann, &bob].map(|user| {
+        user.ok(&["join", ROOM]);
+        let terminal = Terminal::start(user);
+        terminal.wait_for_text("Message lobby");
+        terminal
+    });
+    let cids_tail = faults.user("cid").on("s1").tail(ROOM);
+    let dans_tail = faults.user("dan").on("s3").tail(ROOM);
+    let mut eves_irc = cluster.irc("s1", "eve");
+    let mut fays_irc = cluster.irc("s3", "fay");
+    for irc in [&mut eves_irc, &mut fays_irc] {
+        irc.command("JOIN #lobby");
+    }
+    cluster.wait_converged();
+
+    faults.partition(&["s1", "ann", "cid"], &["s2", "s3", "bob", "dan"]);
+    anns_terminal.wait_for_text(NOTICE);
+    eves_irc.read_until("the notice", is_notice);
+    eventually("tail warns", LONG, || {
+        let errors = cids_tail.stderr();
+        if errors.contains(NOTICE) { Ok(()) } else { Err(errors) }
+    });
+
+    anns_terminal.send("on the smaller side");
+    bobs_terminal.send("on the larger side");
+    cids_tail.shows("on the smaller side");
+    dans_tail.shows("on the larger side");
+    eves_irc.read_until("ann's message", |line| line.text() == "on the smaller side");
+    fays_irc.read_until("bob's message", |line| line.text() == "on the larger side");
+    assert_eq!(texts(&cids_tail.messages()), ["on the smaller side"]);
+    assert!(!bobs_terminal.screen().contains(NOTICE), "{}", bobs_terminal.screen());
+
+    faults.heal();
+    anns_terminal.wait_for_absence(NOTICE);
+    let history = cluster.converged_history(ROOM);
+    assert_eq!(history.len(), 2, "{:?}", texts(&history));
+    for tail in [&cids_tail, &dans_tail] {
+        tail.assert_shows_each_once(&history);
+    }
+
+    assert!(!dans_tail.stderr().contains(NOTICE), "{}", dans_tail.stderr());
+    for (irc, expected) in [(&mut eves_irc, 1), (&mut fays_irc, 0)] {
+        irc.sync();
+        assert_eq!(irc.transcript.iter().filter(|line| is_notice(line)).count(), expected);
+    }
+}
