@@ -2,6 +2,7 @@
 
 pub mod operations;
 pub mod powercut;
+pub mod pty;
 pub mod rounds;
 
 use std::path::Path;

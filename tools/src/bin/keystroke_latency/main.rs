@@ -3,7 +3,6 @@
 mod typist;
 mod population;
 mod phases;
-mod pty;
 
 use std::process::ExitCode;
 use std::time::Duration;

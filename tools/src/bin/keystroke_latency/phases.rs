@@ -4,11 +4,11 @@ use std::time::{Duration, Instant};
 
 use chatty_client::Cluster;
 use chatty_tests::TestCluster;
+use chatty_tools::pty::{Window, shows};
 use nix::sys::signal::{Signal, kill};
 use tokio::runtime::Runtime;
 
 use crate::population::{self, BackgroundTraffic, ROOM, Sizes, TYPIST, Watcher, first_line};
-use crate::pty::{Window, shows};
 use crate::typist::Typist;
 
 /// How many letters are typed after each server death: two seconds' worth.

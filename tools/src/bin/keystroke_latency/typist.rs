@@ -3,8 +3,7 @@
 use std::time::{Duration, Instant};
 
 use chatty_core::rng::Rng;
-
-use crate::pty::{Window, shows};
+use chatty_tools::pty::{Window, shows};
 
 /// The minimum time between two letters, and the maximum random extra, in milliseconds.
 const GAP_MS: u64 = 80;

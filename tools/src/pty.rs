@@ -69,8 +69,13 @@ impl SharedScreen {
 impl Window {
     /// Runs a command of `chatty` in a new window.
     pub fn open(client: &Command) -> Result<Self, String> {
+        Self::with_rows(client, ROWS)
+    }
+
+    /// The same, in a window of this height.
+    pub fn with_rows(client: &Command, rows: u16) -> Result<Self, String> {
         let failed = |what: &str, reason: &dyn std::fmt::Display| format!("{what}: {reason}");
-        let size = Winsize { ws_row: ROWS, ws_col: COLUMNS, ws_xpixel: 0, ws_ypixel: 0 };
+        let size = Winsize { ws_row: rows, ws_col: COLUMNS, ws_xpixel: 0, ws_ypixel: 0 };
         let pty = openpty(&size, None).map_err(|reason| failed("no pseudo-terminal", &reason))?;
         // Unlike the originals, the copies are not inherited by child processes.
         let copy =
@@ -96,7 +101,7 @@ impl Window {
 
         let size = |count| NonZeroU16::new(count).unwrap_or(NonZeroU16::MIN);
         let state = State {
-            terminal: vt100::Parser::new(size(ROWS), size(COLUMNS), 0),
+            terminal: vt100::Parser::new(size(rows), size(COLUMNS), 0),
             waiting: VecDeque::new(),
             took: Vec::new(),
             is_over: false,
@@ -138,6 +143,11 @@ impl Window {
         self.wait("all letters are drawn", within, |state| {
             state.waiting.is_empty().then(|| std::mem::take(&mut state.took))
         })
+    }
+
+    /// The rows that are on the screen now.
+    pub fn rows(&self) -> Vec<String> {
+        self.seen.state().terminal.screen().rows(0, COLUMNS).collect()
     }
 
     /// Waits for something on the screen.
