@@ -149,6 +149,12 @@ mod long {
         fn both_sides_chat_within_four_seconds_of_a_partition() {
             super::assert_both_sides_chat("4");
         }
+
+        #[test]
+        #[ignore = "long"]
+        fn nobody_waits_over_ten_seconds_at_a_half_dead_server() {
+            super::run(&["half-dead"]);
+        }
     }
 
     #[test]

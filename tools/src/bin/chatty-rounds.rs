@@ -8,7 +8,9 @@ use std::process::ExitCode;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use chatty_tests::repository;
-use chatty_tools::rounds::{self, Fault, Mode, Options, Torture, Verdict};
+use chatty_tools::rounds::{
+    self, Fault, HalfDead, HalfDeadFault, Mode, Options, Torture, UserKind, Verdict,
+};
 use clap::{Args, Parser, Subcommand, ValueEnum, builder::PossibleValue};
 
 /// Set for the process that is inside namespaces of its own.
@@ -73,9 +75,46 @@ enum Rounds {
         #[arg(long, default_value_t = 60)]
         seconds: u64,
     },
+    /// Let one of three servers lose its disk or its peers while clients still reach it, and report
+    /// each user's longest wait. Fails if that is over 10 seconds, or a message is lost or doubled.
+    ///
+    /// It takes no --port and no --rate, and nothing in it is random.
+    HalfDead(HalfDeadArguments),
     /// Inject random faults of every kind, singly and in pairs, on three and five servers. Needs
     /// root to create temporary network namespaces.
     Torture(TortureArguments),
+}
+
+#[derive(Debug, Args)]
+struct HalfDeadArguments {
+    /// The faults to inject at s1, each in a new cluster [default: all].
+    #[arg(long, value_name = "FAULT,…", value_delimiter = ',')]
+    only: Vec<HalfDeadFault>,
+    /// The kinds of users [default: all]. IRC and the released client take part only in faults of
+    /// the disk, because they cannot leave a server that is cut off.
+    #[arg(long, value_name = "KIND,…", value_delimiter = ',')]
+    users: Vec<UserKind>,
+    /// The duration of each fault. The limit keeps a room's messages within one screen.
+    #[arg(long, default_value_t = 24, value_parser = clap::value_parser!(u64).range(12..=40))]
+    seconds: u64,
+    /// Run these servers with the newest release. Waits are then reported but have no limit.
+    #[arg(long, value_name = "SERVER,…", value_delimiter = ',', value_parser = ["s1", "s2", "s3"])]
+    released: Vec<String>,
+}
+
+impl HalfDeadArguments {
+    fn benchmark(&self) -> HalfDead {
+        HalfDead {
+            faults: chosen_or_all(&self.only),
+            users: chosen_or_all(&self.users),
+            duration: Duration::from_secs(self.seconds),
+            released_servers: self.released.clone(),
+        }
+    }
+}
+
+fn chosen_or_all<T: ValueEnum>(chosen: &[T]) -> Vec<T> {
+    if chosen.is_empty() { T::value_variants().to_vec() } else { chosen.to_vec() }
 }
 
 #[derive(Debug, Args)]
@@ -129,6 +168,7 @@ impl Rounds {
             Self::All { .. } => "all",
             Self::Wipe { .. } => "wipe",
             Self::Partition { .. } => "partition",
+            Self::HalfDead(_) => "half-dead",
             Self::Torture(_) => "torture",
         }
     }
@@ -162,6 +202,11 @@ impl Arguments {
 
 fn run(arguments: &Arguments) -> Result<Verdict, String> {
     let command = &arguments.command;
+    let is_half_dead = matches!(command, Rounds::HalfDead(_));
+    if is_half_dead && (arguments.port.is_some() || arguments.rate.is_some()) {
+        return Err("half-dead takes no --port and no --rate".into());
+    }
+
     let (seed, rate) = (arguments.seed(), arguments.rate.unwrap_or(200));
     let folder = arguments.folder.clone().unwrap_or_else(|| {
         repository().join("target/rounds").join(format!(
@@ -174,7 +219,10 @@ fn run(arguments: &Arguments) -> Result<Verdict, String> {
         return Err(format!("{} exists: remove it, or name another --folder", folder.display()));
     }
     let folder = make(&folder)?;
-    eprintln!("{}, seed {seed}, {rate} messages a second, in {}", command.name(), folder.display());
+    if !is_half_dead {
+        let name = command.name();
+        eprintln!("{name}, seed {seed}, {rate} messages a second, in {}", folder.display());
+    }
     report_interruption(folder.clone())?;
     let options = Options { seed, folder: folder.clone(), port: arguments.port, rate };
     let verdict = match command {
@@ -183,6 +231,7 @@ fn run(arguments: &Arguments) -> Result<Verdict, String> {
         Rounds::All { rounds } => rounds::repeat(Mode::All, *rounds, &options),
         Rounds::Wipe { rounds } => rounds::repeat(Mode::Wipe, *rounds, &options),
         Rounds::Partition { seconds } => rounds::partition(Duration::from_secs(*seconds), &options),
+        Rounds::HalfDead(half_dead) => half_dead.benchmark().run(&folder),
         Rounds::Torture(_) => Err("torture has a folder of its own".into()),
     };
     match &verdict {

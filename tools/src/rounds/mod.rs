@@ -8,12 +8,16 @@
 //! `modes` repeats one fault and `torture` picks from all of them. The servers (`testbed`) run on
 //! loopback, or on separate virtual hosts (`network`) if the fault needs that. The artifacts of a
 //! failed round are saved in a folder (`report`).
+//!
+//! `half_dead` is different: it times what the users of each front end see while one server fails
+//! by halves.
 
 mod report;
 mod clients;
 mod failover;
 mod fault;
 mod faults;
+mod half_dead;
 pub(crate) mod network;
 mod modes;
 mod recorder;
@@ -36,6 +40,7 @@ use report::table::{Cell, Row};
 
 pub use failover::failover;
 pub use fault::Fault;
+pub use half_dead::{HalfDead, HalfDeadFault, UserKind};
 pub use torture::Torture;
 
 /// The fault to repeat.
