@@ -1,9 +1,10 @@
 /**
  * A user works with the blocks, the form, the shortcut and the home page of `tests/apps/bot.py`.
  *
- *   node forms.js --address URL --width 1366|320 --timings N
+ *   node forms.js --address URL --width 1366|320 --timings N [--cut-off]
  *
  * It prints the arguments for `scripts/cluster` when it needs a server killed or started, and waits for a line of input.
+ * With --cut-off, it only fills in the form, and prints `cut-off s3` when that server is to lose its peers.
  * The browser starts at the third server, and the bot at the first.
  */
 
@@ -16,7 +17,10 @@ import { Checker } from "./team/checks.js";
 import { User } from "./team/user.js";
 
 const { values: options } = parseArgs({
-  options: Object.fromEntries(["address", "width", "timings"].map((name) => [name, { type: "string" }])),
+  options: {
+    ...Object.fromEntries(["address", "width", "timings"].map((name) => [name, { type: "string" }])),
+    "cut-off": { type: "boolean" },
+  },
 });
 const width = Number(options.width);
 const browser = await launch_chromium();
@@ -119,8 +123,9 @@ async function time_forms() {
     );
 }
 
-async function fill_in_the_form_while_servers_die() {
-  const what = () => ann.role("textbox", "What is happening?");
+const what = () => ann.role("textbox", "What is happening?");
+
+async function start_the_form() {
   await ann.send("/deploy form");
   await ann.find(".app-form", "deploy");
   await what().fill("nothing");
@@ -133,8 +138,10 @@ async function fill_in_the_form_while_servers_die() {
   await ann.click("Declare");
   await ann.find(".has-problem", "Something must be happening.");
   await ann.check("form");
-
   await what().fill("fog");
+}
+
+async function finish_the_form_while_servers_die() {
   await cluster("kill s3");
   await what().pressSequentially(" at sea");
   await cluster("start s3");
@@ -149,15 +156,31 @@ async function fill_in_the_form_while_servers_die() {
   await ann.read("declared fog at sea, critical, payments, @ann");
 }
 
+async function finish_the_form_at_another_server() {
+  const is_at = (selector) =>
+    ann.page.locator(`.logo ${selector}:has(.current)`).first().waitFor({ state: "attached" });
+  await is_at("[data-server=s3]");
+  await cluster("cut-off s3");
+  await what().pressSequentially(" at");
+  await is_at("[data-server]:not([data-server=s3])");
+  await what().pressSequentially(" sea");
+  await ann.submit("Declare");
+  await ann.read("declared fog at sea, critical, payments, @ann");
+}
+
+const steps = options["cut-off"]
+  ? [log_in, start_the_form, finish_the_form_at_another_server]
+  : [
+      log_in,
+      use_blocks,
+      use_the_shortcut_and_the_home_page,
+      time_forms,
+      start_the_form,
+      finish_the_form_while_servers_die,
+    ];
+
 try {
-  for (const step of [
-    log_in,
-    use_blocks,
-    use_the_shortcut_and_the_home_page,
-    time_forms,
-    fill_in_the_form_while_servers_die,
-  ])
-    await step();
+  for (const step of steps) await step();
 } catch (error) {
   checker.problems.push(error.stack);
   await ann.print_screen();

@@ -71,7 +71,17 @@ on 1 chatty-server check 2>&1 | grep -o 'to a loopback address'
     #[test]
     #[ignore = "long"]
     fn tab_and_server_of_the_previous_release_take_part() {
-        let earlier = Release::Fifth.programs();
+        assert_release_takes_part(Release::LAST);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn tab_and_server_of_fifth_release_take_part() {
+        assert_release_takes_part(Release::Fifth);
+    }
+
+    fn assert_release_takes_part(release: Release) {
+        let earlier = release.programs();
         run(&[
             "--browser",
             "chromium",
@@ -100,6 +110,12 @@ on 1 chatty-server check 2>&1 | grep -o 'to a loopback address'
     #[ignore = "long"]
     fn voices_return_after_each_failure() {
         run(&["--browser", "firefox", "--part", "voices"]);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn call_goes_on_when_a_caller_leaves_a_cut_off_server() {
+        run(&["--browser", "chromium", "--part", "move"]);
     }
 
     #[test]

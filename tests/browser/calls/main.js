@@ -167,6 +167,18 @@ async function heal_a_partition(team) {
   console.log(`      all hear each other ${Date.now() - start} ms after the network is back`);
 }
 
+/** The cut lasts until everyone hears each other, so only a move can end the silence. */
+async function leave_a_cut_off_server(team) {
+  const [, , cid] = team;
+  const victim = await cid.server();
+  const start = Date.now();
+  cut_off(port(victim), "-A");
+  await until("moved", async () => (await cid.server()) !== victim);
+  await all_hear(team);
+  console.log(`      all hear each other ${Date.now() - start} ms after s${victim + 1} was cut off`);
+  cut_off(port(victim), "-D");
+}
+
 async function mute_and_replug([ann, bob]) {
   await ann.page.locator(".call").getByRole("button", { name: "Mute" }).click();
   await bob.stops_hearing(ann);
@@ -287,6 +299,7 @@ const weaken_a_link = (team) => measure_weak_link(team, link);
 const PARTS = {
   local: [start_a_call],
   voices: [start_a_call, fail_each_server],
+  move: [start_a_call, leave_a_cut_off_server],
   failures: [start_a_call, share_a_screen, use_a_camera, heal_a_partition, fail_each_server],
   direct: [
     decline_both_ways,

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::Path;
 
 use chatty_core::types::file::PIECE_BYTES;
-use chatty_tests::{random_file, same_bytes};
+use chatty_tests::{Faults, random_file, same_bytes};
 
 use super::*;
 
@@ -174,6 +174,46 @@ mod long {
         );
         let cid = cluster.user("cid").on("s3");
         assert_eq!(cid.history(ROOM), ["[file: log.pdf, 4.2 MB] The anchor log"]);
+        cid.assert_downloads(ROOM, &mid_of(&cid, 0), &file);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn upload_continues_without_starting_over_when_its_server_is_cut_off() {
+        assert_upload_survives(|faults| faults.cut_off("s1"));
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn upload_continues_without_starting_over_when_its_servers_disk_hangs() {
+        assert_upload_survives(|faults| faults.hang_disk("s1"));
+    }
+
+    /// The fault is never healed, so the upload can only end at another server.
+    fn assert_upload_survives(inject: impl Fn(&Faults)) {
+        let Some(browser) = Browser::start() else { return };
+        let cluster = TestCluster::up(3);
+        let faults = Faults::prepare(&cluster);
+        let file = random_file(cluster.folder(), "log.pdf", PIECES * PIECE_BYTES as u64);
+        let ann = browser.open("ann", &cluster.web_address("s1"));
+        ann.join_as_guest("ann");
+        upload_half(&cluster, &ann, &file);
+
+        // The rest is released at once, so that it meets the fault before the client has moved.
+        inject(&faults);
+        ann.evaluate("void (sent.length = 0, release())");
+        let bob = browser.open("bob", &cluster.web_address("s2"));
+        bob.join_as_guest("bob");
+
+        for page in [&bob, &ann] {
+            let saved = File::open(page.download("Download log.pdf")).expect("it was saved");
+            assert!(same_bytes(saved, File::open(&file).expect("the original")));
+        }
+        let first_piece = ann.evaluate("Math.min(...sent.map((url) => url.split('/').at(-1)))");
+        assert_eq!(first_piece, PIECES / 2);
+
+        let cid = cluster.user("cid").on("s3");
+        assert_eq!(cid.history(ROOM), ["[file: log.pdf, 4.2 MB]"]);
         cid.assert_downloads(ROOM, &mid_of(&cid, 0), &file);
     }
 }
