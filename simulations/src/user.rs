@@ -169,6 +169,8 @@ pub(crate) struct SimUser {
     kicks_seen: Vec<RoomId>,
     /// The requests whose outcome matters, until they are answered.
     awaited: BTreeMap<Ticket, AwaitedRequest>,
+    /// The unreplicated access changes that its client relies on and can't resend.
+    pins: BTreeSet<Key>,
     /// The users whose bans from the private room its client has made, or has relied on.
     pub(crate) carried_bans: BTreeSet<AccountId>,
 }
@@ -247,6 +249,7 @@ impl SimUser {
             notices: Vec::new(),
             kicks_seen: Vec::new(),
             awaited: BTreeMap::new(),
+            pins: BTreeSet::new(),
             carried_bans: BTreeSet::new(),
         }
     }

@@ -176,13 +176,13 @@ impl World {
         let current = self.server_of(p);
         let known = self.swarm.founding.map(|_| user.client().servers());
         let has_older_server = self.servers.iter().any(|server| server.has_older_protocol);
-        let is_pinned = has_older_server || self.may_be_pinned(p);
 
         for (n, condition) in conditions.iter().enumerate() {
             let name = &self.servers[n].slot;
             let is_known =
                 known.as_ref().is_none_or(|known| known.iter().any(|server| server.name == *name));
             let is_reachable = is_known && user.only_server.is_none_or(|only| only == n);
+            let is_pinned = has_older_server || self.lacks_needed_change(n, p);
             if *condition == Condition::Working && is_reachable && !is_pinned {
                 watch.working.entry(n).or_insert(self.time);
             } else {

@@ -54,6 +54,7 @@ impl World {
         user.opens.clear();
         user.reads.clear();
         user.awaited.clear();
+        user.pins.clear();
         user.carried_bans.clear();
         user.recorded_ops.push(ClientOp::Ended);
         user.config.token = user.client().token().to_vec();

@@ -204,7 +204,10 @@ impl World {
             Item::Fact(update) if update.number == ConversationsUpdate::NUMBER => {
                 self.users[p].ui_state.is_followed = true;
             }
-            Item::Fact(update) => self.users[p].deletions.learn(update),
+            Item::Fact(update) => {
+                self.users[p].deletions.learn(update);
+                self.users[p].track_pins(update);
+            }
             _ => {}
         }
         self.drive(p, Some(Input::Item(conn, item)))

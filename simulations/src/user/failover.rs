@@ -1,13 +1,13 @@
 //! What the checks and scripts of failover need to know about a user.
 
-use chatty_core::chat::features::Feature;
-use chatty_core::chat::features::room::policy::{Door, RoomRules};
+use chatty_core::chat::features::durability::{ChangeLost, ChangeStatus, UnreplicatedRestriction};
+use chatty_core::chat::features::{Feature, Tell as _};
 use chatty_core::client::{Ask, Command, Input, Ticket};
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::Level;
+use chatty_core::session::{Fact, Level};
 
-use super::{PRIVATE_ROOM, SentMessage, SimUser, room_name};
+use super::{SentMessage, SimUser, room_name};
 use crate::world::World;
 
 /// How much a client has moved around.
@@ -28,6 +28,21 @@ pub(super) enum AwaitedRequest {
 }
 
 impl SimUser {
+    /// Follows what servers tell the client about access changes that can't be resent.
+    pub(super) fn track_pins(&mut self, update: &Fact) {
+        if let Some(UnreplicatedRestriction { key, sealed: None, .. }) =
+            UnreplicatedRestriction::read(update)
+        {
+            self.pins.insert(key);
+        } else if let Some(ChangeStatus { key, level: Some(Level::Replicated), .. }) =
+            ChangeStatus::read(update)
+        {
+            self.pins.remove(&key);
+        } else if let Some(lost) = ChangeLost::read(update) {
+            self.pins.remove(&lost.key);
+        }
+    }
+
     /// Whether a request that a script made has not succeeded yet.
     pub(crate) fn awaits(&self, ticket: Ticket) -> bool {
         self.awaited.contains_key(&ticket)
@@ -133,17 +148,10 @@ impl World {
         !is_gone
     }
 
-    /// Whether a client may depend on an access change that can't travel with it. It then stays where
-    /// it is, or holds messages back. In random runs, that change is making the private room private.
-    pub(crate) fn may_be_pinned(&self, p: usize) -> bool {
-        if !self.users[p].rooms.contains(PRIVATE_ROOM) {
-            return false;
-        }
-
-        let room = RoomId::public(PRIVATE_ROOM);
-        let replicas = self.originals().flat_map(|server| &server.replica);
-        let private =
-            replicas.filter(|replica| RoomRules::of(replica.rooms(), room).door != Door::Open);
-        (1..=self.swarm.servers / 2).contains(&private.count())
+    /// Whether a server lacks an access change that a client relies on and can't resend. The client then
+    /// doesn't choose that server, and holds messages back if it ends up there.
+    pub(crate) fn lacks_needed_change(&self, n: usize, p: usize) -> bool {
+        let disk = &self.servers[n].disk;
+        self.users[p].pins.iter().any(|key| disk.upto(key.event().log) < key.seq)
     }
 }
