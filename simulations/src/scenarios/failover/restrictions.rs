@@ -10,7 +10,7 @@ use chatty_core::chat::features::admin::suspend::{Suspend, Term};
 use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
 use chatty_core::chat::features::user_ref::UserRef;
 use chatty_core::client::{Ask, Ticket};
-use chatty_core::event::{Body, Rank};
+use chatty_core::event::{Body, Event, Rank};
 use chatty_core::id::RoomId;
 use chatty_core::session::{Item, Level, Mode};
 
@@ -19,7 +19,7 @@ use crate::scenarios::names::register;
 use crate::scenarios::privacy::attach;
 use crate::scenarios::room_access::{SHOWN_WITHIN, ban, make_private};
 use crate::scenarios::script::{A, B, C};
-use crate::scenarios::visitors::{Guest, Visitor};
+use crate::scenarios::visitors::{Guest, Visitor, entries_of};
 use crate::scenarios::{ScenarioResult, ScenarioStop};
 use crate::schedule::UserAction;
 use crate::user::PRIVATE_ROOM;
@@ -36,6 +36,10 @@ fn room() -> RoomId {
 
 fn lift(guest: &Guest) -> Ban {
     Ban { room: room(), whom: UserRef::Account(guest.account), sentence: BanAction::Lifted }
+}
+
+fn is_kick(event: &Event) -> bool {
+    event.room == room() && matches!(event.body(), Some(Body::Kick(_)))
 }
 
 /// The visitors who have the room open at the servers of the majority.
@@ -166,12 +170,13 @@ pub(super) fn kick_moves_and_appears_once(context: &mut ScenarioContext<'_>) -> 
 
     merge(context)?;
     context.advance(SHOWN_WITHIN)?;
-    let is_kick = |body: Option<Body>| matches!(body, Some(Body::Kick(_)));
-    for n in [A, B, C] {
-        let timeline = context.world.servers[n].disk.timeline(room());
-        let kicks = timeline.iter().filter(|entry| is_kick(entry.event.body())).count();
-        context.require(&format!("a timeline has the kick once, not {kicks} times"), kicks == 1)?;
-    }
+    let events = context.world.servers[A].disk.logs().values().flatten();
+    let stored = events.filter(|entry| is_kick(&entry.event)).count();
+    context.require("the logs have the kick and its copy", stored == 2)?;
+
+    let delivered = context.received(cat.id).flat_map(entries_of);
+    let kicks = delivered.filter(|entry| is_kick(&entry.event)).count();
+    context.require(&format!("Cat is sent the kick once, not {kicks} times"), kicks == 1)?;
     for p in [ANN, DAN] {
         let kicks = context.world.users[p].kicks_seen(room());
         context.require(&format!("person{p} sees the kick once, not {kicks} times"), kicks == 1)?;
