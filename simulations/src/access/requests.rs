@@ -79,6 +79,7 @@ use super::draw::USER_GROUP;
 use super::draw::{Draw, Entries, Need, Scope, password, seed_bytes};
 use super::model::FULL_MEMBER;
 use super::model::{Canary, Credential, Kind, Link, Subject, Webhook, canary_text};
+use super::steps::BETWEEN_STEPS;
 use chatty_core::event::Identity;
 
 const HOUR_MS: u64 = 3_600_000;
@@ -768,7 +769,12 @@ generators! { d;
         let rank = if d.gives_role() { d.among(&[Rank::Op, Rank::Op, Rank::Founder]) } else { Rank::Member };
         Self { room, account: d.user, rank }
     };
-    Full Owner FreeName => Self { account: d.user };
+    Full Owner FreeName => {
+        if d.flip() {
+            d.user = d.absent_guest().unwrap_or(d.user);
+        }
+        Self { account: d.user }
+    };
     Full Owner MakeResetLink => Self { account: d.user };
     Full Owner ListResetLinks => Self::default();
     Full Owner RevokeResetLink => Self(d.user);
@@ -778,6 +784,22 @@ generators! { d;
 }
 
 impl Draw<'_> {
+    /// Disconnects a guest other than the requester. Few stories have an absent guest by chance.
+    fn absent_guest(&mut self) -> Option<AccountId> {
+        let Explorer { dice, model, cluster, .. } = &mut *self.explorer;
+        let guests = model.credentials.iter().filter(|(_, credential)| {
+            credential.holder.kind == Kind::Guest && credential.holder.account != self.me
+        });
+        let (_, guest) = dice.pick(guests)?;
+        let account = guest.holder.account;
+        if let Some(session) = guest.session {
+            cluster.disconnect(session);
+        }
+
+        self.explorer.pass(BETWEEN_STEPS);
+        Some(account)
+    }
+
     /// An app and its responsible user.
     fn app(&mut self) -> Option<(AccountId, AccountId)> {
         let Explorer { dice, model, .. } = &mut *self.explorer;
