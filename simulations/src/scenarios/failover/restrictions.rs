@@ -311,7 +311,7 @@ fn close_room_while_cut_off(
     Ok((audience, ticket))
 }
 
-/// Dan has written nothing that relies on the change, so he moves.
+/// Dan has written nothing yet. But he has seen the room become private, and his next message would rely on that.
 pub(super) fn making_a_room_private_pins_the_client(
     context: &mut ScenarioContext<'_>,
 ) -> ScenarioResult {
@@ -319,7 +319,7 @@ pub(super) fn making_a_room_private_pins_the_client(
     expect_secret_held_back(context, &audience, 20)?;
     context.require("Ann stays", context.world.users[ANN].movements.moves == 0)?;
     context.require("Ann sees the notice", context.world.users[ANN].shows_cut_off())?;
-    context.require("Dan moves", context.has_left_server(DAN, A))?;
+    context.require("Dan stays", context.world.users[DAN].movements.moves == 0)?;
 
     context.expect_recovery()?;
     expect_secret_kept(context, &audience.cat, audience.bob.id)

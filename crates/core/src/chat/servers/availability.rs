@@ -7,6 +7,7 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::majority::MajorityStatus;
 use crate::chat::servers::ephemeral;
+use crate::chat::sessions::restrictions;
 use crate::node::Node;
 use crate::node::availability::ProgressReport;
 use crate::types::id::{AccountId, LinkId, RoomId, SessionId, Slot};
@@ -93,8 +94,11 @@ fn announce_majority(chat: &mut Chat, node: &mut Node) {
     }
     chat.announced.candidates.clone_from(&candidates);
 
-    let sessions =
+    let sessions: Vec<SessionId> =
         chat.sessions.welcomed().filter(|id| chat.sessions.knows_majority(*id)).collect();
+    if is_cut_off {
+        restrictions::hand_over_before_moving(chat, node, &sessions);
+    }
     let status = MajorityStatus::new(!is_cut_off, candidates.unwrap_or_default());
     chat.send_update(node, sessions, &status);
 }

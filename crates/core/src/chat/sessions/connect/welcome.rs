@@ -10,7 +10,7 @@ use crate::chat::features::moderation::removed::removed_because;
 use crate::chat::features::room::naming::DELETED_REASON;
 use crate::chat::sessions::gateway::GatewayContext;
 use crate::chat::sessions::request::refuse::SESSION;
-use crate::chat::sessions::{OpenRoom, Phase, Session};
+use crate::chat::sessions::{OpenRoom, Phase, Session, restrictions};
 use crate::node::Node;
 use crate::store::register::Membership;
 use crate::types::id::{Origin, RoomId, SessionId};
@@ -102,6 +102,7 @@ impl Chat {
         if self.sessions.knows_majority(id)
             && let Some(status) = self.announced.cut_off_status()
         {
+            restrictions::hand_over_before_moving(self, node, &[id]);
             self.send_update(node, vec![id], &status);
         }
         GatewayContext::new(self, node, now).welcomed(id);

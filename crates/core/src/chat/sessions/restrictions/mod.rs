@@ -2,7 +2,8 @@
 //!
 //! At a cut-off server, Ann bans Bob from a private room and then writes there. If her client resent only the message to
 //! another server, Bob could read it. So until a restriction is replicated, its author's clients get a sealed copy of its
-//! event, and so does every client whose message relies on it. They present it at their next server first.
+//! event, and so does every client whose message relies on it, or that is in its room when the server is cut off. They
+//! present it at their next server first.
 //!
 //! That server appends the event with its original timestamp. The result is the same as if replication had brought it,
 //! so any later decision wins, and it needs no new authorization.
@@ -19,10 +20,10 @@ use crate::chat::features::durability::{ChangeStatus, Dependents, UnreplicatedRe
 use crate::chat::registers::AUDIT;
 use crate::chat::rooms::Rooms;
 use crate::node::Node;
-use crate::store::register::write_of;
+use crate::store::register::{RegisterKey, write_of};
 use crate::store::{Batch, Entry, LoadedState};
 use crate::types::event::{Change, Event, Kick, Role};
-use crate::types::id::{Log, Mid, SessionId};
+use crate::types::id::{Log, Mid, RoomId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::wire::session::Level;
 use kinds::RestrictionKind;
@@ -41,6 +42,8 @@ pub(crate) struct Restrictions {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Restriction {
     key: Key,
+    /// Its room, or the cluster's, or that of an account.
+    room: RoomId,
     dependents: Dependents,
     sealed: Option<Vec<u8>>,
     /// The sessions that were given it, and what each was told relies on it.
@@ -61,22 +64,29 @@ impl Restrictions {
             if let Some(key) = value.winner().filter(is_unreplicated)
                 && let Some(kind) = RestrictionKind::of(rooms, register, value)
                 && kind.dependents != Dependents::None
+                && let RegisterKey::Member(room, _) | RegisterKey::Feature(_, room, _) = register
             {
-                restrictions.insert(key, kind.dependents, None);
+                restrictions.insert(key, *room, kind.dependents, None);
             }
         }
         restrictions
     }
 
-    fn insert(&mut self, key: Key, dependents: Dependents, sealed: Option<Vec<u8>>) {
+    fn insert(&mut self, key: Key, room: RoomId, dependents: Dependents, sealed: Option<Vec<u8>>) {
         if self.all().count() < RESTRICTIONS_MAX && !key.origin.is_import() {
-            let restriction = Restriction { key, dependents, sealed, holders: BTreeMap::new() };
+            let restriction =
+                Restriction { key, room, dependents, sealed, holders: BTreeMap::new() };
             self.unreplicated.entry(key.event().log).or_default().insert(key.seq, restriction);
         }
     }
 
     fn all(&self) -> impl Iterator<Item = &Restriction> {
         self.unreplicated.values().flat_map(BTreeMap::values)
+    }
+
+    fn get_mut(&mut self, key: Key) -> Option<&mut Restriction> {
+        let of_log = self.unreplicated.get_mut(&key.event().log)?;
+        of_log.get_mut(&key.seq).filter(|restriction| restriction.key == key)
     }
 
     /// Forgets a session that has ended.
@@ -123,11 +133,45 @@ fn record(chat: &mut Chat, node: &mut Node, entry: &Entry, previous: Option<&Ent
         let audit = audit.map(|audit| Event::clone(&audit.event));
         Contents { key, audit, event: Event::clone(&entry.event) }.seal(node)
     });
-    chat.restrictions.insert(key, kind.dependents, sealed);
+    chat.restrictions.insert(key, entry.event.room, kind.dependents, sealed);
 
     let sessions: Vec<SessionId> = chat.sessions.index.of(entry.event.actor).collect();
     for session in sessions {
         hand_over(chat, node, session, key, None);
+    }
+    if node.is_cut_off() {
+        let sessions: Vec<SessionId> = chat.sessions.welcomed().collect();
+        hand_over_to_members(chat, node, &sessions, &[key]);
+    }
+}
+
+/// Gives the clients of a cut-off server the restrictions in their rooms. They are about to move, and their users may have seen
+/// a ban and rely on it in their next message.
+pub(crate) fn hand_over_before_moving(chat: &mut Chat, node: &mut Node, sessions: &[SessionId]) {
+    let keys: Vec<Key> = chat.restrictions.all().map(|restriction| restriction.key).collect();
+    hand_over_to_members(chat, node, sessions, &keys);
+}
+
+fn hand_over_to_members(chat: &mut Chat, node: &mut Node, sessions: &[SessionId], keys: &[Key]) {
+    if bug!(OthersRestrictionStays) {
+        return;
+    }
+    for key in keys {
+        let Some(restriction) = chat.restrictions.get_mut(*key) else { continue };
+        let room = restriction.room;
+        // Anyone can take a suspension or a revocation along. But one user's new password must not keep all others here.
+        let is_for_everyone =
+            restriction.dependents == Dependents::All && restriction.sealed.is_some();
+
+        for session in sessions {
+            let account = chat.sessions.account(*session);
+            if is_for_everyone
+                || chat.sessions.has_open(*session, room)
+                || chat.rooms.is_member(room, account)
+            {
+                hand_over(chat, node, *session, *key, None);
+            }
+        }
     }
 }
 
@@ -178,9 +222,7 @@ fn hand_over(
     {
         return;
     }
-    let of_log = chat.restrictions.unreplicated.get_mut(&key.event().log);
-    let found = of_log.and_then(|of_log| of_log.get_mut(&key.seq));
-    let Some(restriction) = found.filter(|restriction| restriction.key == key) else { return };
+    let Some(restriction) = chat.restrictions.get_mut(key) else { return };
 
     let dependents = dependents.unwrap_or(restriction.dependents);
     if restriction.holders.entry(session).or_default().insert(dependents) {

@@ -229,3 +229,16 @@ fn server_without_a_majority_confirms_that_it_has_a_restriction() {
     });
     assert_eq!(confirmed, [0, 1]);
 }
+
+#[test]
+fn members_who_have_only_seen_the_ban_take_it_along_from_a_cut_off_server() {
+    let mut team = Team::new();
+    let outsider = team.world.attach(Attach { minor: CLIENT_MINOR, ..guest("dan") });
+    let of_ann = team.ban_bob();
+    [2, 3].into_iter().for_each(|n| team.world.input(Input::LinkDown(LinkId(n))));
+    team.world.pass_ms(4000);
+
+    let cid = team.sessions[2];
+    assert_eq!(updates::<UnreplicatedRestriction>(&mut team.world, cid), of_ann);
+    assert_eq!(updates::<UnreplicatedRestriction>(&mut team.world, outsider), []);
+}
