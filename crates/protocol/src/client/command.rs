@@ -197,7 +197,7 @@ impl Client {
     /// messages in order. At a new server, both wait for the restrictions.
     pub(super) fn pump(&mut self, now: Time) {
         let Phase::Attached(session) = &self.phase else { return };
-        if session.detach.is_some() {
+        if session.detach.is_some() || session.looks_until.is_some() {
             return;
         }
         let (conn, minor) = (session.conn, session.minor);

@@ -238,6 +238,9 @@ impl Client {
         let mut session = Session::new(now, conn, addr.clone(), server, welcome.minor);
         session.attach_time = self.dialled.0.min(now.since(self.dialled.1));
         self.requests.extend_deadlines(now + (session.attach_time * 30).min(PROGRESS_LIMIT));
+        // A command that sends one message and ends would otherwise leave it at a cut-off server.
+        let is_server_cut_off = self.cut_off_conn == Some(conn);
+        session.looks_until = is_server_cut_off.then(|| now + self.config.timing.beside);
         self.phase = Phase::Attached(session);
         self.cancel_probes();
         self.sites = super::sites::Sites::default();
@@ -251,7 +254,7 @@ impl Client {
             stale: welcome.stale.clone(),
             outage,
         }));
-        self.set_cut_off(false);
+        self.set_cut_off(self.is_cut_off && is_server_cut_off);
         self.on_welcome_nick(welcome.nick);
         for closed in welcome.closed {
             self.on_room_closed(closed);

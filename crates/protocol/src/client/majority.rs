@@ -71,12 +71,14 @@ impl Client {
         if has_majority {
             self.end_search();
             self.set_cut_off(false);
+            self.stop_waiting(now);
         } else if let Some(search) = &mut self.search {
             search.candidates = candidates;
         } else {
-            // All clients of the server are told at the same moment.
+            // All clients of the server are told at the same moment, apart from those that have just arrived.
+            let is_waiting = session.looks_until.is_some();
             let session = session.conn;
-            let due = now + self.jittered(PAUSE_MIN);
+            let due = if is_waiting { now } else { now + self.jittered(PAUSE_MIN) };
             self.search = Some(Search {
                 session,
                 candidates,
@@ -136,6 +138,16 @@ impl Client {
         search.due = now + self.jittered(search.pause);
         self.search = Some(search);
         self.set_cut_off(true);
+        self.stop_waiting(now);
+    }
+
+    /// Uses the current server after all.
+    fn stop_waiting(&mut self, now: Time) {
+        if let Phase::Attached(session) = &mut self.phase
+            && session.looks_until.take().is_some()
+        {
+            self.pump(now);
+        }
     }
 
     fn end_search(&mut self) {

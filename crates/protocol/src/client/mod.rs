@@ -44,7 +44,9 @@ mod texts;
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use crate::features::Tell as _;
 use crate::features::cause::Cause;
+use crate::features::majority::MajorityStatus;
 use crate::features::refusal_detail::RefusalDetail;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, Slot};
 use crate::types::rng::Rng;
@@ -106,6 +108,8 @@ pub struct Client {
     sites: sites::Sites,
     /// The search for a better server, while the current one has no majority.
     search: Option<majority::Search>,
+    /// The connection whose server has said before its `Welcome` that it has no majority.
+    cut_off_conn: Option<Conn>,
     /// Whether the application was told that it has found none.
     is_cut_off: bool,
     /// Whether nobody is looking.
@@ -175,6 +179,7 @@ impl Client {
             dialer,
             sites: sites::Sites::default(),
             search: None,
+            cut_off_conn: None,
             is_cut_off: false,
             is_background: false,
             dialled: Default::default(),
@@ -459,6 +464,9 @@ impl Client {
         for ticket in self.requests.expire(now) {
             self.emit(ClientEvent::Failed { ticket, failure: Failure::TimedOut });
         }
+        if let Phase::Attached(session) = &mut self.phase {
+            session.looks_until.take_if(|until| *until <= now);
+        }
         self.look_for_nearer(now);
         self.advance_search(now);
         self.pump(now);
@@ -479,6 +487,7 @@ impl Client {
             Phase::Attached(session) => [
                 Some(session.next_deadline(&self.config.timing)),
                 self.outbox.next_deadline().filter(|_| !self.restrictions.is_arriving()),
+                session.looks_until,
                 self.requests.retry_at(),
                 self.rereads.retry_at(),
                 self.sites.next_deadline(),
@@ -567,6 +576,9 @@ impl Client {
                     }
                     Item::Token(token) => self.token = token.token,
                     Item::Fact(update) if self.texts.on_update(&update) => {}
+                    Item::Fact(update) if update.number == MajorityStatus::NUMBER => {
+                        self.cut_off_conn = Some(conn);
+                    }
                     Item::Fact(update) => {
                         self.rooms.on_update(&update);
                         self.on_update_before_attach(now, conn, &update);

@@ -78,6 +78,8 @@ pub(super) struct Session {
     pub(super) attach_time: Duration,
     /// Whether the client is in the background and waits for nothing.
     pub(super) is_resting: bool,
+    /// Until when nothing is sent, because the server is cut off and a better one may answer at once.
+    pub(super) looks_until: Option<Time>,
     /// Whether the user was warned that a message stored elsewhere was rejected here.
     pub(super) warned: bool,
 }
@@ -102,6 +104,7 @@ impl Session {
             round_trip: RoundTrip::default(),
             attach_time: Duration::ZERO,
             is_resting: false,
+            looks_until: None,
             warned: false,
         }
     }

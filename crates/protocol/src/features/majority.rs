@@ -10,7 +10,7 @@ use crate::types::vector::Vector;
 pub const CUT_OFF_NOTICE: &str = "Your server has lost contact with the others. You can keep \
     writing; people on other servers will see it when the connection returns.";
 
-/// Whether the server is part of a working majority. It is sent when that changes, and after a `Welcome` if it is not. It
+/// Whether the server is part of a working majority. It is sent when that changes, and around a `Welcome` if it is not. It
 /// also stands in for a `Pong` that has to wait for a disk which is no slower than the others.
 #[update(160)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]

@@ -146,7 +146,7 @@ fn cut_off_server_keeps_serving_and_tells_old_and_new_clients() {
     pass(&mut servers, 1000);
     attach(&mut servers, 0, 2);
     let cut_off = MajorityStatus::new(false, vec![slot(2), slot(3)]);
-    assert_eq!(take_statuses(&mut servers), [cut_off.clone(), cut_off]);
+    assert_eq!(take_statuses(&mut servers), vec![cut_off; 3], "also before the welcome");
     assert!(servers.is_ready(0) && replica(&servers, 1).node.confirms_majority());
 
     [1, 2].into_iter().for_each(|n| servers.link(0, n));

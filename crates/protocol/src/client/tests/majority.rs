@@ -142,6 +142,28 @@ fn addresses_without_a_known_name_are_tried_too() {
 }
 
 #[test]
+fn client_that_arrives_at_a_cut_off_server_looks_for_a_second_before_it_sends() {
+    let mut client = Client::new(config(), 1);
+    client.handle_timeout(at(0));
+    let (conn, _) = dialed(&mut client);
+    send_text(&mut client, 1, "disk full");
+    client.handle(at(1), Input::Connected(conn));
+
+    let status = MajorityStatus::new(false, vec![server_name("s2")]);
+    for item in [Item::Fact(status.to_fact()), Item::Welcome(welcome("s1"))] {
+        client.handle(at(1), Input::Item(conn, item));
+    }
+    assert_eq!(sends(&mut client), []);
+    client.handle(at(1), Input::Item(conn, Item::Fact(status.to_fact())));
+    assert_eq!(dialed(&mut client).1, "s2:1");
+
+    client.handle_timeout(at(1000));
+    assert_eq!(sends(&mut client), []);
+    client.handle_timeout(at(1001));
+    assert_eq!(sends(&mut client).len(), 1, "nobody else has answered");
+}
+
+#[test]
 fn probes_end_with_the_session() {
     let mut old = cut_off(&["s2"]);
     let [(probe, _)] = old.pass(500)[..] else { panic!("no dial") };

@@ -83,6 +83,13 @@ impl Chat {
             // The token's vector is sent with the first entries.
             session.causal.token_vector = Arc::default();
         }
+        // A client sends its messages as soon as it is welcomed, unless it knows that it should look elsewhere first.
+        let cut_off = self.announced.cut_off_status().filter(|_| self.sessions.knows_majority(id));
+        if let Some(status) =
+            cut_off.as_ref().filter(|_| !self.sessions.is_gateway(id) && !self.sessions.is_api(id))
+        {
+            self.send_update(node, vec![id], status);
+        }
         self.deliver_answer(node, vec![id], Item::Welcome(welcome));
         if name == NickIntent::Outdated {
             // Otherwise the client would send the old name to the next server too.
@@ -99,11 +106,9 @@ impl Chat {
         {
             self.send_update(node, vec![id], &sites);
         }
-        if self.sessions.knows_majority(id)
-            && let Some(status) = self.announced.cut_off_status()
-        {
+        if let Some(status) = &cut_off {
             restrictions::hand_over_before_moving(self, node, &[id]);
-            self.send_update(node, vec![id], &status);
+            self.send_update(node, vec![id], status);
         }
         GatewayContext::new(self, node, now).welcomed(id);
         self.read_missed(node, now, id, account, &attach, position);
