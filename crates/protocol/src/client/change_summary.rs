@@ -26,6 +26,7 @@ use crate::features::room::webhooks::RevokeWebhook;
 use crate::features::timeline::pins::Pin;
 use crate::features::timeline::plans::{ScheduleMessage, SetReminder};
 use crate::features::timeline::polls::Vote;
+use crate::features::user_ref::UserRef;
 use crate::text;
 use crate::types::id::RoomId;
 use crate::types::translatable::Text;
@@ -42,6 +43,7 @@ enum Subject {
     Profile,
     Role,
     Membership,
+    Privacy,
     Settings,
     Topic,
     Pin,
@@ -50,10 +52,12 @@ enum Subject {
     Other,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct ChangeSummary {
     subject: Subject,
     room: Option<RoomId>,
+    /// The nickname that it names.
+    user: Option<String>,
     /// Whether it may stop someone from reading.
     restricts: bool,
 }
@@ -62,11 +66,15 @@ impl ChangeSummary {
     pub(super) const OTHER: Self = Self::new(Subject::Other, None);
 
     const fn new(subject: Subject, room: Option<RoomId>) -> Self {
-        Self { subject, room, restricts: false }
+        Self { subject, room, user: None, restricts: false }
     }
 
     const fn restriction(subject: Subject, room: Option<RoomId>) -> Self {
-        Self { subject, room, restricts: true }
+        Self { subject, room, user: None, restricts: true }
+    }
+
+    fn about(self, nick: &str) -> Self {
+        Self { user: Some(nick.to_owned()), ..self }
     }
 
     pub(super) fn of(request: &OutgoingRequest, rooms: &Rooms) -> Self {
@@ -81,8 +89,10 @@ impl ChangeSummary {
     fn of_legacy(request: &Ask, rooms: &Rooms) -> Self {
         let id_of = |name: &str| Some(rooms.id_of(name));
         match request {
-            Ask::Kick { room, .. } => Self::restriction(Subject::Kick, id_of(room)),
-            Ask::Role { room, .. } => Self::new(Subject::Role, id_of(room)),
+            Ask::Kick { room, nick, .. } => {
+                Self::restriction(Subject::Kick, id_of(room)).about(nick)
+            }
+            Ask::Role { room, nick, .. } => Self::new(Subject::Role, id_of(room)).about(nick),
             Ask::Topic { room, .. } => Self::new(Subject::Topic, id_of(room)),
             Ask::Keep { room, .. } => Self::new(Subject::Settings, id_of(room)),
             Ask::Open { room, .. } | Ask::Close { room, .. } => {
@@ -94,15 +104,21 @@ impl ChangeSummary {
     }
 
     fn of_room_feature(request: &OutgoingRequest, rooms: &Rooms) -> Option<Self> {
-        if let Some(Ban { room, sentence, .. }) = decode(request) {
-            return Some(match sentence {
+        if let Some(Ban { room, whom, sentence }) = decode(request) {
+            let summary = match sentence {
                 BanAction::Banned { .. } => Self::restriction(Subject::Ban, Some(room)),
                 BanAction::Lifted => Self::new(Subject::LiftedBan, Some(room)),
+            };
+            return Some(match whom {
+                UserRef::Nick(nick) => summary.about(&nick),
+                UserRef::Account(_) => summary,
             });
         }
         if let Some(SetRoom { room, door, .. }) = decode(request) {
-            let restricts = door == Some(Door::Invited);
-            return Some(Self { subject: Subject::Settings, room: Some(room), restricts });
+            return Some(match door {
+                Some(Door::Invited) => Self::restriction(Subject::Privacy, Some(room)),
+                _ => Self::new(Subject::Settings, Some(room)),
+            });
         }
         if let Some(SetRoomMode { mut room, .. }) = decode(request) {
             let room = rooms.resolve(&mut room).unwrap_or_else(|| rooms.id_of(&room));
@@ -147,7 +163,7 @@ impl ChangeSummary {
     }
 
     /// The messages that may rely on it. A current server says that itself, and more precisely.
-    pub(super) fn dependents(self) -> Dependents {
+    pub(super) fn dependents(&self) -> Dependents {
         match self.room {
             _ if !self.restricts => Dependents::None,
             Some(room) => Dependents::Room(room),
@@ -155,7 +171,7 @@ impl ChangeSummary {
         }
     }
 
-    pub(super) fn text(self, rooms: &Rooms) -> Text {
+    pub(super) fn text(&self, rooms: &Rooms) -> Text {
         let change = match self.subject {
             Subject::Ban => text!("change-ban", "a ban"),
             Subject::LiftedBan => text!("change-lifted-ban", "the lifting of a ban"),
@@ -173,6 +189,7 @@ impl ChangeSummary {
             Subject::Membership => {
                 text!("change-membership", "joining, leaving or adding a member")
             }
+            Subject::Privacy => text!("change-privacy", "the change to a private room"),
             Subject::Settings => text!("change-settings", "a change to the settings"),
             Subject::Topic => text!("change-topic", "a new topic"),
             Subject::Pin => text!("change-pin", "a change to the pinned messages"),
@@ -180,8 +197,12 @@ impl ChangeSummary {
             Subject::Vote => text!("change-vote", "a vote"),
             Subject::Other => text!("change-other", "another change of yours"),
         };
-        match self.room.and_then(|room| rooms.known_name(room)) {
+        let change = match self.room.and_then(|room| rooms.known_name(room)) {
             Some(room) => text!("change-in-room", "{change} in #{room}", change, room),
+            None => change,
+        };
+        match self.user.as_deref() {
+            Some(nick) => text!("change-of-user", "{change} ({nick})", change, nick),
             None => change,
         }
     }

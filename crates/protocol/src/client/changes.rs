@@ -101,15 +101,16 @@ impl Client {
         if self.changes.all.len() >= CHANGES_MAX {
             self.changes.all.pop_first();
         }
-        self.changes.all.insert(mid, Change { key, is_overdue: false, summary, request });
         self.assume_restriction(key, summary.dependents());
+        self.changes.all.insert(mid, Change { key, is_overdue: false, summary, request });
     }
 
     pub(super) fn on_change_lost(&mut self, lost: ChangeLost) {
         let is_lost = |_: &Mid, change: &mut Change| change.key == lost.key;
         let Some((_, change)) = self.changes.all.extract_if(.., is_lost).next() else { return };
 
-        if self.changes.last_lost.replace(change.summary) != Some(change.summary) {
+        if self.changes.last_lost.replace(change.summary.clone()).as_ref() != Some(&change.summary)
+        {
             self.notify(text!(
                 "change-lost",
                 "this was lost with a server's disk, so do it again if you still want it: {change}",

@@ -130,7 +130,8 @@ impl Client {
         };
         let extras = Extras { kind: extras.mark_for(&text), ..extras };
         let size = text.len() + extras.tags.len() + to_bytes(&(&to, &extras)).len();
-        if let Err(failure) = self.check_size(size).and_then(|()| {
+        let checked = self.check_size(size).and_then(|()| self.check_restrictions(&to, room));
+        if let Err(failure) = checked.and_then(|()| {
             self.outbox.submit(now, ticket, Destination { to, room }, text, level, extras)
         }) {
             self.emit(ClientEvent::Failed { ticket, failure });

@@ -39,6 +39,8 @@ struct Restriction {
     sealed: Option<Vec<u8>>,
     state: State,
     is_journaled: bool,
+    /// Whether a message has failed because the restriction is missing. The user then knows, and later ones are their choice.
+    has_asked: bool,
 }
 
 /// Whether the current server has a restriction.
@@ -50,7 +52,7 @@ enum State {
     Resending(RequestId),
     /// This request asks whether the restriction has been replicated after all.
     Checking(RequestId),
-    /// It doesn't, so these stored messages are held back. The user knows, and later messages are their choice.
+    /// It doesn't, so these stored messages are held back.
     Missing(BTreeSet<Mid>),
 }
 
@@ -275,8 +277,35 @@ impl Client {
 
     /// Lets the user decide about the messages that relied on a restriction which no server has any more.
     pub(super) fn on_restriction_lost(&mut self, key: Key) {
-        let held = self.remove_restriction(key);
-        self.fail_dependents(held);
+        // If nothing was held back, the user is still asked about their next message.
+        let is_holding =
+            |restriction: &Restriction| restriction.state != State::Missing(BTreeSet::new());
+        if self.restrictions.all.get(&key).is_some_and(is_holding) {
+            let held = self.remove_restriction(key);
+            self.fail_dependents(held);
+        }
+    }
+
+    /// Refuses the first new message that relies on a missing restriction, because its user may think that it is in force.
+    pub(super) fn check_restrictions(
+        &mut self,
+        to: &Target,
+        room: Option<RoomId>,
+    ) -> Result<(), Failure> {
+        let mut must_ask = false;
+        self.restrictions.all.retain(|_, restriction| {
+            let State::Missing(held) = &restriction.state else { return true };
+            if !restriction.has_asked && restriction.is_needed_by(&self.rooms, to, room) {
+                restriction.has_asked = true;
+                must_ask = true;
+            }
+            !(restriction.has_asked && held.is_empty())
+        });
+
+        if must_ask {
+            return Err(Failure::Refused(Code::Conflict, self.held_back_reason()));
+        }
+        Ok(())
     }
 
     /// Returns the messages that were held back for it.
@@ -298,7 +327,10 @@ impl Client {
         let is_dependent = |to: &Target, room| restriction.is_needed_by(rooms, to, room);
         let (stored, unanswered) = self.outbox.stored_and_unanswered(is_dependent);
 
-        for ticket in self.outbox.remove_drafts(is_dependent) {
+        let drafts = self.outbox.remove_drafts(is_dependent);
+        let has_asked = !drafts.is_empty() || !unanswered.is_empty();
+
+        for ticket in drafts {
             let failure = Failure::Refused(Code::Conflict, self.held_back_reason());
             self.emit(ClientEvent::Failed { ticket, failure });
         }
@@ -308,12 +340,13 @@ impl Client {
             self.outbox.hold_back(&stored);
             self.notify(text!(
                 "messages-held-back",
-                "some of your messages will only be delivered when your last server is back, because they \
-                 followed a change of who can read them that only it has"
+                "a recent ban or change of access is not in force until your last server is back; the \
+                 messages that you sent after it will only be delivered then"
             ));
-            self.restrictions
-                .all
-                .insert(key, Restriction { state: State::Missing(stored), ..restriction });
+        }
+        if !stored.is_empty() || (restriction.has_dependents() && !has_asked) {
+            let missing = Restriction { state: State::Missing(stored), has_asked, ..restriction };
+            self.restrictions.all.insert(key, missing);
         }
     }
 
@@ -328,8 +361,8 @@ impl Client {
     fn held_back_reason(&mut self) -> String {
         self.texts.note(text!(
             "message-held-back",
-            "a recent change of who can read this has not reached this server; check the members and the \
-             settings before you send it again"
+            "a recent ban or change of access is not in force on this server; check who can read this \
+             before you send it again"
         ))
     }
 }

@@ -186,7 +186,7 @@ fn ban_at_an_older_server_holds_messages_back_and_is_named_when_lost() {
     let [ClientEvent::Notice(notice), ClientEvent::Failed { .. }] = &events[..] else {
         panic!("{events:?}")
     };
-    assert!(notice.ends_with(": a ban in #lobby"), "{notice}");
+    assert!(notice.ends_with(": a ban in #lobby (bob)"), "{notice}");
 }
 
 /// What a client leaves behind if it ends while its message relies on a restriction.
@@ -241,4 +241,21 @@ fn message_to_another_room_that_is_not_open_is_not_held_back() {
     update(&mut client, conn, &status(Level::Stored));
     let texts = Vec::from_iter(sends(&mut client).into_iter().map(|send| send.text));
     assert_eq!(texts, ["hi"]);
+}
+
+#[test]
+fn first_new_message_after_a_forced_move_is_refused_and_the_next_is_sent() {
+    let (mut client, conn, _) = relying(None);
+    let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
+    update(&mut client, conn, &status(Level::Stored));
+    drain(&mut client);
+
+    send_text(&mut client, 2, "another secret");
+    let events = events(&mut client);
+    assert!(
+        matches!(&events[..], [ClientEvent::Failed { failure: Failure::Refused(..), .. }]),
+        "{events:?}"
+    );
+    send_text(&mut client, 3, "another secret");
+    assert_eq!(sends(&mut client).len(), 1);
 }
