@@ -343,7 +343,7 @@ impl Node {
         }
     }
 
-    /// Whether this server is too slow, and a majority without it has proved that the fault is not a common one.
+    /// Whether this server is too slow, and its peers have proved that the fault is not a common one.
     fn is_at_fault(&self) -> bool {
         let delay = self.availability.delay.current;
         if delay < DELAY_MAX {
@@ -352,7 +352,7 @@ impl Node {
         let missing = self.missing_events();
         let durable = self.broadcast.durable();
 
-        self.members().is_quorum(|name| {
+        let is_better = |name: &Slot| {
             let peer = self.availability.peers.get(name);
             let Some(report) = peer.and_then(LocalPeer::ready_report) else { return false };
 
@@ -364,7 +364,11 @@ impl Node {
                 .iter()
                 .any(|(log, _)| self.broadcast.on_disk_of(name, log) > durable.upto(log));
             is_quicker && has_room && is_ahead
-        })
+        };
+
+        // A stuck server delivers nothing, so any peer that works is better for its clients.
+        self.members().is_quorum(is_better)
+            || (self.is_stuck() && self.availability.peers.keys().any(is_better))
     }
 
     /// Whether this server was slow in the last ten seconds, and some peer can serve its clients better.

@@ -123,15 +123,18 @@ fn overload_excuses_a_delay_but_not_a_stuck_disk() {
 }
 
 #[test]
-fn stuck_disk_without_a_majority_of_others_is_reported_to_both_servers_clients() {
+fn stuck_server_leaves_its_clients_to_the_only_other_one_which_reports_no_majority() {
     let mut servers = cluster(3);
     attach(&mut servers, 0, 1);
     servers.kill(2);
     servers.stalled_disk = Some(0);
     attach(&mut servers, 1, 2);
-    pass(&mut servers, 9500);
-    assert!(servers.is_ready(0), "nothing proves that the others are any better");
-    assert!(replica(&servers, 0).is_cut_off() && replica(&servers, 1).is_cut_off());
+    pass(&mut servers, 5000);
+    assert!(servers.is_ready(0), "one peer proves little while the write may still end");
+
+    pass(&mut servers, 4500);
+    assert_eq!(sent_away(&servers), 1);
+    assert!(servers.is_ready(1) && replica(&servers, 1).is_cut_off());
 }
 
 #[test]
