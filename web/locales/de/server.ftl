@@ -539,5 +539,5 @@ change-other = eine andere Änderung von dir
 change-in-room = { $change } in #{ $room }
 change-of-user = { $change } ({ $nick })
 change-lost = das ging bei einem Serverausfall verloren; wiederhole es, wenn du es noch möchtest: { $change }
-messages-held-back = eine kürzliche Verbannung oder Zugriffsänderung gilt erst, wenn dein letzter Server zurück ist; deine Nachrichten danach werden erst dann zugestellt
-message-held-back = eine kürzliche Verbannung oder Zugriffsänderung gilt auf diesem Server nicht; prüfe, wer das lesen kann, bevor du es erneut sendest
+messages-held-back = ein kürzlicher Bann oder eine Zugriffsänderung gilt erst, wenn dein letzter Server zurück ist; deine Nachrichten danach werden erst dann zugestellt
+message-held-back = ein kürzlicher Bann oder eine Zugriffsänderung gilt auf diesem Server nicht; prüfe, wer das lesen kann, bevor du es erneut sendest

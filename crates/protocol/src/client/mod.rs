@@ -484,10 +484,14 @@ impl Client {
             Phase::Attaching { until, probe_until, .. } => {
                 [Some(*until), *probe_until].into_iter().flatten().min()
             }
+            // Nothing is sent meanwhile.
+            Phase::Attached(session @ Session { looks_until: Some(until), .. }) => {
+                let search = self.search.as_ref().map(|search| search.due);
+                search.into_iter().chain([session.next_deadline(&self.config.timing), *until]).min()
+            }
             Phase::Attached(session) => [
                 Some(session.next_deadline(&self.config.timing)),
                 self.outbox.next_deadline().filter(|_| !self.restrictions.is_arriving()),
-                session.looks_until,
                 self.requests.retry_at(),
                 self.rereads.retry_at(),
                 self.sites.next_deadline(),

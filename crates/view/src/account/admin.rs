@@ -131,11 +131,8 @@ pub(crate) fn suspend(
     reason: String,
     session: &mut Session,
 ) {
-    let text = tr!(
-        "view-user-suspended",
-        "Suspended {nick} on all servers. Their messages remain.",
-        nick = person.nick
-    );
+    let text =
+        tr!("view-user-suspended", "Suspended {nick}. Their messages remain.", nick = person.nick);
     let suspend = Suspend { account: person.account, term: Term::ForGood, reason };
     session.request_feature(conv, RequestPurpose::Done(text), &suspend);
 }
