@@ -64,6 +64,8 @@ pub async fn serve<H: Host>(host: H, settings: Arc<Settings>) {
             break reason;
         }
     };
+    // At worst, some messages repeat.
+    let _ = Box::pin(connection.confirm_before_leaving()).await;
     connection.client.out.send(&Message::new("", "ERROR").text(reason));
     // The client may be gone already.
     let _ = connection.flush().await;
@@ -98,6 +100,28 @@ impl<H: Host> Connection<H> {
         }
         // Not only after a timeout: a busy room would keep that from ever happening.
         if deadline <= self.host.elapsed() { Box::pin(self.on_deadline()).await } else { Ok(()) }
+    }
+
+    /// Waits for the answer to a `PING`, and returns whether it came. The client's messages before it are still sent, because
+    /// it won't send them again.
+    pub(crate) async fn send_until_pong(&mut self, token: &str, limit: Duration) -> Outcome<bool> {
+        let deadline = self.host.elapsed() + limit;
+        while self.host.elapsed() < deadline {
+            while let Some(line) = self.reader.next_line() {
+                let Ok(line) = line else { continue };
+                match line.command.as_str() {
+                    "PONG" if line.params.iter().any(|param| param == token) => return Ok(true),
+                    "PRIVMSG" | "NOTICE" => self.on_line(line).await?,
+                    _ => {}
+                }
+            }
+            match self.wait(true, deadline).await? {
+                Some(Input::Bytes(bytes)) => self.reader.push(&bytes),
+                Some(Input::Disconnected | Input::Timeout) => break,
+                _ => {}
+            }
+        }
+        Ok(false)
     }
 
     fn on_bad_line(&mut self, BadLine { problem, label }: BadLine) -> Outcome {

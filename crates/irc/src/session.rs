@@ -171,6 +171,7 @@ impl<H: Host> Connection<H> {
                 return Err(Error::Closing(refused.reason.clone()));
             }
             Item::Leaving(_) => {
+                self.messages.replay.is_sent_away = true;
                 return Err(Error::Closing(
                     "This server is handing over its clients. Connect to another one.".into(),
                 ));

@@ -6,10 +6,12 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use chatty_protocol::features::Feature as _;
 use chatty_protocol::features::account::positions::{GetCursor, SaveCursor};
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::{Gap, Target};
+use chatty_protocol::session::{Asked, Gap, Request, Target};
 use chatty_protocol::time::Key;
+use chatty_protocol::types::to_bytes;
 use chatty_protocol::vector::Vector;
 
 use super::history::HISTORY_LIMIT;
@@ -22,6 +24,9 @@ use crate::line::{Line, Message};
 /// How often a client that gets messages is asked to confirm them. It bounds both what can repeat and
 /// how often cursors are broadcast.
 const CONFIRM_EVERY: Duration = Duration::from_secs(30);
+
+/// How long a client that is sent away has to confirm its last messages.
+const LAST_CONFIRMATION_LIMIT: Duration = Duration::from_secs(1);
 
 /// What a client has received.
 #[derive(Debug, Default)]
@@ -45,12 +50,17 @@ pub(crate) struct Replay {
     unconfirmed: Option<Vector>,
     /// Whether the final cursor is saved, so that nothing more may be shown.
     is_finished: bool,
+    /// Whether the server has sent a cursor since the last post, so that `handled` skips nothing.
+    is_exact: bool,
+    /// Whether the server has sent this client away.
+    pub(crate) is_sent_away: bool,
 }
 
 impl Replay {
     /// Records a live post, and returns whether to show it now.
     pub(super) fn admit(&mut self, post: &Post) -> bool {
         self.has_news |= post.stamp.is_some();
+        self.is_exact = false;
         let Some(event) = post.key.map(Key::event) else { return !self.is_finished };
         self.handled.raise(event.log, event.seq);
         let was_fetched =
@@ -68,6 +78,7 @@ impl Replay {
     /// Records that the session has been sent everything up to a cursor.
     pub(super) fn advance(&mut self, cursor: &Vector) {
         self.handled.join(cursor);
+        self.is_exact = true;
     }
 
     pub(super) fn add_gap(&mut self, gap: Gap) {
@@ -126,6 +137,31 @@ impl<H: Host> Connection<H> {
         self.messages.replay.is_finished = position.is_some();
         self.flush().await?;
         self.save_cursor(position).await
+    }
+
+    /// Lets a client that is sent away confirm its last messages, so that its next server doesn't repeat them.
+    pub(crate) async fn confirm_before_leaving(&mut self) -> Outcome {
+        let replay = &mut self.messages.replay;
+        if !replay.is_sent_away || !replay.is_exact || replay.has_gaps() {
+            return Ok(());
+        }
+        let cursor = replay.handled.clone();
+        replay.is_finished = true;
+        replay.pinged_at = self.host.elapsed();
+
+        let token = replay.token();
+        self.client.out.send(&Message::new("", "PING").text(&token));
+        self.flush().await?;
+        let is_confirmed = self.send_until_pong(&token, LAST_CONFIRMATION_LIMIT).await?;
+
+        // The server saves it at once, but its response may wait for a disk that hangs.
+        if let Some(device) = self.messages.replay.device.clone().filter(|_| is_confirmed) {
+            let request = self.next_request();
+            let what = to_bytes(&SaveCursor { device, cursor });
+            let asked = Asked { request, mid: self.next_mid(), number: SaveCursor::NUMBER, what };
+            self.host.submit(Request::Feature(asked)).await;
+        }
+        Ok(())
     }
 
     /// The position up to which everything is in the client's output, if it has a cursor and the

@@ -7,6 +7,7 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::majority::MajorityStatus;
 use crate::chat::servers::ephemeral;
+use crate::chat::sessions::gateway::replay;
 use crate::chat::sessions::restrictions;
 use crate::node::Node;
 use crate::node::availability::ProgressReport;
@@ -117,6 +118,9 @@ fn send_clients_away(chat: &mut Chat, node: &mut Node, now: Time) {
     // No session can attach from now on, so this list is complete.
     let remaining = chat.announced.remaining.get_or_insert_with(|| chat.sessions.ids().collect());
     let group = remaining.split_off(remaining.len().saturating_sub(LEAVING_GROUP));
+    for session in &group {
+        replay::send_final_cursor(chat, node, *session);
+    }
     if !group.is_empty() {
         let servers = node.other_servers();
         chat.deliver_answer(node, group, Item::Leaving(Moving { servers }));

@@ -84,6 +84,15 @@ pub(crate) fn delivered(chat: &mut Chat, node: &Node, id: SessionId) -> Option<V
     Some(chat.withheld.shown(node.broadcast.durable()).without_imports())
 }
 
+/// Tells a gateway that is being sent away what it has received. It can't ask, because responses wait for the disk.
+pub(crate) fn send_final_cursor(chat: &mut Chat, node: &mut Node, id: SessionId) {
+    if chat.sessions.is_live_gateway(id)
+        && let Some(cursor) = delivered(chat, node, id)
+    {
+        chat.send_update(node, vec![id], &Cursor(cursor));
+    }
+}
+
 fn load_cursor(chat: &Chat, node: &Node, key: PositionKey) -> Option<Vector> {
     let Position { mut events, floor, .. } = chat.positions.get(&chat.rooms, key)?;
     for (log, upto) in node.broadcast.durable().iter() {

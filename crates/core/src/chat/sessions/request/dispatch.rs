@@ -14,6 +14,7 @@ use crate::chat::access::Scope;
 use crate::chat::features;
 use crate::chat::features::account::gateway::{Quit, Synchronize};
 use crate::chat::features::account::login::{Login, LoginWithCode};
+use crate::chat::features::account::positions::SaveCursor;
 use crate::chat::features::admin::audit::AuditFilter;
 use crate::chat::features::apps::SendAsApp;
 use crate::chat::features::timeline::files::SendFile;
@@ -34,7 +35,7 @@ use crate::types::event::Identity;
 use crate::types::id::{Mid, RequestId, SessionId};
 use crate::types::message::Extras;
 use crate::types::time::{Key, Now};
-use crate::wire::session::{Item, Plain, Pong, Request, Why};
+use crate::wire::session::{Asked, Item, Plain, Pong, Request, Why};
 
 impl Sessions {
     /// The event of a change that was already applied without its client being told. It is not
@@ -317,7 +318,11 @@ fn is_login(request: &Request) -> bool {
 
 /// Requests that need not wait for the session's own writes: they read no shared state.
 const fn is_pipelined(request: &Request) -> bool {
-    message_id(request).is_some() || matches!(request, Request::Ping(_))
+    message_id(request).is_some()
+        || matches!(
+            request,
+            Request::Ping(_) | Request::Feature(Asked { number: SaveCursor::NUMBER, .. })
+        )
 }
 
 /// The ID of the message that a request sends.
