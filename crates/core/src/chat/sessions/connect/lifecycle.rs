@@ -36,6 +36,11 @@ impl Chat {
                 self.sessions.schedule.schedule_idle_check(id, now.time + UNATTACHED_IDLE_LIMIT);
             } else if until > now.time {
                 self.sessions.schedule.schedule_idle_check(id, until);
+            } else if !session.pending.answers.is_empty() {
+                // The silence is this server's, as when a webhook's message waits for a disk that hangs.
+                let reason =
+                    "the server did not respond in time, and a change may still take effect";
+                self.reject_session(node, id, refusal(SESSION, Why::NotReady, reason));
             } else {
                 let reason = "a client must attach or send a request within 10 seconds";
                 self.reject_session(node, id, refusal(SESSION, Why::Protocol, reason));
