@@ -133,7 +133,7 @@ fn stopping_server_tells_its_clients_and_ends_its_visitors() {
         ann.command("PRIVMSG #tea :goodbye");
         cluster.ok(&[command, server]);
         let reason = closing_reason(&mut client);
-        assert!(reason.contains("stopping"), "{command}: {reason}");
+        assert!(reason.contains("handing over its clients"), "{command}: {reason}");
         assert!(client.transcript.iter().any(|line| line.text() == "goodbye"));
         assert_eq!(ann.expect("QUIT").nick(), nick);
     }
