@@ -3,7 +3,9 @@
 use chatty_simulations::scenarios::failover::SCRIPTS;
 
 fn play(name: &str) {
-    let script = SCRIPTS.iter().find(|script| script.name == name).expect("a script of this name");
+    let Some(script) = SCRIPTS.iter().find(|script| script.name == name) else {
+        panic!("no script is named {name}");
+    };
     if let Err(failure) = script.run(1) {
         panic!("{name}: {} at {:?}", failure.what, failure.at);
     }

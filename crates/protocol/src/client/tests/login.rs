@@ -2,11 +2,11 @@
 
 use super::*;
 use crate::client::{Journal, Note};
+use crate::features::Feature as _;
 use crate::features::account::approval::AwaitApproval;
 use crate::features::account::check_name::CheckName;
 use crate::features::account::login::{LoggedIn, Login};
 use crate::features::account::reset::ResetPassword;
-use crate::features::{Feature as _, Tell as _};
 use crate::types::secret::Secret;
 use crate::wire::session::{Asked, FEATURES_SINCE};
 

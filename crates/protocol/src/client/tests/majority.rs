@@ -1,8 +1,8 @@
 //! Looking for a better server while the current one has no majority.
 
 use super::*;
+use crate::features::Feature as _;
 use crate::features::majority::{CheckMajority, MajorityStatus};
-use crate::features::{Feature as _, Tell as _};
 
 /// The session's server, which answers every ping, and what the client has done besides.
 pub(super) struct CutOffServer {

@@ -1,7 +1,6 @@
 //! Rejections are reported, retried later or elsewhere, or end the session.
 
 use super::*;
-use crate::features::Tell as _;
 use crate::features::refusal_detail::RefusalDetail;
 use crate::wire::session::Why;
 

@@ -1,8 +1,8 @@
 //! Open rooms and their names across a failover.
 
 use super::*;
+use crate::features::Close;
 use crate::features::refusal_detail::RefusalDetail;
-use crate::features::{Close, Tell as _};
 use crate::wire::session::{FEATURES_SINCE, IDS_SINCE, by_id};
 
 #[test]

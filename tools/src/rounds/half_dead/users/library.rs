@@ -39,8 +39,8 @@ impl LibraryUser {
         let connected = runtime.run(async move { Chat::connect(&servers, options).await })?;
         let (chat, events) = connected.map_err(|error| format!("{nick}: {error}"))?;
 
-        for room in rooms.iter().cloned() {
-            let chat = chat.clone();
+        for room in rooms {
+            let (chat, room) = (chat.clone(), room.clone());
             let joined = runtime.run(async move { chat.join(&room, 0).await })?;
             joined.map_err(|error| format!("{nick}: {error}"))?;
         }
