@@ -5,6 +5,7 @@ import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, u
 import type { Action, ActiveConversation } from "../types";
 import { AppDialogs, AppStatuses } from "./apps/apps";
 import { CallEndBanner, CallsContext, OwnCallBar, useCalls } from "./calls/calls";
+import { IsCutOff } from "./components/cut-off";
 import { Failures, FailuresContext } from "./components/failures";
 import { IsConnected } from "./components/offline";
 import { Question } from "./composer/question";
@@ -459,7 +460,9 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       <FilesContext.Provider value={files}>
         <CallsContext.Provider value={calls}>
           <IsConnected.Provider value={connectionState === "connected"}>
-            <FailuresContext.Provider value={prompts.failures}>{app}</FailuresContext.Provider>
+            <IsCutOff.Provider value={connectionState === "connected" && snapshot.is_cut_off}>
+              <FailuresContext.Provider value={prompts.failures}>{app}</FailuresContext.Provider>
+            </IsCutOff.Provider>
           </IsConnected.Provider>
         </CallsContext.Provider>
       </FilesContext.Provider>

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { locale, t } from "../../i18n";
+import { CutOffNotice } from "./cut-off";
 import { Failures } from "./failures";
 import { IconButton } from "./icon";
 import { OfflineNote } from "./offline";
@@ -29,6 +30,7 @@ export function SidePanel({ name, title, action, isCovering, onClose, children }
         <IconButton icon="close" label={t("app-close-panel", { panel })} onClick={onClose} />
       </div>
       {isCovering && <OfflineNote />}
+      {isCovering && <CutOffNotice />}
       {children}
       {isCovering && <Failures />}
     </div>

@@ -5,7 +5,7 @@ import type { ConnectionState, SiteAway, Snapshot } from "../../types";
 import { PasswordReminder } from "../auth/password-reminder";
 import { PendingName } from "../auth/pending-name";
 import { Renewal } from "../auth/renewal";
-import { Icon } from "../components/icon";
+import { CutOffNotice } from "../components/cut-off";
 import { UrgentBanner } from "../messages/urgency";
 import { NtfyEndedBanner } from "../paging/ntfy";
 import { useNavigation } from "../navigation";
@@ -33,7 +33,7 @@ export function Banners({ snapshot, notifications, outageMs }: Props & { outageM
   return (
     <>
       <ConnectionBanner connectionState={snapshot.connection} sinceMs={outageMs} />
-      {snapshot.is_cut_off && snapshot.connection === "connected" && <CutOffNotice />}
+      <CutOffNotice />
       <SitesNote away={snapshot.sites_away} />
       <HealthBanner problems={snapshot.problems} />
       {snapshot.paging.ntfy.has_ended && <NtfyEndedBanner />}
@@ -115,16 +115,6 @@ function ConnectionBanner({
           ))}
         </div>
       </details>
-    </div>
-  );
-}
-
-/** It can't be dismissed, because it stays true until it leaves by itself. */
-function CutOffNotice() {
-  return (
-    <div class="cut-off" role="status">
-      <Icon name="urgent" />
-      <p>{tx("shell-cut-off", { problem: <b>{t("shell-cut-off-problem")}</b> })}</p>
     </div>
   );
 }

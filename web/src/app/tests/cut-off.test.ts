@@ -1,7 +1,7 @@
 // The notice that the user's server has lost contact with the others.
 
 import { expect, test } from "vitest";
-import { PHONE, composer, site, update, violations } from "./helpers";
+import { PHONE, button, composer, site, update, violations } from "./helpers";
 
 const chatty = await site();
 const NOTICE = "Your server has lost contact with the others. You can keep writing;";
@@ -28,4 +28,14 @@ test("the offline banner replaces the notice", async () => {
   await update(page, { connection: { connecting: { elapsed_ms: 25_000, errors: [] } } });
   await page.getByText("You're offline.").waitFor();
   expect(await page.getByText(NOTICE).count()).toBe(0);
+});
+
+test("a panel that covers the conversation shows the notice too", async () => {
+  const page = await chatty.open("/", PHONE);
+  await update(page, { is_cut_off: true });
+  await button(page, /^Conversations/).tap();
+  await button(page, /^Activity/).tap();
+
+  await page.getByRole("main", { name: "Activity" }).getByText(NOTICE).waitFor();
+  expect(await page.getByRole("status").filter({ hasText: NOTICE }).count()).toBe(1);
 });
