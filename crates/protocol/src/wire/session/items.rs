@@ -67,7 +67,7 @@ wire! {
         /// This room's messages from `since` onwards were skipped, because the client was too slow or was away too
         /// long. The client should fetch the room again.
         16 => Gap(Gap),
-        /// Reconnect to one of the listed servers. This one is stopping, or has more clients than they do.
+        /// Reconnect to one of the listed servers. This one is stopping, has withdrawn, or has more clients than they do.
         17 => Leaving(Moving),
         /// The response to `Ping`, with the server's time.
         18 => Pong(Pong),
