@@ -2,7 +2,7 @@
 //!
 //! After a failover, edits, deletions and reactions are sent again under their original IDs, by which
 //! a later change still wins. Restrictions travel too: see `restrictions.rs`. Anything else could undo a
-//! later change, so it is only watched, and the user is told if it is lost.
+//! later change, so it is only watched, and the user is notified if it is lost.
 
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 //!
 //! The cut-off server may be the only one that this client can reach, so the session goes on. Beside it, the client dials the
 //! servers that may have a majority, and moves as soon as one confirms that. No answer means no. If an attempt finds nothing,
-//! the application is told, and the client tries again after a pause.
+//! the application is notified, and the client tries again after a pause.
 
 use std::time::Duration;
 
@@ -75,7 +75,7 @@ impl Client {
         } else if let Some(search) = &mut self.search {
             search.candidates = candidates;
         } else {
-            // All clients of the server are told at the same moment, apart from those that have just arrived.
+            // All clients of the server are notified at the same moment, apart from those that have just arrived.
             let is_waiting = session.looks_until.is_some();
             let session = session.conn;
             let due = if is_waiting { now } else { now + self.jittered(PAUSE_MIN) };

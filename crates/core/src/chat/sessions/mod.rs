@@ -94,7 +94,7 @@ struct ClientInfo {
     message_updates: bool,
     /// Whether it is told how durable its changes are.
     change_status: bool,
-    /// Whether it is told when this server is cut off.
+    /// Whether it is notified when this server is cut off.
     majority: bool,
     /// Whether it is sent the codes of English texts.
     text_codes: bool,
