@@ -52,6 +52,7 @@ shell-offline = Du bist offline. Nachrichten, Reaktionen, Stimmen und Erinnerung
 shell-reconnecting = Wird neu verbunden… Seit { $duration } antwortet kein Server.
 shell-cut-off-problem = Dein Server hat den Kontakt zu den anderen verloren.
 shell-cut-off = { $problem } Du kannst weiterschreiben. Personen auf anderen Servern sehen es, sobald die Verbindung wieder steht.
+shell-contact-restored = Dein Server hat wieder Kontakt zu den anderen.
 shell-site-away = { $site }: keine Verbindung seit { $time }. Nachrichten werden ausgetauscht, sobald sie wieder steht.
 shell-health = Die Server sollten überprüft werden.
 shell-health-count =

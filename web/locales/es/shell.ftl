@@ -54,6 +54,7 @@ shell-offline = No tienes conexión. Los mensajes, reacciones, votos y recordato
 shell-reconnecting = Reconectando… Ningún servidor responde desde hace { $duration }.
 shell-cut-off-problem = Tu servidor ha perdido el contacto con los demás.
 shell-cut-off = { $problem } Puedes seguir escribiendo; las personas de otros servidores lo verán cuando vuelva la conexión.
+shell-contact-restored = Tu servidor vuelve a estar en contacto con los demás.
 shell-site-away = Sin conexión con { $site } desde el { $time }. Los mensajes se intercambiarán cuando se recupere.
 shell-health = Los servidores requieren atención.
 shell-health-count =

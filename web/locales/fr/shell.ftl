@@ -52,6 +52,7 @@ shell-offline = Vous êtes hors ligne. Les messages, réactions, votes et rappel
 shell-reconnecting = Reconnexion… Aucun serveur ne répond depuis { $duration }.
 shell-cut-off-problem = Votre serveur a perdu le contact avec les autres.
 shell-cut-off = { $problem } Vous pouvez continuer à écrire. Les personnes sur les autres serveurs le verront au retour de la connexion.
+shell-contact-restored = Votre serveur est de nouveau en contact avec les autres.
 shell-site-away = Pas de connexion avec { $site } depuis { $time }. Les messages seront échangés dès son rétablissement.
 shell-health = Les serveurs demandent votre attention.
 shell-health-count =

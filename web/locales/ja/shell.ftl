@@ -52,6 +52,7 @@ shell-offline = オフラインです。メッセージ、リアクション、�
 shell-reconnecting = 再接続中… { $duration }前からサーバーの応答がありません。
 shell-cut-off-problem = 接続中のサーバーが他のサーバーと通信できなくなっています。
 shell-cut-off = { $problem }メッセージは引き続き送信できます。他のサーバーのユーザーには、接続が回復すると表示されます。
+shell-contact-restored = 接続中のサーバーが他のサーバーと再び通信できるようになりました。
 shell-site-away = { $time }から{ $site }に接続できません。メッセージは復旧後に送受信されます。
 shell-health = サーバーの確認が必要です。
 shell-health-count = { $count }件の問題を表示

@@ -5,10 +5,11 @@ import { PHONE, button, composer, site, update, violations } from "./helpers";
 
 const chatty = await site();
 const NOTICE = "Your server has lost contact with the others. You can keep writing;";
+const RESTORED = "Your server is in contact with the others again.";
 
 test("the notice can't be dismissed, lets the user write, and leaves by itself", async () => {
   const page = await chatty.open("/", PHONE);
-  const notice = page.getByRole("status").filter({ hasText: NOTICE });
+  const notice = page.locator(".cut-off", { hasText: NOTICE });
   await update(page, { is_cut_off: true });
   await notice.waitFor();
 
@@ -20,6 +21,20 @@ test("the notice can't be dismissed, lets the user write, and leaves by itself",
   await notice.waitFor({ state: "detached" });
 });
 
+test("a screen reader gets the notice and its end from a live region that was already there", async () => {
+  const page = await chatty.open("/");
+  await composer(page).waitFor();
+  await page.locator("[aria-live=polite]").evaluateAll((regions) => {
+    for (const region of regions) region.classList.add("known");
+  });
+
+  await update(page, { is_cut_off: true });
+  await page.locator(".known", { hasText: NOTICE }).waitFor();
+
+  await update(page, { is_cut_off: false });
+  await page.locator(".known", { hasText: RESTORED }).waitFor({ state: "attached" });
+});
+
 test("the offline banner replaces the notice", async () => {
   const page = await chatty.open("/");
   await update(page, { is_cut_off: true });
@@ -28,6 +43,7 @@ test("the offline banner replaces the notice", async () => {
   await update(page, { connection: { connecting: { elapsed_ms: 25_000, errors: [] } } });
   await page.getByText("You're offline.").waitFor();
   expect(await page.getByText(NOTICE).count()).toBe(0);
+  expect(await page.getByText(RESTORED).count()).toBe(0);
 });
 
 test("a panel that covers the conversation shows the notice too", async () => {
@@ -37,5 +53,5 @@ test("a panel that covers the conversation shows the notice too", async () => {
   await button(page, /^Activity/).tap();
 
   await page.getByRole("main", { name: "Activity" }).getByText(NOTICE).waitFor();
-  expect(await page.getByRole("status").filter({ hasText: NOTICE }).count()).toBe(1);
+  expect(await page.getByText(NOTICE).filter({ visible: true }).count()).toBe(1);
 });
