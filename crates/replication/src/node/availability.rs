@@ -87,10 +87,11 @@ impl LocalPeer {
     fn is_working(&self) -> bool {
         self.link.is_some() && self.report.is_none_or(|report| !report.is_stuck)
     }
+}
 
-    fn is_flapping(&self) -> bool {
-        self.silence.periods_at(true) > 1 && self.silence.seconds_at(true) >= PROBLEM_SECONDS
-    }
+/// Whether contact was lost repeatedly, and for long enough to be a problem.
+fn is_flapping(silence: &LastMinute<bool>) -> bool {
+    silence.periods_at(true) > 1 && silence.seconds_at(true) >= PROBLEM_SECONDS
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -98,6 +99,8 @@ pub(super) struct Availability {
     check_at: Time,
     delay: DelayMeter,
     peers: BTreeMap<Slot, LocalPeer>,
+    /// When too few of them answered for a majority.
+    isolation: LastMinute<bool>,
     test_write_at: Time,
     overloaded_until: Time,
     is_withdrawn: bool,
@@ -128,9 +131,9 @@ pub struct RecentFaults {
     pub is_withdrawn: bool,
     /// Whether messages have often taken seconds to reach its disk.
     pub is_slow: bool,
-    /// The peers that keep falling silent without having restarted.
+    /// The peers that keep falling silent without having restarted, while the others answer.
     pub flapping_peers: Vec<Slot>,
-    /// Whether the other peers are too few for a majority, so that the fault is probably this server's.
+    /// Whether it keeps losing so many peers at once that the fault is probably its own.
     pub is_often_cut_off: bool,
 }
 
@@ -221,14 +224,21 @@ impl Node {
 
     #[doc(hidden)]
     pub fn recent_faults(&self) -> RecentFaults {
-        let Availability { peers, delay, is_withdrawn, .. } = &self.availability;
-        let flapping = peers.iter().filter(|(_, peer)| peer.is_flapping());
-        let flapping_peers: Vec<Slot> = flapping.map(|(name, _)| name.clone()).collect();
+        let Availability { peers, isolation, delay, is_withdrawn, .. } = &self.availability;
+        let flapping = || peers.iter().filter(|(_, peer)| is_flapping(&peer.silence));
+
+        // A peer is not to blame for the seconds in which this server had lost the others too.
+        let isolated_seconds = isolation.seconds_at(true);
+        let at_fault = flapping().filter(|(_, peer)| {
+            peer.silence.seconds_at(true) >= isolated_seconds + PROBLEM_SECONDS
+        });
+
         RecentFaults {
             is_withdrawn: *is_withdrawn,
             is_slow: delay.history.seconds_at(DELAY_MAX) >= PROBLEM_SECONDS,
-            is_often_cut_off: !self.members().is_quorum(|name| !flapping_peers.contains(name)),
-            flapping_peers,
+            flapping_peers: at_fault.map(|(name, _)| name.clone()).collect(),
+            // Restarts of its peers isolate a server too, but they clear the peers' records.
+            is_often_cut_off: is_flapping(isolation) && flapping().next().is_some(),
         }
     }
 
@@ -298,6 +308,11 @@ impl Node {
         for peer in self.availability.peers.values_mut() {
             peer.silence.record(now, peer.link.is_none());
         }
+
+        let peers = &self.availability.peers;
+        let has_quorum =
+            members.is_quorum(|name| peers.get(name).is_none_or(|peer| peer.link.is_some()));
+        self.availability.isolation.record(now, !has_quorum);
     }
 
     /// The events that responsive peers of this site hold and this disk lacks. A server that is still starting is

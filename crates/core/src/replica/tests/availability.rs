@@ -196,6 +196,42 @@ fn flapping_is_a_fault_for_a_minute_and_restarts_are_not() {
     }
 }
 
+/// Cuts a server of three off twice, for six seconds each.
+fn flap(servers: &mut Servers, n: usize) {
+    for _ in 0..2 {
+        servers.unlink(n);
+        pass(servers, 6000);
+        (0..3).filter(|other| *other != n).for_each(|other| servers.link(n, other));
+        pass(servers, 2000);
+    }
+}
+
+#[test]
+fn server_that_was_cut_off_blames_no_peer_while_its_record_runs_out() {
+    let mut servers = cluster(3);
+    flap(&mut servers, 0);
+
+    // This clears the record of one peer, so that the other alone looks silent.
+    servers.restart(2);
+    [0, 1].into_iter().for_each(|n| servers.link(2, n));
+
+    for _ in 0..60 {
+        pass(&mut servers, 1000);
+        assert_eq!(replica(&servers, 0).recent_faults().flapping_peers, []);
+    }
+}
+
+#[test]
+fn server_whose_peers_flap_in_turn_does_not_blame_itself() {
+    let mut servers = cluster(3);
+    flap(&mut servers, 1);
+    flap(&mut servers, 2);
+
+    let faults = replica(&servers, 0).recent_faults();
+    assert!(!faults.is_often_cut_off);
+    assert_eq!(faults.flapping_peers, [2, 3].map(slot));
+}
+
 #[test]
 fn waiting_client_gets_signs_of_life_only_if_all_disks_are_slow() {
     for slow_peers in [&[1, 2][..], &[1]] {
