@@ -36,7 +36,7 @@ impl Chat {
                 self.sessions.schedule.schedule_idle_check(id, now.time + UNATTACHED_IDLE_LIMIT);
             } else if until > now.time {
                 self.sessions.schedule.schedule_idle_check(id, until);
-            } else if !session.pending.answers.is_empty() {
+            } else if !session.pending.answers.is_empty() || self.sessions.acks.has(id) {
                 // The silence is this server's, as when a webhook's message waits for a disk that hangs.
                 let reason =
                     "the server did not respond in time, and a change may still take effect";

@@ -383,3 +383,15 @@ fn the_url_has_the_public_name_or_else_each_servers_own() {
     assert_eq!(urls(&[None, a]), ("https://a".into(), true));
     assert_eq!(urls(&[local]), ("http://[::1]".into(), false));
 }
+
+#[test]
+fn sender_whose_message_waits_for_a_hung_disk_learns_that_it_may_be_posted() {
+    let Setup { mut world, secret, .. } = Setup::new();
+    let sender = world.session();
+    world.fsync = Fsync::Manual;
+    once(&mut world, sender, 0, &PostWebhook::new(secret, "disk full".into(), None));
+
+    world.pass_ms(10_000);
+    let received = world.transcript(sender);
+    assert!(received.iter().any(|line| line.contains("may still take effect")), "{received:?}");
+}
