@@ -1,7 +1,7 @@
 //! Decides which register writes are restrictions, and which of those a client can take to another server.
 
 use crate::chat::access::is_restricted;
-use crate::chat::features::account::settings::Switch;
+use crate::chat::features::account::settings::{Setting, Switch};
 use crate::chat::features::admin::suspend::Term;
 use crate::chat::features::durability::Dependents;
 use crate::chat::registers;
@@ -19,6 +19,9 @@ pub(super) struct RestrictionKind {
     /// Whether it only restricts. Anything else, such as a new password or a room's settings, may also grant something
     /// that relies on other unreplicated changes.
     pub(super) can_be_resent: bool,
+    /// Whether it only concerns the messages of its own account. One user's new password can't be resent, and must not
+    /// keep all others at a cut-off server.
+    pub(super) is_personal: bool,
 }
 
 impl RestrictionKind {
@@ -26,9 +29,13 @@ impl RestrictionKind {
     pub(super) fn of(rooms: &Rooms, register: &RegisterKey, value: &Register) -> Option<Self> {
         let dependents = dependents(rooms, register, value);
         match direction(register, value) {
-            Direction::Restricts => Some(Self { dependents, can_be_resent: true }),
+            Direction::Restricts => {
+                Some(Self { dependents, can_be_resent: true, is_personal: false })
+            }
             Direction::Unknown if dependents != Dependents::None => {
-                Some(Self { dependents, can_be_resent: false })
+                let is_personal =
+                    matches!(Revocation::of(register, value), Some(Revocation::Tokens(_)));
+                Some(Self { dependents, can_be_resent: false, is_personal })
             }
             Direction::Unknown | Direction::Harmless => None,
         }
@@ -58,6 +65,11 @@ fn direction(register: &RegisterKey, value: &Register) -> Direction {
                 registers::SUSPENDED => registers::suspension(user)
                     .decode(value)
                     .is_some_and(|(term, ..)| term != Term::Over),
+                // The only setting that restricts someone is a block.
+                registers::SETTINGS => matches!(
+                    registers::setting(user, *subject).decode(value),
+                    Some((Setting::Ignored(_), Switch::On))
+                ),
                 // A revocation is the only final value of these.
                 registers::DEVICE | registers::API_TOKEN => *merge == Merge::First,
                 registers::REVOKED | registers::REVOKED_BEFORE | registers::WEBHOOK_REVOKED => true,

@@ -44,10 +44,20 @@ struct Restriction {
     key: Key,
     /// Its room, or the cluster's, or that of an account.
     room: RoomId,
-    dependents: Dependents,
+    kind: RestrictionKind,
     sealed: Option<Vec<u8>>,
     /// The sessions that were given it, and what each was told relies on it.
     holders: BTreeMap<SessionId, BTreeSet<Dependents>>,
+}
+
+impl Restriction {
+    /// Whether a message in a room that not everyone can read relies on it.
+    fn is_relied_on_by(&self, message: &Event) -> bool {
+        if self.kind.is_personal {
+            return self.room == RoomId::own(message.actor);
+        }
+        [Dependents::All, Dependents::Room(message.room)].contains(&self.kind.dependents)
+    }
 }
 
 impl Restrictions {
@@ -66,16 +76,15 @@ impl Restrictions {
                 && kind.dependents != Dependents::None
                 && let RegisterKey::Member(room, _) | RegisterKey::Feature(_, room, _) = register
             {
-                restrictions.insert(key, *room, kind.dependents, None);
+                restrictions.insert(key, *room, kind, None);
             }
         }
         restrictions
     }
 
-    fn insert(&mut self, key: Key, room: RoomId, dependents: Dependents, sealed: Option<Vec<u8>>) {
+    fn insert(&mut self, key: Key, room: RoomId, kind: RestrictionKind, sealed: Option<Vec<u8>>) {
         if self.all().count() < RESTRICTIONS_MAX && !key.origin.is_import() {
-            let restriction =
-                Restriction { key, room, dependents, sealed, holders: BTreeMap::new() };
+            let restriction = Restriction { key, room, kind, sealed, holders: BTreeMap::new() };
             self.unreplicated.entry(key.event().log).or_default().insert(key.seq, restriction);
         }
     }
@@ -133,7 +142,7 @@ fn record(chat: &mut Chat, node: &mut Node, entry: &Entry, previous: Option<&Ent
         let audit = audit.map(|audit| Event::clone(&audit.event));
         Contents { key, audit, event: Event::clone(&entry.event) }.seal(node)
     });
-    chat.restrictions.insert(key, entry.event.room, kind.dependents, sealed);
+    chat.restrictions.insert(key, entry.event.room, kind, sealed);
 
     let sessions: Vec<SessionId> = chat.sessions.index.of(entry.event.actor).collect();
     for session in sessions {
@@ -159,9 +168,9 @@ fn hand_over_to_members(chat: &mut Chat, node: &mut Node, sessions: &[SessionId]
     for key in keys {
         let Some(restriction) = chat.restrictions.get_mut(*key) else { continue };
         let room = restriction.room;
-        // Anyone can take a suspension or a revocation along. But one user's new password must not keep all others here.
+        // Anyone can take a suspension or a revocation along. A change that can't be resent would keep them all here.
         let is_for_everyone =
-            restriction.dependents == Dependents::All && restriction.sealed.is_some();
+            restriction.kind.dependents == Dependents::All && restriction.sealed.is_some();
 
         for session in sessions {
             let account = chat.sessions.account(*session);
@@ -190,10 +199,8 @@ fn hand_over_to_sender(chat: &mut Chat, node: &mut Node, event: &Event) {
     }
 
     let in_room = Dependents::Room(event.room);
-    let relied_on = chat
-        .restrictions
-        .all()
-        .filter(|restriction| [Dependents::All, in_room].contains(&restriction.dependents));
+    let relied_on =
+        chat.restrictions.all().filter(|restriction| restriction.is_relied_on_by(event));
     let keys: Vec<Key> = relied_on.map(|restriction| restriction.key).collect();
 
     let sessions: Vec<SessionId> = chat.sessions.index.of(event.actor).collect();
@@ -224,7 +231,7 @@ fn hand_over(
     }
     let Some(restriction) = chat.restrictions.get_mut(key) else { return };
 
-    let dependents = dependents.unwrap_or(restriction.dependents);
+    let dependents = dependents.unwrap_or(restriction.kind.dependents);
     if restriction.holders.entry(session).or_default().insert(dependents) {
         let update = UnreplicatedRestriction::new(key, dependents, restriction.sealed.clone());
         chat.send_update(node, vec![session], &update);

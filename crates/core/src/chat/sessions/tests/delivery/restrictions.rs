@@ -2,6 +2,7 @@
 
 use super::withheld::RemoteWriter;
 use crate::chat::features::Tell;
+use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch, ignores};
 use crate::chat::features::durability::{
     ChangeLost, ChangeStatus, Dependents, ResendRestriction, UnreplicatedRestriction, WatchChange,
 };
@@ -9,6 +10,7 @@ use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::rooms::bans::StoredBan;
+use crate::chat::sessions::tests::connect::accounts::register;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
@@ -241,4 +243,37 @@ fn members_who_have_only_seen_the_ban_take_it_along_from_a_cut_off_server() {
     let cid = team.sessions[2];
     assert_eq!(updates::<UnreplicatedRestriction>(&mut team.world, cid), of_ann);
     assert_eq!(updates::<UnreplicatedRestriction>(&mut team.world, outsider), []);
+}
+
+#[test]
+fn new_password_keeps_only_its_own_user_at_the_server() {
+    let Team { mut world, sessions: [ann, _, cid], .. } = Team::new();
+    world.exchange(ann, register("ann"));
+
+    for (mid, session) in [(1, ann), (2, cid)] {
+        world.send_message(session, room("tea"), mid, "hello");
+    }
+
+    let of_ann: Vec<UnreplicatedRestriction> = updates(&mut world, ann);
+    assert!(of_ann.iter().any(|restriction| restriction.sealed.is_none()), "{of_ann:?}");
+    assert_eq!(updates::<UnreplicatedRestriction>(&mut world, cid), []);
+}
+
+#[test]
+fn block_travels_with_its_user_and_its_lift_does_not() {
+    let mut first = Team::new();
+    let mut second = first.at_second_server();
+    let ann = first.sessions[0];
+    let bob = first.bob();
+
+    let [block, lift] = [Switch::On, Switch::Off].map(|to| {
+        let change = ChangeSetting { what: Setting::Ignored(bob), to };
+        let request = first.world.request();
+        first.world.submit(ann, numbered_request(request.0, &change));
+        updates::<UnreplicatedRestriction>(&mut first.world, ann)
+    });
+    assert_eq!(lift, []);
+
+    second.resend_all(0, &block);
+    assert!(ignores(&second.world.replica.chat.rooms, second.welcomes[0].account, bob));
 }
