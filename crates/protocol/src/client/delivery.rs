@@ -27,6 +27,7 @@ impl Client {
         let key = entry.key();
         self.note_direct(&entry.event);
         self.note_name(&entry.event, key);
+        self.note_kick(now, &entry);
         self.deliver(now, entry);
         self.advance_cursor(now, key);
     }

@@ -17,11 +17,12 @@ use crate::features::durability::{
     Dependents, ResendRestriction, UnreplicatedRestriction, WatchChange,
 };
 use crate::text;
+use crate::types::event::Kick;
 use crate::types::id::{Mid, Origin, RequestId, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::{Key, Time};
 use crate::types::vector::Vector;
-use crate::wire::session::{CHANGE_STATUS_SINCE, Code, Level, MAJORITY_SINCE, Target};
+use crate::wire::session::{CHANGE_STATUS_SINCE, Code, Level, Line, MAJORITY_SINCE, Target};
 
 /// The maximum number of restrictions, twice what one server hands out. One more replaces the oldest.
 pub(super) const RESTRICTIONS_MAX: usize = 2048;
@@ -134,13 +135,26 @@ impl Restrictions {
 }
 
 impl Client {
-    /// Records an own change that may be a restriction, if the server is too old to say so.
+    /// Records a change that may be a restriction, if the server is too old to say so.
     pub(super) fn assume_restriction(&mut self, key: Key, dependents: Dependents) {
         let is_old =
             matches!(&self.phase, Phase::Attached(session) if session.minor < MAJORITY_SINCE);
         if is_old && dependents != Dependents::None {
             self.restrictions.insert(UnreplicatedRestriction::new(key, dependents, None));
         }
+    }
+
+    /// Records a kick that this client is shown, if the server is too old to hand it over. A ban comes with a kick too.
+    pub(super) fn note_kick(&mut self, now: Time, entry: &Line) {
+        let Phase::Attached(session) = &self.phase else { return };
+        let is_old = (CHANGE_STATUS_SINCE..MAJORITY_SINCE).contains(&session.minor);
+        if !is_old || entry.event.kind != Kick::KIND {
+            return;
+        }
+
+        self.assume_restriction(entry.key(), Dependents::Room(entry.event.room));
+        self.ask_first(&WatchChange::new(Mid::default(), entry.key()));
+        self.pump(now);
     }
 
     /// Brings the restrictions to a new server, which runs as `origin` and lacks the events that `stale` counts.

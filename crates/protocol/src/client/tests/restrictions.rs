@@ -8,6 +8,7 @@ use crate::features::durability::{
 use crate::features::moderation::ban::{Ban, BanAction};
 use crate::features::user_ref::UserRef;
 use crate::features::{Feature as _, Tell};
+use crate::types::event::Kick;
 use crate::wire::session::{Asked, MAJORITY_SINCE};
 
 const RESTRICTION: Key = Key { hlc: Hlc::at_ms(CLOCK_MS), origin: Origin::new(1), seq: 5 };
@@ -187,6 +188,28 @@ fn ban_at_an_older_server_holds_messages_back_and_is_named_when_lost() {
         panic!("{events:?}")
     };
     assert!(notice.ends_with(": a ban in #lobby (bob)"), "{notice}");
+}
+
+#[test]
+fn another_users_kick_at_an_older_server_holds_messages_back_until_it_is_replicated() {
+    for is_replicated in [false, true] {
+        let (mut client, conn) = at_first_server(OLD);
+        let mut kick = timeline_entry(1, RESTRICTION.seq, 0, "");
+        Arc::make_mut(&mut kick.event).kind = Kick::KIND;
+        client.handle(at(1), Input::Item(conn, shown(&kick)));
+        let watch = only_request(&mut client, WatchChange::NUMBER);
+        client.handle(at(1), Input::Item(conn, Item::Done(Plain { request: watch.request })));
+
+        let mid = store_message(&mut client, conn);
+        if is_replicated {
+            update(&mut client, conn, &status(Level::Replicated));
+        }
+
+        let stale = vec![(RESTRICTION.origin, 1)];
+        let conn = fail_over(&mut client, conn, Welcome { stale, ..next_server(MAJORITY_SINCE) });
+        update(&mut client, conn, &status(Level::Stored));
+        assert_eq!(sent_mids(&mut client).contains(&mid), is_replicated);
+    }
 }
 
 /// What a client leaves behind if it ends while its message relies on a restriction.
