@@ -3,6 +3,7 @@
 
 use chatty_client::{Chat, Cluster, Event, Events, IdentityAt, Options, Start};
 use chatty_tests::{Faults, IrcLine, LONG, Terminal, TestCluster, eventually, http_request, texts};
+use nix::sys::signal::Signal;
 
 const ROOM: &str = "lobby";
 /// The start of the notice that a client shows if it finds no server with a majority.
@@ -159,4 +160,30 @@ fn partition_leaves_both_sides_chatting_with_the_notice_only_on_the_smaller_one(
         irc.sync();
         assert_eq!(irc.transcript.iter().filter(|line| is_notice(line)).count(), expected);
     }
+}
+
+#[test]
+fn stored_line_is_reported_as_failed_if_the_change_of_access_before_it_is_lost() {
+    let cluster = TestCluster::up(3);
+    let faults = Faults::prepare(&cluster);
+    let ann = faults.user("ann").on("s1");
+    let mut writer = ann.sender(ROOM);
+    let public = writer.send_line("for everyone");
+    writer.replicated(public);
+
+    faults.partition(&["s1", "ann"], &["s2", "s3"]);
+    ann.ok(&["room", ROOM, "--private"]);
+    let private = writer.send_line("only for members");
+    assert_eq!(writer.acknowledged(private).1["level"], "stored");
+
+    cluster.signal("s1", Signal::SIGKILL);
+    faults.heal();
+    cluster.wipe("s1");
+
+    eventually("the line is reported", LONG, || {
+        let errors = writer.stderr();
+        if errors.contains(&format!("line {private}: ")) { Ok(()) } else { Err(errors) }
+    });
+    assert!(!writer.finish().success());
+    assert_eq!(texts(&cluster.converged_history(ROOM)), ["for everyone"]);
 }
