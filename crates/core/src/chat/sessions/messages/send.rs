@@ -57,6 +57,12 @@ impl RequestState {
         }
     }
 
+    /// Ends the wait for a message that has come back. Whatever becomes of it, later ones need not wait any more, unless it
+    /// is refused as busy again.
+    pub(crate) fn end_wait_for(&mut self, mid: Mid) {
+        self.awaited.take_if(|(first, _)| *first == mid);
+    }
+
     /// How many milliseconds a message must still wait for an earlier one, if any.
     fn waits_for_earlier(&self, now: Time, mid: Mid) -> Option<u32> {
         let (_, until) = self.awaited.filter(|(first, until)| *first < mid && now < *until)?;
@@ -362,7 +368,6 @@ impl Chat {
         previews::request(self, node, identity, &send.text, send.mid);
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.causal.barrier = key.seq;
-            session.requests.awaited.take_if(|(first, _)| *first == send.mid);
         }
         self.wait_for(node, now, id, send, room, key);
         Ok(())

@@ -193,6 +193,13 @@ impl Chat {
             }
             return;
         }
+
+        if let Some(mid) = message_id(&request)
+            && let Some(session) = self.sessions.all.get_mut(&id)
+        {
+            session.requests.end_wait_for(mid);
+        }
+
         if let Some(handler) = feature(&request) {
             return self.run_feature(node, now, id, request, &*handler, MessageLookup::Unknown);
         }

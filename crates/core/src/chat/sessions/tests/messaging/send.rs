@@ -164,6 +164,24 @@ fn busy_message_keeps_its_place_in_order() {
 }
 
 #[test]
+fn busy_message_that_returns_and_fails_does_not_block_others() {
+    let mut world = with_disk(Limits { room_rate: 1, ..Limits::default() }, 1);
+    let (ann, _) = world.guest("ann");
+    for mid in 1..=3 {
+        send(&mut world, ann, mid, "x", Level::Stored);
+    }
+    world.pass_ms(1500);
+
+    let request = world.request();
+    let to = Target::Nick("nobody".into());
+    let retry =
+        Send { request, to, mid: Mid::at(WALL_MS, 3), text: "x".into(), level: Level::Stored };
+    world.submit(ann, Request::Send(retry));
+    world.take(ann);
+    assert_eq!(send(&mut world, ann, 4, "x", Level::Stored), ["#5 replicated on 1"]);
+}
+
+#[test]
 fn abandoned_message_does_not_block_others_forever() {
     let limits = Limits { room_rate: 1, ..Limits::default() };
     let mut world = with_disk(limits, 1);
