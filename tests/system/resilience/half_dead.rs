@@ -2,7 +2,9 @@
 //! half-dead` measures how long they wait.
 
 use chatty_client::{Chat, Cluster, Event, Events, IdentityAt, Options, Start};
-use chatty_tests::{Faults, IrcLine, LONG, Terminal, TestCluster, eventually, http_request, texts};
+use chatty_tests::{
+    Faults, IrcClient, IrcLine, LONG, Terminal, TestCluster, eventually, http_request, texts,
+};
 use nix::sys::signal::Signal;
 
 const ROOM: &str = "lobby";
@@ -94,6 +96,19 @@ async fn server_with_a_hung_disk_is_not_ready_sends_its_clients_away_and_is_repo
     wait_for_status(&cluster, "s1", "/ready", 503);
     assert_eq!(status_of(&cluster, "s2", "/ready"), 200);
     bob.read_to_end();
+
+    // An IRC client must not be told that its password is wrong. The second login is the same, with SASL.
+    let logins = [
+        "PASS dan:secret\r\nNICK dan\r\nUSER u 0 * :dan",
+        "CAP REQ :sasl\r\nAUTHENTICATE PLAIN\r\nAUTHENTICATE AGRhbgBzZWNyZXQ=",
+    ];
+    for login in logins {
+        let mut dan = IrcClient::connect(cluster.irc_address("s1"));
+        dan.send(login);
+        let lines = dan.read_to_end();
+        assert!(!lines.iter().any(|line| matches!(&*line.command, "464" | "904")), "{lines:?}");
+        assert!(lines.iter().any(|line| line.text().contains("can't keep up")), "{lines:?}");
+    }
 
     cid.send(ROOM, "it still hangs");
     let received = receive_until(&mut events, "it still hangs").await;

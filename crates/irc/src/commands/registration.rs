@@ -126,6 +126,10 @@ impl<H: Host> Connection<H> {
         for (account, password) in pass.split_once(':').into_iter().chain([(own.as_str(), pass)]) {
             match self.log_in(account, password).await {
                 Ok(credentials) => return self.adopt(credentials, false).await,
+                // Some clients give up after a wrong password, instead of trying another server.
+                Err(rejection) if rejection.why == Why::NotReady => {
+                    return Err(Error::Closing(rejection.reason));
+                }
                 Err(rejection) if needs_second_factor(&rejection) => {
                     reason = rejection.reason;
                     break;

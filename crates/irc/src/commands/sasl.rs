@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use chatty_protocol::session::Why;
 
 use super::accounts::Credentials;
 use crate::capabilities::Cap;
@@ -71,7 +72,11 @@ impl<H: Host> Connection<H> {
             return self.log_in_with_certificate(&account).await.ok_or_else(|| failure(reason));
         }
         let (account, password) = split_plain(&text).ok_or_else(invalid)?;
-        self.log_in(account, password).await.map_err(|rejection| failure(rejection.reason))
+        self.log_in(account, password).await.map_err(|rejection| match rejection.why {
+            // After a failure the client would give up or go on as a guest, instead of trying another server.
+            Why::NotReady => Error::Closing(rejection.reason),
+            _ => failure(rejection.reason),
+        })
     }
 
     fn begin_sasl(&mut self, mechanism: &str) -> Outcome {

@@ -251,6 +251,10 @@ impl Chat {
     pub(crate) fn check_ready(node: &Node, request: RequestId) -> Result<(), RequestRejection> {
         let reason = match node.reported_state() {
             ServerState::Ready | ServerState::Fenced | ServerState::ReadOnly => return Ok(()),
+            ServerState::CatchingUp if node.is_withdrawn() => text!(
+                "server-withdrawn",
+                "this server can't keep up with the others; connect to another one"
+            ),
             ServerState::CatchingUp => text!(
                 "server-catching-up",
                 "this server is still catching up; connect to another one"
