@@ -131,9 +131,9 @@ pub struct RecentFaults {
     pub is_withdrawn: bool,
     /// Whether messages have often taken seconds to reach its disk.
     pub is_slow: bool,
-    /// The peers that keep falling silent without having restarted, while the others answer.
+    /// The peers that keep falling silent without having restarted. They are to blame unless this server is often cut off.
     pub flapping_peers: Vec<Slot>,
-    /// Whether it keeps losing so many peers at once that the fault is probably its own.
+    /// Whether it keeps losing its majority.
     pub is_often_cut_off: bool,
 }
 
@@ -227,18 +227,20 @@ impl Node {
         let Availability { peers, isolation, delay, is_withdrawn, .. } = &self.availability;
         let flapping = || peers.iter().filter(|(_, peer)| is_flapping(&peer.silence));
 
+        // Restarts of its peers isolate a server too, but they clear the peers' records.
+        let is_often_cut_off = is_flapping(isolation) && flapping().next().is_some();
+
         // A peer is not to blame for the seconds in which this server had lost the others too.
         let isolated_seconds = isolation.seconds_at(true);
         let at_fault = flapping().filter(|(_, peer)| {
-            peer.silence.seconds_at(true) >= isolated_seconds + PROBLEM_SECONDS
+            is_often_cut_off || peer.silence.seconds_at(true) >= isolated_seconds + PROBLEM_SECONDS
         });
 
         RecentFaults {
             is_withdrawn: *is_withdrawn,
             is_slow: delay.history.seconds_at(DELAY_MAX) >= PROBLEM_SECONDS,
             flapping_peers: at_fault.map(|(name, _)| name.clone()).collect(),
-            // Restarts of its peers isolate a server too, but they clear the peers' records.
-            is_often_cut_off: is_flapping(isolation) && flapping().next().is_some(),
+            is_often_cut_off,
         }
     }
 
@@ -382,8 +384,20 @@ impl Node {
         };
 
         // A stuck server delivers nothing, so any peer that works is better for its clients.
+        let is_useless = self.is_stuck() || self.is_as_good_as_stuck();
+
         self.members().is_quorum(is_better)
-            || (self.is_stuck() && self.availability.peers.keys().any(is_better))
+            || (is_useless && self.availability.peers.keys().any(is_better))
+    }
+
+    /// Whether several slow writes hold messages up for as long as one that hangs, and no overload explains that.
+    fn is_as_good_as_stuck(&self) -> bool {
+        let Availability { delay, peers, .. } = &self.availability;
+        let mut reports = peers.values().filter_map(LocalPeer::ready_report);
+
+        delay.current >= STUCK_AFTER
+            && delay.disk_wait >= DELAY_NOTABLE
+            && !reports.any(|report| report.is_overloaded)
     }
 
     /// Whether this server was slow in the last ten seconds, and some peer can serve its clients better.

@@ -25,7 +25,13 @@ impl Search<'_> {
 
         let action =
             |name| format!("Check the network of {name}, and whether its machine is being paused.");
-        if faults.is_often_cut_off {
+        if let (true, [peer]) = (faults.is_often_cut_off, &faults.flapping_peers[..]) {
+            // Without a third server to compare with, the fault could be at either end.
+            let summary = format!("{me} and {peer} keep losing contact with each other.");
+            let action =
+                "Check the network between them, and whether one of the machines is being paused.";
+            self.add(Code::OftenCutOff, summary, action);
+        } else if faults.is_often_cut_off {
             let summary = format!("{me} keeps losing contact with the other servers.");
             self.add(Code::OftenCutOff, summary, action(me));
         } else {

@@ -241,3 +241,13 @@ fn the_grace_period_restarts_after_a_recovery() {
     });
     assert_eq!(counts, [0, 0, 0, 0, 1, 0]);
 }
+
+#[test]
+fn server_that_keeps_losing_its_only_peer_blames_neither_end() {
+    let flapping: Fault = |_, host| {
+        host.recent_faults.is_often_cut_off = true;
+        host.recent_faults.flapping_peers = vec![name("s2")];
+    };
+    let problem = problem_after(flapping, "often_cut_off", 0);
+    assert_eq!(problem.summary, "s1 and s2 keep losing contact with each other.");
+}
