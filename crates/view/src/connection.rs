@@ -11,7 +11,7 @@ use crate::translation::translate;
 const ERRORS_MAX: usize = 64;
 
 /// What a front end that can't remove the notice about a cut-off server prints when that is over.
-pub const CONTACT_RESTORED_NOTICE: &str = "Your server is in contact with the others again.";
+pub const CONTACT_RESTORED_NOTICE: &str = "You are in contact with the other servers again.";
 
 /// Describes a server's error, including its name.
 pub fn reason(server: &str, reason: &LostWhy) -> String {

@@ -64,7 +64,7 @@ shell-reconnecting = Reconnecting… No server has responded for { $duration }.
 shell-cut-off-problem = Your server has lost contact with the others.
 # $problem is shell-cut-off-problem, in bold.
 shell-cut-off = { $problem } You can keep writing; people on other servers will see it when the connection returns.
-shell-contact-restored = Your server is in contact with the others again.
+shell-contact-restored = You are in contact with the other servers again.
 # $site is a location, such as a branch office or a ship.
 shell-site-away = No connection to { $site } since { $time }. Messages will be exchanged when it returns.
 shell-health = The servers need attention.

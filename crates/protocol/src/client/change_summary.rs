@@ -23,11 +23,13 @@ use crate::features::room::modes::SetRoomMode;
 use crate::features::room::naming::{DeleteRoom, RenameRoom};
 use crate::features::room::policy::{Door, SetRoom};
 use crate::features::room::webhooks::RevokeWebhook;
+use crate::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use crate::features::timeline::pins::Pin;
 use crate::features::timeline::plans::{ScheduleMessage, SetReminder};
 use crate::features::timeline::polls::Vote;
 use crate::features::user_ref::UserRef;
 use crate::text;
+use crate::types::event::Identity;
 use crate::types::id::RoomId;
 use crate::types::translatable::Text;
 
@@ -49,6 +51,9 @@ enum Subject {
     Pin,
     Plan,
     Vote,
+    Edit,
+    Deletion,
+    Reaction,
     Other,
 }
 
@@ -125,6 +130,17 @@ impl ChangeSummary {
             return Some(Self::restriction(Subject::Settings, Some(room)));
         }
 
+        let annotation = |subject, message: Identity| Some(Self::new(subject, Some(message.room)));
+        if let Some(EditMessage { message, .. }) = decode(request) {
+            return annotation(Subject::Edit, message);
+        }
+        if let Some(DeleteMessage { message }) = decode(request) {
+            return annotation(Subject::Deletion, message);
+        }
+        if let Some(React { message, .. }) = decode(request) {
+            return annotation(Subject::Reaction, message);
+        }
+
         // The first field of each of these is its room.
         let (number, payload) = parts(request)?;
         let subject = match number {
@@ -195,6 +211,9 @@ impl ChangeSummary {
             Subject::Pin => text!("change-pin", "a change to the pinned messages"),
             Subject::Plan => text!("change-plan", "a scheduled message or a reminder"),
             Subject::Vote => text!("change-vote", "a vote"),
+            Subject::Edit => text!("change-edit", "an edit of a message"),
+            Subject::Deletion => text!("change-deletion", "the deletion of a message"),
+            Subject::Reaction => text!("change-reaction", "a reaction"),
             Subject::Other => text!("change-other", "another change of yours"),
         };
         let change = match self.room.and_then(|room| rooms.known_name(room)) {

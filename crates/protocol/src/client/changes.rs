@@ -106,6 +106,9 @@ impl Client {
     }
 
     pub(super) fn on_change_lost(&mut self, lost: ChangeLost) {
+        // The application may still show what the change did.
+        self.outputs.push_back(Output::Tell(lost.to_fact()));
+
         let is_lost = |_: &Mid, change: &mut Change| change.key == lost.key;
         let Some((_, change)) = self.changes.all.extract_if(.., is_lost).next() else { return };
 
@@ -129,7 +132,15 @@ impl Client {
         self.changes.all.retain(|mid, _| is_same_account && self.requests.change(*mid).is_none());
 
         // An edit has text, which must not reach a server that lacks a restriction.
-        let can_resend = !self.restrictions.is_any_missing() && !bug!(ChangeNotResent);
+        let is_holding_back = self.restrictions.is_any_missing();
+        if is_holding_back && self.changes.all.values().any(|change| change.request.is_some()) {
+            self.notify(text!(
+                "changes-held-back",
+                "your recent edits, deletions and reactions will only be delivered when your last server is back"
+            ));
+        }
+
+        let can_resend = !is_holding_back && !bug!(ChangeNotResent);
         for (mid, Change { key, request, .. }) in self.changes.all.clone() {
             if minor >= CHANGE_STATUS_SINCE {
                 let id = self.request_id();

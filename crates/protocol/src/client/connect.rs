@@ -13,10 +13,13 @@ use super::session::Session;
 use super::{Client, Phase};
 use crate::features::account::delete::DeleteAccount;
 use crate::features::invite::UseInvitation;
+use crate::features::room::naming::DELETED_REASON;
 use crate::text;
 use crate::types::id::AccountId;
 use crate::types::time::Time;
-use crate::wire::session::{Attach, CLIENT_MINOR, Code, IDS_SINCE, Plain, Request, Welcome, Why};
+use crate::wire::session::{
+    Attach, CLIENT_MINOR, ClosedWhy, Code, IDS_SINCE, Plain, Request, RoomClosed, Welcome, Why,
+};
 
 /// The most that a slow dial adds to the wait for an answer. It may have been slow only because its server was starting.
 const SLOW_ATTACH_MAX: Duration = Duration::from_secs(8);
@@ -230,6 +233,7 @@ impl Client {
         }
         self.account = Some(welcome.account);
         self.token = welcome.token;
+        let ahead_ms = self.tip.clock_ms(now).saturating_sub(welcome.clock_ms);
         self.tip.learn(now, welcome.clock_ms, Duration::ZERO, now.since(self.dialled.1));
         self.requests.set_timestamps(welcome.clock_ms);
         self.dialer.welcome(&addr, &welcome.server, &welcome.servers, welcome.account);
@@ -257,9 +261,9 @@ impl Client {
         self.set_cut_off(self.is_cut_off && is_server_cut_off);
         self.on_welcome_nick(welcome.nick);
         for closed in welcome.closed {
-            self.on_room_closed(closed);
+            self.on_room_not_reopened(closed, is_behind);
         }
-        let repairs = self.rooms.welcome(&welcome.rooms);
+        let repairs = self.rooms.welcome(&welcome.rooms, welcome.clock_ms, ahead_ms);
         if welcome.minor >= crate::wire::session::ANNOTATIONS_SINCE {
             self.check_for_missed_updates(is_behind, !repairs.is_empty());
         }
@@ -277,6 +281,25 @@ impl Client {
         // Measure the round trip before a hint needs it.
         self.ping(now);
         self.pump(now);
+    }
+
+    /// Closes a room that the new server has not opened. If it is behind, it may only have missed that the user was added.
+    fn on_room_not_reopened(&mut self, closed: RoomClosed, is_behind: bool) {
+        let is_refused = matches!(
+            &closed.why,
+            ClosedWhy::Kicked { by, reason } if by.is_empty() && reason != DELETED_REASON
+        );
+        let name = closed.name.clone();
+        self.on_room_closed(closed);
+
+        if is_refused && is_behind {
+            self.notify(text!(
+                "room-not-known-yet",
+                "this server lacks some recent changes; if you have just been added to {name}, join it again \
+                 when your last server is back",
+                name
+            ));
+        }
     }
 
     /// Ends the client if the journal holds messages of another account, which would otherwise be

@@ -193,12 +193,21 @@ impl Rooms {
     }
 
     /// Applies the rooms of a `Welcome`. Returns requests that first close the rooms that the
-    /// server opened unexpectedly, then reopen the missing ones.
-    pub(super) fn welcome(&mut self, rooms: &[OpenedRoom]) -> Vec<(RoomId, Ask)> {
+    /// server opened unexpectedly, then reopen the missing ones. This server's clock reads
+    /// `clock_ms`, and the last one's was `ahead_ms` ahead of it.
+    pub(super) fn welcome(
+        &mut self,
+        rooms: &[OpenedRoom],
+        clock_ms: u64,
+        ahead_ms: u64,
+    ) -> Vec<(RoomId, Ask)> {
         let welcomed: BTreeSet<RoomId> = rooms.iter().map(|room| room.id).collect();
         for opened in rooms {
             if let Some(room) = self.open.get_mut(&opened.id) {
-                room.since = opened.since;
+                // If a fast clock has dated the opening, the entries since then would pass for history.
+                let was_ahead = room.since.ms() > clock_ms.saturating_add(BEFORE_MS);
+                let corrected = Hlc::at_ms(room.since.ms().saturating_sub(ahead_ms));
+                room.since = if was_ahead { opened.since.min(corrected) } else { opened.since };
                 room.name.clone_from(&opened.name);
             }
         }
@@ -578,7 +587,7 @@ mod tests {
             since: Hlc::at_ms(MS + 9),
             topic: String::new(),
         };
-        let missing = rooms.welcome(&[opened]);
+        let missing = rooms.welcome(&[opened], MS, 0);
         let anew = Ask::Open { room: "room 2".into(), last: 0, mode: Mode::Join };
         assert_eq!(missing, [(RoomId::new(2), anew)]);
         assert_eq!(rooms.name(ROOM), Some("Lobby"));

@@ -103,6 +103,16 @@ impl Conversations {
         }
     }
 
+    /// Goes back to the earlier topic if the event that set the current one was lost with a server's disk.
+    pub(crate) fn on_change_lost(&mut self, lost: Key, session: &mut Session) {
+        for (conv, conversation) in &mut self.listed {
+            if matches!(conversation.topic.set, TopicSource::By(at) if at == lost) {
+                conversation.topic = RoomTopic::default();
+                request_topic_event(*conv, session);
+            }
+        }
+    }
+
     pub(crate) fn on_topic_event(&mut self, conv: ConversationId, page: &Page) {
         let Some(line) = page.lines.last() else { return };
         if let Some(Body::Topic(set)) = line.event.body()

@@ -7,7 +7,7 @@ use chatty_protocol::features::account::second_factor::WrongCodes;
 use chatty_protocol::features::admin::external::ExternalStatus;
 use chatty_protocol::features::admin::identities::OwnIdentities;
 use chatty_protocol::features::admin::server_list::ServersUpdate;
-use chatty_protocol::features::durability::{ChangeStatus, STORED_WARNING};
+use chatty_protocol::features::durability::{ChangeLost, ChangeStatus, STORED_WARNING};
 use chatty_protocol::features::majority::MajorityStatus;
 use chatty_protocol::features::members::member_list::MembersUpdate;
 use chatty_protocol::features::room::directory::DirectoryMarks;
@@ -159,6 +159,8 @@ impl View {
             self.session.set_servers(servers);
         } else if let Some(status) = MajorityStatus::read(update) {
             self.session.set_has_majority(status.has_majority);
+        } else if let Some(lost) = ChangeLost::read(update) {
+            self.conversations.on_change_lost(lost.key, &mut self.session);
         } else if let Some(status) = ChangeStatus::read(update) {
             let text = match status.level {
                 Some(Level::Replicated) => tr!(

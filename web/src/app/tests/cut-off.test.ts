@@ -5,7 +5,7 @@ import { PHONE, button, composer, site, update, violations } from "./helpers";
 
 const chatty = await site();
 const NOTICE = "Your server has lost contact with the others. You can keep writing;";
-const RESTORED = "Your server is in contact with the others again.";
+const RESTORED = "You are in contact with the other servers again.";
 
 test("the notice can't be dismissed, lets the user write, and leaves by itself", async () => {
   const page = await chatty.open("/", PHONE);

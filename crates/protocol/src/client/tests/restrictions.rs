@@ -6,9 +6,10 @@ use crate::features::durability::{
     ChangeLost, ChangeStatus, Dependents, ResendRestriction, UnreplicatedRestriction, WatchChange,
 };
 use crate::features::moderation::ban::{Ban, BanAction};
+use crate::features::timeline::annotations::EditMessage;
 use crate::features::user_ref::UserRef;
 use crate::features::{Feature as _, Tell};
-use crate::types::event::Kick;
+use crate::types::event::{Identity, Kick};
 use crate::wire::session::{Asked, MAJORITY_SINCE};
 
 const RESTRICTION: Key = Key { hlc: Hlc::at_ms(CLOCK_MS), origin: Origin::new(1), seq: 5 };
@@ -281,4 +282,40 @@ fn first_new_message_after_a_forced_move_is_refused_and_the_next_is_sent() {
     );
     send_text(&mut client, 3, "another secret");
     assert_eq!(sends(&mut client).len(), 1);
+}
+
+fn notices(client: &mut Client) -> String {
+    let text = |event| if let ClientEvent::Notice(text) = event { Some(text) } else { None };
+    events(client).into_iter().filter_map(text).collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn edit_that_is_held_back_is_explained_and_named_when_lost() {
+    let (mut client, conn, mid) = relying(None);
+    let message = Identity { room: lobby().id, account: AccountId::new(8), mid };
+    client.ask(at(2), Ticket(9), &EditMessage { message, text: "he has left".into() });
+    let Asked { request, mid, .. } = only_request(&mut client, EditMessage::NUMBER);
+    let key = Key { seq: RESTRICTION.seq + 2, ..RESTRICTION };
+    update(&mut client, conn, &ChangeStatus::new(mid, key, None));
+    client.handle(at(100), Input::Item(conn, Item::Done(Plain { request })));
+
+    let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
+    update(&mut client, conn, &status(Level::Stored));
+    assert!(notices(&mut client).contains("your recent edits"));
+
+    update(&mut client, conn, &ChangeLost::new(mid, key));
+    assert!(notices(&mut client).ends_with(": an edit of a message in #lobby"));
+}
+
+#[test]
+fn room_that_a_lagging_server_refuses_is_explained() {
+    for stale in [vec![], vec![(RESTRICTION.origin, 1)]] {
+        let (mut client, conn) = at_first_server(MAJORITY_SINCE);
+        let why = ClosedWhy::Kicked { by: String::new(), reason: "not allowed".into() };
+        let closed = vec![RoomClosed { room: lobby().id, name: "lobby".into(), why }];
+        let is_behind = !stale.is_empty();
+
+        fail_over(&mut client, conn, Welcome { closed, stale, ..welcome("s2") });
+        assert_eq!(notices(&mut client).contains("just been added to lobby"), is_behind);
+    }
 }

@@ -1,5 +1,7 @@
 //! The topic shown above a room's timeline.
 
+use chatty_protocol::features::durability::ChangeLost;
+
 use super::*;
 
 /// The cook sets the topic of a room, `at` milliseconds after the beginning.
@@ -79,4 +81,16 @@ fn topic_catches_up_after_reopening_at_a_lagging_server() {
     front_end.act(Action::Open(room("deck")));
     assert_eq!(front_end.screen().active.unwrap().topic, "soup");
     assert_eq!(topic(&mut front_end, sets("deck", 20, "bread")), "bread");
+}
+
+#[test]
+fn lost_topic_gives_way_to_the_earlier_one() {
+    let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
+    let lost = sets("deck", 20, "soup");
+    let update = ChangeLost::new(lost.event.mid, lost.key());
+    assert_eq!(topic(&mut front_end, lost), "soup");
+
+    front_end.last = vec![sets("deck", 10, "bread")];
+    front_end.item(Item::Fact(update.to_fact()));
+    assert_eq!(front_end.screen().active.unwrap().topic, "bread");
 }
