@@ -319,8 +319,11 @@ pub fn stale_line(attached: &Attached) -> Option<String> {
     let missing: u64 = attached.stale.iter().map(|(_, missing)| missing).sum();
     (missing > 0).then(|| {
         let server = &attached.server;
+        if missing == 1 {
+            return format!("{server} is missing 1 event that was seen elsewhere; if it doesn't arrive, run `chatty health`");
+        }
         format!(
-            "{server} is missing {missing} events that were seen elsewhere; if they don't arrive, check its log"
+            "{server} is missing {missing} events that were seen elsewhere; if they don't arrive, run `chatty health`"
         )
     })
 }
