@@ -10,7 +10,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use chatty_core::id::{LinkId, Log};
+use chatty_core::config::InitialPush;
+use chatty_core::id::{LinkId, Log, Origin};
 use chatty_core::time::Time;
 use chatty_core::vector::Vector;
 
@@ -38,6 +39,8 @@ const WATCHED_SERVERS_MAX: usize = 8;
 pub(crate) struct LivenessMonitor {
     /// The logs that too few links push to a server, with the start time and the candidate links.
     starved: BTreeMap<(usize, Log), (Time, Vec<u64>)>,
+    /// The runs that have been linked to each other.
+    met: BTreeSet<(Origin, Origin)>,
     /// The events that some disk held at that time. There have been no faults since.
     must_spread: Option<(Time, Vector)>,
     /// Each client's recent connectivity.
@@ -123,8 +126,19 @@ impl World {
         for n in awake.iter().copied() {
             let working: Vec<(u64, usize)> = self.working_links(n).collect();
             let near = self.reachable_from(n);
+            let origin = self.servers[n].origin;
+            let linked = working.iter().map(|(_, other)| (origin, self.servers[*other].origin));
+            self.liveness.met.extend(linked);
+
             for m in awake.iter().copied().filter(|m| *m != n && near.contains(m)) {
                 let log = Log::of(self.servers[m].origin);
+                // A server can only follow the initial plan for a run that it has met. For another, it assumes that all links
+                // push, until an event is announced that none of them has pushed.
+                let has_met = self.liveness.met.contains(&(origin, log.origin));
+                if self.swarm.mesh.start == InitialPush::Pruned && !has_met {
+                    continue;
+                }
+
                 // A run without events has nothing to push, and some servers don't know of it.
                 let knows = |(_, other): &&(u64, usize)| {
                     let replica = self.servers[*other].replica.as_ref();

@@ -120,6 +120,8 @@ impl World {
     fn record_if_replicated(&mut self, p: usize, event: &ClientEvent) {
         if let ClientEvent::Message(state) = event
             && state.level == Level::Replicated
+            // A copy of a server may have confirmed it, and that disk will be thrown away.
+            && !self.has_copy()
             && let Some(room) = state.room
             && let Some(account) = self.users[p].account()
         {
