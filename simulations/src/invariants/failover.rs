@@ -16,6 +16,7 @@ use chatty_core::client::Ticket;
 use chatty_core::event::Identity;
 use chatty_core::id::Slot;
 use chatty_core::io::Standing;
+use chatty_core::kit::WALL_MS;
 use chatty_core::node::membership::MemberStatus;
 use chatty_core::session::ServerState;
 use chatty_core::time::Time;
@@ -196,8 +197,9 @@ impl World {
         });
 
         let first_noticed = |ticket| watch.unreplicated.get(&ticket).copied().unwrap_or(self.time);
+        let wall_ms = WALL_MS + self.time.as_micros() / 1000;
         watch.unreplicated =
-            user.unreplicated().map(|ticket| (ticket, first_noticed(ticket))).collect();
+            user.unreplicated(wall_ms).map(|ticket| (ticket, first_noticed(ticket))).collect();
     }
 
     /// Whether something has been due for the promised time, with no new fault meanwhile.

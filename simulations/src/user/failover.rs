@@ -10,6 +10,9 @@ use chatty_core::session::{Fact, Level};
 use super::{SentMessage, SimUser, room_name};
 use crate::world::World;
 
+/// How far in the future a server accepts the ID of a message.
+const SKEW_MAX_MS: u64 = 2000;
+
 /// How much a client has moved around.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Movements {
@@ -73,10 +76,12 @@ impl SimUser {
         self.client().is_cut_off()
     }
 
-    /// The messages that the client is still trying to get replicated.
-    pub(crate) fn unreplicated(&self) -> impl Iterator<Item = Ticket> {
-        let is_pending = |message: &SentMessage| match (message.level, message.mid) {
+    /// The messages that the client is still trying to get replicated, and that servers can accept at the time `wall_ms`.
+    pub(crate) fn unreplicated(&self, wall_ms: u64) -> impl Iterator<Item = Ticket> {
+        let is_pending = move |message: &SentMessage| match (message.level, message.mid) {
             _ if message.refused.is_some() => false,
+            // A server with a fast clock has stored it. Under a new ID it would appear twice, so it has to wait.
+            (_, Some(mid)) if mid.unix_ms() > wall_ms + SKEW_MAX_MS => false,
             (Some(Level::Replicated), _) => false,
             // A client silently gives up a stored message that has expired.
             (Some(Level::Stored), Some(mid)) => self.client().ticket_of(mid).is_some(),
