@@ -106,6 +106,7 @@ impl Chat {
         {
             self.send_update(node, vec![id], &sites);
         }
+        restrictions::hand_over_to_author(self, node, id);
         if let Some(status) = &cut_off {
             restrictions::hand_over_before_moving(self, node, &[id]);
             self.send_update(node, vec![id], status);

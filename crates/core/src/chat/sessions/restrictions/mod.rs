@@ -23,7 +23,7 @@ use crate::node::Node;
 use crate::store::register::{RegisterKey, write_of};
 use crate::store::{Batch, Entry, LoadedState};
 use crate::types::event::{Change, Event, Kick, Role};
-use crate::types::id::{Log, Mid, RoomId, SessionId};
+use crate::types::id::{AccountId, Log, Mid, RoomId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::wire::session::Level;
 use kinds::RestrictionKind;
@@ -45,12 +45,18 @@ struct Restriction {
     /// Its room, or the cluster's, or that of an account.
     room: RoomId,
     kind: RestrictionKind,
+    /// The account that made it, unless that was before the last start.
+    author: Option<AccountId>,
     sealed: Option<Vec<u8>>,
     /// The sessions that were given it, and what each was told relies on it.
     holders: BTreeMap<SessionId, BTreeSet<Dependents>>,
 }
 
 impl Restriction {
+    const fn new(key: Key, room: RoomId, kind: RestrictionKind) -> Self {
+        Self { key, room, kind, author: None, sealed: None, holders: BTreeMap::new() }
+    }
+
     /// Whether a message in a room that not everyone can read relies on it.
     fn is_relied_on_by(&self, message: &Event) -> bool {
         if self.kind.is_personal {
@@ -76,15 +82,15 @@ impl Restrictions {
                 && kind.dependents != Dependents::None
                 && let RegisterKey::Member(room, _) | RegisterKey::Feature(_, room, _) = register
             {
-                restrictions.insert(key, *room, kind, None);
+                restrictions.insert(Restriction::new(key, *room, kind));
             }
         }
         restrictions
     }
 
-    fn insert(&mut self, key: Key, room: RoomId, kind: RestrictionKind, sealed: Option<Vec<u8>>) {
+    fn insert(&mut self, restriction: Restriction) {
+        let key = restriction.key;
         if self.all().count() < RESTRICTIONS_MAX && !key.origin.is_import() {
-            let restriction = Restriction { key, room, kind, sealed, holders: BTreeMap::new() };
             self.unreplicated.entry(key.event().log).or_default().insert(key.seq, restriction);
         }
     }
@@ -142,7 +148,10 @@ fn record(chat: &mut Chat, node: &mut Node, entry: &Entry, previous: Option<&Ent
         let audit = audit.map(|audit| Event::clone(&audit.event));
         Contents { key, audit, event: Event::clone(&entry.event) }.seal(node)
     });
-    chat.restrictions.insert(key, entry.event.room, kind, sealed);
+    let author = Some(entry.event.actor);
+    let restriction =
+        Restriction { author, sealed, ..Restriction::new(key, entry.event.room, kind) };
+    chat.restrictions.insert(restriction);
 
     let sessions: Vec<SessionId> = chat.sessions.index.of(entry.event.actor).collect();
     for session in sessions {
@@ -151,6 +160,21 @@ fn record(chat: &mut Chat, node: &mut Node, entry: &Entry, previous: Option<&Ent
     if node.is_cut_off() {
         let sessions: Vec<SessionId> = chat.sessions.welcomed().collect();
         hand_over_to_members(chat, node, &sessions, &[key]);
+    }
+}
+
+/// Gives a new session the restrictions that its account has made and that can be resent, as the account's earlier sessions got them.
+pub(crate) fn hand_over_to_author(chat: &mut Chat, node: &mut Node, session: SessionId) {
+    let author = Some(chat.sessions.account(session));
+    let keys: Vec<Key> = chat
+        .restrictions
+        .all()
+        .filter(|restriction| restriction.author == author && restriction.sealed.is_some())
+        .map(|restriction| restriction.key)
+        .collect();
+
+    for key in keys {
+        hand_over(chat, node, session, key, None);
     }
 }
 

@@ -277,3 +277,21 @@ fn block_travels_with_its_user_and_its_lift_does_not() {
     second.resend_all(0, &block);
     assert!(ignores(&second.world.replica.chat.rooms, second.welcomes[0].account, bob));
 }
+
+#[test]
+fn client_that_restarts_is_given_its_users_block_again() {
+    let mut team = Team::new();
+    let change = ChangeSetting { what: Setting::Ignored(team.bob()), to: Switch::On };
+    let request = team.world.request();
+    team.world.submit(team.sessions[0], numbered_request(request.0, &change));
+    let block: Vec<UnreplicatedRestriction> = updates(&mut team.world, team.sessions[0]);
+    assert_eq!(block.len(), 1);
+
+    let [of_ann, of_bob, _] = team.welcomes.each_ref().map(|welcome| {
+        let token = welcome.token.clone();
+        let id = team.world.attach(Attach { minor: CLIENT_MINOR, token, nick: None, ..guest("x") });
+        updates::<UnreplicatedRestriction>(&mut team.world, id)
+    });
+    assert_eq!(of_ann, block);
+    assert_eq!(of_bob, []);
+}
