@@ -11,13 +11,16 @@ use super::outbox::RejectedMessage;
 use super::request::{Ask, OutgoingRequest};
 use super::{Client, Phase};
 use crate::text;
-use crate::types::id::RequestId;
+use crate::types::id::{RequestId, RoomId};
+use crate::types::summary::shorten;
 use crate::types::time::Time;
 use crate::types::translatable::Text;
 use crate::wire::session::{ClosedWhy, Code, Refused, RoomClosed, Why};
 
 /// The minimum delay before a rejected write is retried.
 const RETRY_MIN: Duration = Duration::from_millis(10);
+/// How much of a message a warning quotes.
+const QUOTE_CHARS_MAX: usize = 40;
 
 impl Client {
     pub(super) fn on_attach_refused(&mut self, now: Time, refused: Refused) {
@@ -168,11 +171,13 @@ impl Client {
                 Some(RejectedMessage::New(ticket, doubtful)) => {
                     self.fail(ticket, Failure::refused(code, reason, doubtful), error_code);
                 }
-                // No warning if the message has expired, because it is then gone everywhere.
-                Some(RejectedMessage::Resent) if code == Code::Kicked => {
-                    self.warn_of_stored(&reason)
+                // An expired message is gone everywhere, and so is one in a deleted room.
+                Some(RejectedMessage::Resent { .. })
+                    if matches!(code, Code::Expired | Code::BadMid) => {}
+                Some(RejectedMessage::Resent { room, text }) => {
+                    self.warn_of_stored(room, text, &reason);
                 }
-                Some(RejectedMessage::Resent) | None => {}
+                None => {}
             }
         } else if self.rereads.expects(request) {
             let conversation = self.rereads.give_up(request);
@@ -225,11 +230,17 @@ impl Client {
         self.emit(ClientEvent::Notice(english));
     }
 
-    /// Warns only once per server, because many messages may be affected.
-    fn warn_of_stored(&mut self, reason: &str) {
+    /// Warns that a message which was shown as sent may be lost. Only the first of each room is named at a server, because
+    /// many may be affected.
+    fn warn_of_stored(&mut self, room: Option<RoomId>, text: String, reason: &str) {
         let Phase::Attached(session) = &mut self.phase else { return };
-        if !std::mem::replace(&mut session.warned, true) {
-            self.notify(text!("resend-refused", "one of your messages can't be resent ({reason}): it may exist only on the server that stored it", reason = self.text_of(reason)));
+        if session.warned_rooms.insert(room) {
+            self.notify(text!(
+                "resend-refused",
+                "your message {start:?} and any later ones there can't be resent ({reason}): they may exist only on the server that stored them",
+                start = shorten(text, QUOTE_CHARS_MAX),
+                reason = self.text_of(reason)
+            ));
         }
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::{Outbox, OutboxMessage};
 use crate::client::io::Ticket;
-use crate::types::id::{Mid, RequestId};
+use crate::types::id::{Mid, RequestId, RoomId};
 use crate::types::time::Time;
 
 /// The maximum number of abandoned messages whose ids are remembered.
@@ -25,13 +25,13 @@ const EARLY_MAX: Duration = Duration::from_secs(10);
 const PAST_MS: u64 = 60_000;
 
 /// A message that was rejected permanently.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::client) enum RejectedMessage {
     /// A new message, and whether an earlier server may have accepted it.
     New(Ticket, bool),
     /// A resend of a message that an earlier server stored. The application already has its
     /// acknowledgement.
-    Resent,
+    Resent { room: Option<RoomId>, text: String },
 }
 
 impl Outbox {
@@ -102,7 +102,7 @@ impl Outbox {
         let mid = self.in_flight.remove(&request)?;
         let message = self.remove(mid)?;
         if message.reached.is_some() {
-            return Some(RejectedMessage::Resent);
+            return Some(RejectedMessage::Resent { room: message.room, text: message.text });
         }
         self.unanswered -= 1;
         self.give_up(mid, &message);

@@ -214,3 +214,33 @@ fn request_beyond_a_servers_limit_is_refused_before_it_is_sent() {
     };
     assert_eq!(drain(&mut client), [5, 6, 7].map(refused));
 }
+
+/// The notices after a new server has refused two stored messages with `code`.
+fn notices_after_refused_resend(code: Code) -> Vec<String> {
+    let (mut client, conn) = attached();
+    send_text(&mut client, 1, "first");
+    send_text(&mut client, 2, "second");
+    for send in sends(&mut client) {
+        client.handle(at(2), Input::Item(conn, sent(&send, Level::Stored)));
+    }
+
+    let conn = fail_over(&mut client, conn, welcome("s2"));
+    for send in sends(&mut client) {
+        client.handle(at(101), Input::Item(conn, refuse(send.request, code)));
+    }
+
+    let notices = events(&mut client).into_iter().filter_map(|event| match event {
+        ClientEvent::Notice(text) => Some(text),
+        _ => None,
+    });
+    notices.collect()
+}
+
+#[test]
+fn stored_message_that_cannot_be_resent_is_named_unless_it_has_expired() {
+    for code in [Code::Unknown, Code::Forbidden, Code::Kicked, Code::Invalid, Code::Conflict] {
+        let notices = notices_after_refused_resend(code);
+        assert!(matches!(&notices[..], [one] if one.contains("first")), "{code:?}: {notices:?}");
+    }
+    assert_eq!(notices_after_refused_resend(Code::Expired), [""; 0]);
+}
