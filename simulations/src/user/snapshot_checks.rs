@@ -46,6 +46,17 @@ impl SimUser {
             .chain(&self.sent_before_crash)
             .any(|message| message.text == text && is_refused(message))
     }
+
+    /// Whether a stored message of this user was given up, and is shown as one that they can send again.
+    fn sees_as_failed(&self, message: &Identity, active: &ActiveConversation) -> bool {
+        let mut given_up = self.sent.values().filter(|sent| sent.refused.is_some());
+        let Some(sent) = given_up.find(|sent| sent.mid == Some(message.mid)) else { return false };
+
+        active.entries.iter().any(|entry| {
+            matches!(entry.delivery, DeliveryState::Unconfirmed(_))
+                && entry.plain_text() == sent.text
+        })
+    }
 }
 
 /// Whether an output is a request to open a room.
@@ -172,6 +183,7 @@ impl World {
             is_due(key)
                 && !observation.messages.contains(*message)
                 && !has_moved_out(message)
+                && !self.users[p].sees_as_failed(message, active)
                 && self.ledger.hidden_since(message).is_none()
         };
         let missing = received.filter(is_missing);
