@@ -73,6 +73,8 @@ struct SentMessage {
     refused: Option<String>,
     /// Whether its sender had been kicked when they resent it.
     was_kicked: bool,
+    /// Whether it was reported as failed after a server had stored it.
+    was_given_up: bool,
     /// What is known about it since its client crashed.
     after_crash: CrashOutcome,
     text_origin: TextOrigin,
@@ -338,6 +340,7 @@ impl SimUser {
             level: None,
             refused: None,
             was_kicked: false,
+            was_given_up: false,
             after_crash: CrashOutcome::NoCrash,
             text_origin,
         };

@@ -27,6 +27,14 @@ impl SimUser {
             }
             ClientEvent::Failed { ticket, failure } => {
                 if let Some(output) = self.sent.get_mut(&ticket) {
+                    output.was_given_up = output.level == Some(Level::Stored);
+                    // The next server has refused it. The final check decides whether it may be missing.
+                    let is_resend_refused =
+                        matches!(failure, Failure::Unsure(code, _) if code != Code::Conflict);
+                    if output.was_given_up && is_resend_refused {
+                        return Ok(());
+                    }
+
                     // A stored message is given up if the access change that it relies on is lost.
                     let is_given_up = output.level == Some(Level::Stored)
                         && output.direct
@@ -100,7 +108,7 @@ impl SimUser {
     }
 
     /// Records a refusal because the user was kicked, is not in the private room, or wrote to a
-    /// deleted account. If the message was stored earlier, the program is not told.
+    /// deleted account.
     pub(super) fn on_refused(&mut self, refused: &Refused) {
         let Some(mid) = self.sends.get(&refused.request) else { return };
         let is_outside = matches!(refused.code, Code::Unknown | Code::Forbidden);

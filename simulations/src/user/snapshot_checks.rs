@@ -39,8 +39,9 @@ struct VisibleEntries {
 impl SimUser {
     /// Whether a message of this user was refused, initially or when it was resent.
     fn was_refused(&self, text: &str) -> bool {
-        let is_refused =
-            |message: &super::SentMessage| message.refused.is_some() || message.was_kicked;
+        let is_refused = |message: &super::SentMessage| {
+            message.refused.is_some() || message.was_kicked || message.was_given_up
+        };
         self.sent
             .values()
             .chain(&self.sent_before_crash)
@@ -49,7 +50,7 @@ impl SimUser {
 
     /// Whether a stored message of this user was given up, and is shown as one that they can send again.
     fn sees_as_failed(&self, message: &Identity, active: &ActiveConversation) -> bool {
-        let mut given_up = self.sent.values().filter(|sent| sent.refused.is_some());
+        let mut given_up = self.sent.values().filter(|sent| sent.was_given_up);
         let Some(sent) = given_up.find(|sent| sent.mid == Some(message.mid)) else { return false };
 
         active.entries.iter().any(|entry| {

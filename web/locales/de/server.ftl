@@ -316,7 +316,6 @@ login-outbox-pending = deine letzte Nachricht wird noch gespeichert; versuche es
 a-direct-conversation = einer Direktunterhaltung
 messages-missed = Du hast mehr Nachrichten verpasst, als hier zu sehen sind. Scrolle nach oben, um sie zu laden.
 reload-failed = einige Nachrichten in { $conversation } konnten nicht neu geladen werden: { $reason }
-resend-refused = deine Nachricht „{ $start }“ und spätere in dieser Unterhaltung haben möglicherweise nicht alle erreicht ({ $reason })
 name-mixed-directions = „{ $name }“ mischt Schreibrichtungen; ein von rechts nach links geschriebener Name muss mit einem Buchstaben beginnen, mit einem Buchstaben oder einer Ziffer enden und darf keine Schriften oder Ziffernarten mischen
 text-empty = der Text ist leer
 text-too-long = der Text ist { $length } Byte lang; erlaubt sind { $max }

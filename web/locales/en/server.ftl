@@ -350,7 +350,6 @@ login-outbox-pending = your last message is still being saved; try again in a mo
 a-direct-conversation = a direct conversation
 messages-missed = You missed more messages than are shown here. Scroll up to load them.
 reload-failed = some messages in { $conversation } could not be reloaded: { $reason }
-resend-refused = your message “{ $start }” and any later ones in that conversation may not have reached everyone ({ $reason })
 
 ## Invalid names and texts
 

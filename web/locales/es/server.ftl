@@ -335,7 +335,6 @@ login-outbox-pending = tu último mensaje aún se está guardando; inténtalo de
 a-direct-conversation = una conversación directa
 messages-missed = Te perdiste más mensajes de los que se ven aquí. Desplázate hacia arriba para cargarlos.
 reload-failed = no se pudieron volver a cargar algunos mensajes de { $conversation }: { $reason }
-resend-refused = puede que tu mensaje “{ $start }” y los posteriores de esa conversación no hayan llegado a todos ({ $reason })
 
 name-mixed-directions = “{ $name }” mezcla direcciones de escritura; un nombre de derecha a izquierda debe empezar con una letra, terminar en letra o dígito y no mezclar alfabetos ni tipos de dígitos
 text-empty = el texto está vacío

@@ -320,7 +320,6 @@ login-outbox-pending = votre dernier message est en cours d’enregistrement ; 
 a-direct-conversation = une conversation directe
 messages-missed = Les messages que vous avez manqués ne sont pas tous affichés. Remontez pour les charger.
 reload-failed = impossible de recharger certains messages dans { $conversation } : { $reason }
-resend-refused = votre message « { $start } » et les suivants de cette conversation ne sont peut-être pas parvenus à tout le monde ({ $reason })
 name-mixed-directions = « { $name } » mélange les sens d’écriture ; un nom écrit de droite à gauche doit commencer par une lettre, finir par une lettre ou un chiffre, et ne pas mélanger les alphabets ni les types de chiffres
 text-empty = le texte est vide
 text-too-long = le texte fait { $length } octets ; la limite est de { $max }

@@ -323,7 +323,6 @@ login-outbox-pending = 最後のメッセージを保存中です。少し待っ
 a-direct-conversation = ダイレクトメッセージ
 messages-missed = 表示されている以外にも未読メッセージがあります。上にスクロールして読み込んでください。
 reload-failed = { $conversation } の一部のメッセージを再読み込みできませんでした：{ $reason }
-resend-refused = メッセージ「{ $start }」と、同じ会話のそれ以降のメッセージが一部の人に届いていない可能性があります（{ $reason }）
 
 name-mixed-directions = 「{ $name }」には書字方向が混在しています。右から左に書く名前は、文字で始めて文字か数字で終え、文字や数字の種類を混在させないでください
 text-empty = テキストが空です

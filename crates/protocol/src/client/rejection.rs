@@ -11,16 +11,13 @@ use super::outbox::RejectedMessage;
 use super::request::{Ask, OutgoingRequest};
 use super::{Client, Phase};
 use crate::text;
-use crate::types::id::{RequestId, RoomId};
-use crate::types::summary::shorten;
+use crate::types::id::RequestId;
 use crate::types::time::Time;
 use crate::types::translatable::Text;
 use crate::wire::session::{ClosedWhy, Code, Refused, RoomClosed, Why};
 
 /// The minimum delay before a rejected write is retried.
 const RETRY_MIN: Duration = Duration::from_millis(10);
-/// How much of a message a warning quotes.
-const QUOTE_CHARS_MAX: usize = 40;
 
 impl Client {
     pub(super) fn on_attach_refused(&mut self, now: Time, refused: Refused) {
@@ -167,17 +164,14 @@ impl Client {
         if request == RequestId(0) {
             self.emit(ClientEvent::Notice(reason));
         } else if self.outbox.expects(request) {
-            match self.outbox.refused(request) {
-                Some(RejectedMessage::New(ticket, doubtful)) => {
-                    self.fail(ticket, Failure::refused(code, reason, doubtful), error_code);
-                }
-                // An expired message is gone everywhere, and so is one in a deleted room.
-                Some(RejectedMessage::Resent { .. })
-                    if matches!(code, Code::Expired | Code::BadMid) => {}
-                Some(RejectedMessage::Resent { room, text }) => {
-                    self.warn_of_stored(room, text, &reason);
-                }
-                None => {}
+            let Some(message) = self.outbox.refused(request) else { return };
+            let RejectedMessage { ticket, maybe_accepted, was_stored } = message;
+
+            // A stored message that has expired is gone everywhere, and so is one in a deleted room. Any other was shown as
+            // sent, but may now be lost with its server's disk.
+            let is_gone_everywhere = was_stored && matches!(code, Code::Expired | Code::BadMid);
+            if !is_gone_everywhere {
+                self.fail(ticket, Failure::refused(code, reason, maybe_accepted), error_code);
             }
         } else if self.rereads.expects(request) {
             let conversation = self.rereads.give_up(request);
@@ -228,19 +222,5 @@ impl Client {
     pub(super) fn notify(&mut self, text: Text) {
         let english = self.texts.note(text);
         self.emit(ClientEvent::Notice(english));
-    }
-
-    /// Warns that a message which was shown as sent may be lost. Only the first of each room is named at a server, because
-    /// many may be affected.
-    fn warn_of_stored(&mut self, room: Option<RoomId>, text: String, reason: &str) {
-        let Phase::Attached(session) = &mut self.phase else { return };
-        if session.warned_rooms.insert(room) {
-            self.notify(text!(
-                "resend-refused",
-                "your message {start:?} and any later ones there can't be resent ({reason}): they may exist only on the server that stored them",
-                start = shorten(text, QUOTE_CHARS_MAX),
-                reason = self.text_of(reason)
-            ));
-        }
     }
 }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::io::{ClientEvent, Failure};
 use super::journal::Journal;
+use super::outbox::RejectedMessage;
 use super::request::OutgoingRequest;
 use super::rooms::Rooms;
 use super::{Client, Phase};
@@ -366,7 +367,10 @@ impl Client {
 
     fn fail_dependents(&mut self, messages: BTreeSet<Mid>) {
         for mid in messages {
-            let Some((ticket, maybe_accepted)) = self.outbox.abandon(mid) else { continue };
+            let Some(RejectedMessage { ticket, maybe_accepted, .. }) = self.outbox.abandon(mid)
+            else {
+                continue;
+            };
             let failure = Failure::refused(Code::Conflict, self.held_back_reason(), maybe_accepted);
             self.emit(ClientEvent::Failed { ticket, failure });
         }

@@ -1,6 +1,5 @@
 //! The session with one server: liveness checks and item handling.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::server_clock::SKEW_MAX_MS;
@@ -10,7 +9,7 @@ use crate::features::durability::{ChangeLost, ChangeStatus, UnreplicatedRestrict
 use crate::features::majority::MajorityStatus;
 use crate::features::refusal_detail::RefusalDetail;
 use crate::types::event::Msg;
-use crate::types::id::{RequestId, RoomId, Slot};
+use crate::types::id::{RequestId, Slot};
 use crate::types::round_trip::RoundTrip;
 use crate::types::time::Time;
 use crate::wire::session::{
@@ -81,8 +80,6 @@ pub(super) struct Session {
     pub(super) is_resting: bool,
     /// Until when nothing is sent, because the server is cut off and a better one may answer at once.
     pub(super) looks_until: Option<Time>,
-    /// The rooms for which the user was warned that a message stored elsewhere was rejected here.
-    pub(super) warned_rooms: BTreeSet<Option<RoomId>>,
 }
 
 impl Session {
@@ -106,7 +103,6 @@ impl Session {
             attach_time: Duration::ZERO,
             is_resting: false,
             looks_until: None,
-            warned_rooms: BTreeSet::new(),
         }
     }
 

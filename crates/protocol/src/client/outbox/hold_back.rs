@@ -38,15 +38,4 @@ impl Outbox {
     pub(in crate::client) fn release_held(&mut self, messages: impl Iterator<Item = Mid>) {
         self.unsent.extend(messages.filter(|mid| self.retained.contains_key(mid)));
     }
-
-    /// Gives up a message. Returns its ticket, and whether a server may have accepted it.
-    pub(in crate::client) fn abandon(&mut self, mid: Mid) -> Option<(Ticket, bool)> {
-        let mut message = self.remove(mid)?;
-        if message.reached.is_none() {
-            self.unanswered -= 1;
-        }
-        message.maybe_accepted |= message.reached.is_some();
-        self.give_up(mid, &message);
-        Some((message.ticket, message.maybe_accepted))
-    }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::{Outbox, OutboxMessage};
 use crate::client::io::Ticket;
-use crate::types::id::{Mid, RequestId, RoomId};
+use crate::types::id::{Mid, RequestId};
 use crate::types::time::Time;
 
 /// The maximum number of abandoned messages whose ids are remembered.
@@ -25,13 +25,13 @@ const EARLY_MAX: Duration = Duration::from_secs(10);
 const PAST_MS: u64 = 60_000;
 
 /// A message that was rejected permanently.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::client) enum RejectedMessage {
-    /// A new message, and whether an earlier server may have accepted it.
-    New(Ticket, bool),
-    /// A resend of a message that an earlier server stored. The application already has its
-    /// acknowledgement.
-    Resent { room: Option<RoomId>, text: String },
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::client) struct RejectedMessage {
+    pub(in crate::client) ticket: Ticket,
+    /// Whether an earlier server may have accepted it.
+    pub(in crate::client) maybe_accepted: bool,
+    /// Whether an earlier server has stored it. The application then has its acknowledgement already.
+    pub(in crate::client) was_stored: bool,
 }
 
 impl Outbox {
@@ -100,16 +100,27 @@ impl Outbox {
     /// Handles a permanent rejection and returns the affected message.
     pub(in crate::client) fn refused(&mut self, request: RequestId) -> Option<RejectedMessage> {
         let mid = self.in_flight.remove(&request)?;
-        let message = self.remove(mid)?;
-        if message.reached.is_some() {
-            return Some(RejectedMessage::Resent { room: message.room, text: message.text });
-        }
-        self.unanswered -= 1;
-        self.give_up(mid, &message);
-        Some(RejectedMessage::New(message.ticket, message.maybe_accepted))
+        self.abandon(mid)
     }
 
-    /// Abandons a message.
+    /// Removes a message that will not be sent again.
+    pub(in crate::client) fn abandon(&mut self, mid: Mid) -> Option<RejectedMessage> {
+        let mut message = self.remove(mid)?;
+        let was_stored = message.reached.is_some();
+        if !was_stored {
+            self.unanswered -= 1;
+        }
+
+        message.maybe_accepted |= was_stored;
+        self.give_up(mid, &message);
+        Some(RejectedMessage {
+            ticket: message.ticket,
+            maybe_accepted: message.maybe_accepted,
+            was_stored,
+        })
+    }
+
+    /// Remembers the ID of an abandoned message, if a server may come back with it.
     pub(super) fn give_up(&mut self, mid: Mid, message: &OutboxMessage) {
         if !message.maybe_accepted {
             return;

@@ -102,7 +102,8 @@ fn counts_unacknowledged_and_unreplicated_messages() {
     assert_eq!(outbox.sent(&sent(1, 1, Level::Stored)), None, "answered once");
     assert_eq!(outbox.replicated(mid(1), 3).map(|s| s.ticket), Some(Ticket(1)));
     assert_eq!(counts(&outbox), (2, 2));
-    assert_eq!(outbox.refused(RequestId(2)), Some(RejectedMessage::New(Ticket(2), false)));
+    let rejected = RejectedMessage { ticket: Ticket(2), maybe_accepted: false, was_stored: false };
+    assert_eq!(outbox.refused(RequestId(2)), Some(rejected));
     assert_eq!(counts(&outbox), (1, 1));
     assert_eq!(outbox.drain(), [(Ticket(3), false)]);
     assert_eq!(counts(&outbox), (0, 0));

@@ -215,32 +215,27 @@ fn request_beyond_a_servers_limit_is_refused_before_it_is_sent() {
     assert_eq!(drain(&mut client), [5, 6, 7].map(refused));
 }
 
-/// The notices after a new server has refused two stored messages with `code`.
-fn notices_after_refused_resend(code: Code) -> Vec<String> {
+/// The failure of a stored message that a new server refuses with `code`.
+fn failure_of_refused_resend(code: Code) -> Option<Failure> {
     let (mut client, conn) = attached();
-    send_text(&mut client, 1, "first");
-    send_text(&mut client, 2, "second");
-    for send in sends(&mut client) {
-        client.handle(at(2), Input::Item(conn, sent(&send, Level::Stored)));
-    }
+    send_text(&mut client, 1, "hello");
+    let first = sends(&mut client).remove(0);
+    client.handle(at(2), Input::Item(conn, sent(&first, Level::Stored)));
 
     let conn = fail_over(&mut client, conn, welcome("s2"));
-    for send in sends(&mut client) {
-        client.handle(at(101), Input::Item(conn, refuse(send.request, code)));
-    }
+    let again = sends(&mut client).remove(0);
+    client.handle(at(101), Input::Item(conn, refuse(again.request, code)));
 
-    let notices = events(&mut client).into_iter().filter_map(|event| match event {
-        ClientEvent::Notice(text) => Some(text),
+    events(&mut client).into_iter().find_map(|event| match event {
+        ClientEvent::Failed { ticket: Ticket(1), failure } => Some(failure),
         _ => None,
-    });
-    notices.collect()
+    })
 }
 
 #[test]
-fn stored_message_that_cannot_be_resent_is_named_unless_it_has_expired() {
+fn stored_message_that_cannot_be_resent_fails_unless_it_has_expired() {
     for code in [Code::Unknown, Code::Forbidden, Code::Kicked, Code::Invalid, Code::Conflict] {
-        let notices = notices_after_refused_resend(code);
-        assert!(matches!(&notices[..], [one] if one.contains("first")), "{code:?}: {notices:?}");
+        assert_eq!(failure_of_refused_resend(code), Some(Failure::Unsure(code, "because".into())));
     }
-    assert_eq!(notices_after_refused_resend(Code::Expired), [""; 0]);
+    assert_eq!(failure_of_refused_resend(Code::Expired), None);
 }
