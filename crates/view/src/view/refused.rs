@@ -1,5 +1,5 @@
-//! Messages that a server has refused, even if another may have accepted them. With [prompts](View::with_prompts), the user learns of them wherever they are, and
-//! they survive a restart until they are retried or discarded.
+//! Messages that a server has refused, even if another may have accepted them. The user learns of them wherever they are. With
+//! [prompts](View::with_prompts), they survive a restart until they are retried or discarded.
 
 use chatty_protocol::client::{Failure, Ticket};
 use chatty_protocol::types::content::Kind;
@@ -8,7 +8,7 @@ use chatty_protocol::types::message::MessageRef;
 use super::View;
 use crate::attention::sending::SendOptions;
 use crate::conversations::entry_text;
-use crate::model::{ConversationId, DeliveryState};
+use crate::model::{ConversationId, DeliveryState, EntryKind};
 use crate::saved_state::RefusedMessage;
 use crate::tr;
 use crate::translation::translate;
@@ -37,14 +37,18 @@ impl View {
 
     /// Follows up on a failed message that is now in its conversation's timeline.
     pub(super) fn on_message_failed(&mut self, conv: ConversationId, failure: &Failure) {
-        if !self.prompts.is_wanted || *failure == Failure::Ended {
+        if *failure == Failure::Ended {
             return;
         }
-        if self.conversations.active_id() != Some(conv) || self.reading.is_covered {
+
+        let is_covered = self.prompts.is_wanted && self.reading.is_covered;
+        if self.conversations.active_id() != Some(conv) || is_covered {
             self.point_to_refusal(conv, translate(failure), failure.is_certain());
         }
         // It has just left the stored outbox.
-        self.keep();
+        if self.prompts.is_wanted {
+            self.keep();
+        }
     }
 
     fn point_to_refusal(&mut self, conv: ConversationId, reason: String, is_certain: bool) {
@@ -56,7 +60,12 @@ impl View {
         } else {
             tr!("failed-message-unsure", "Your message to {name} may not have been sent.", name)
         };
-        self.prompts.fail_in(conv, title, reason);
+
+        if self.prompts.is_wanted {
+            self.prompts.fail_in(conv, title, reason);
+        } else {
+            self.show_in_active(EntryKind::Error, format!("{title} ({reason})"));
+        }
     }
 
     /// Of a message with a file, only the caption is saved.

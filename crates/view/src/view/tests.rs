@@ -20,6 +20,7 @@ mod reading;
 mod security;
 mod sending;
 mod topics;
+mod lost_changes;
 mod translation;
 mod typed_requests;
 
