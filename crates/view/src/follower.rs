@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use chatty_protocol::client::Ticket;
 use chatty_protocol::features::members::member_list::WatchMembers;
+use chatty_protocol::features::room::policy::Door;
 use chatty_protocol::features::timeline::conversations::{
     ConversationKind, ConversationsUpdate, FollowAccount, LastMessage,
 };
@@ -15,13 +16,13 @@ use chatty_protocol::types::summary;
 use crate::conversations::state::{ConversationStatus, room_of};
 use crate::conversations::topic::request_topic_event;
 use crate::conversations::{CONVERSATIONS_MAX, Conversations};
-use crate::model::ConversationId;
-use crate::model::author_label;
+use crate::model::{ConversationId, EntryKind, author_label};
 use crate::offline::cache::LISTED_BY_CACHE;
 use crate::preferences::Preferences;
 use crate::reading::Reading;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
+use crate::tr;
 use crate::translation::translate;
 use crate::translation::translate_reason;
 use crate::view::Output;
@@ -203,6 +204,7 @@ impl Follower {
             session.pending().any(|(_, purpose)| *purpose == RequestPurpose::Follow);
         if following == Following::Yes && !is_requested_again {
             self.unlist_stale(conversations, session);
+            self.unlock_unlisted(conversations, session);
         }
     }
 
@@ -217,6 +219,33 @@ impl Follower {
             let is_there = is_open || awaited.contains(&room_of(*conv, me));
             !is_there && c.listed_at.is_some_and(|listing| listing < follow)
         });
+    }
+
+    /// Stops showing an open room as private if only an earlier server said so. The room may have been lost with that
+    /// server's disk, and the next message would create a public one of the same name.
+    fn unlock_unlisted(&self, conversations: &mut Conversations, session: &Session) {
+        let mut unlocked = Vec::new();
+        for (conv, conversation) in conversations.iter_mut() {
+            let ConversationId::Room(room) = *conv else { continue };
+            let is_unlisted = conversation.listed_at.is_some_and(|listing| listing < self.request)
+                && !self.awaited.contains(&room);
+
+            // A message never creates a group conversation.
+            if is_unlisted && conversation.join_policy == Door::Invited && !room.is_conversation() {
+                conversation.join_policy = Door::Open;
+                conversation.rules.iter_mut().for_each(|rules| rules.door = Door::Open);
+                unlocked.push((*conv, conversation.name.clone()));
+            }
+        }
+
+        for (conv, name) in unlocked {
+            let text = tr!(
+                "view-room-not-private-here",
+                "This server doesn't know {name} as a private room. Anyone may be able to read what you send there now.",
+                name
+            );
+            conversations.show_note(conv, EntryKind::Error, text, session);
+        }
     }
 
     /// Whether a server has sent all unread counts.

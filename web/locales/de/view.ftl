@@ -339,6 +339,7 @@ view-call-removed = Du hast keinen Zugriff mehr auf diesen Anruf.
 view-call-moved = Du nimmst auf einem anderen Gerät am Anruf teil.
 view-language = de
 view-change-replicated = Deine Änderungen sind jetzt sicher gespeichert.
+view-room-not-private-here = Dieser Server kennt { $name } nicht als privaten Raum. Was du jetzt dort sendest, können möglicherweise alle lesen.
 view-change-stored = Deine Änderung ist noch nicht sicher gespeichert, weil ein Teil des Chats nicht erreichbar ist.
 view-room-created-by-joining = Der Raum { $name } wurde erstellt.
 view-thread-failed = Der Thread konnte nicht geladen werden: { $reason }

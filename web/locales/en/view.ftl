@@ -353,6 +353,7 @@ view-call-moved = You have joined the call on another device.
 # details that have no translation.
 view-language = en
 view-change-replicated = Your changes are now safely saved.
+view-room-not-private-here = This server doesn’t know { $name } as a private room. Anyone may be able to read what you send there now.
 view-change-stored = Your change is not safely saved yet, because part of the chat is unreachable.
 view-room-created-by-joining = Created the room { $name }.
 view-thread-failed = The thread could not be loaded: { $reason }

@@ -347,6 +347,7 @@ view-call-removed = Ya no tienes acceso a esta llamada.
 view-call-moved = Te has unido a la llamada en otro dispositivo.
 view-language = es
 view-change-replicated = Tus cambios ya están guardados de forma segura.
+view-room-not-private-here = Este servidor no conoce { $name } como sala privada. Puede que cualquiera lea lo que envíes allí ahora.
 view-change-stored = Tu cambio aún no está guardado de forma segura porque parte del chat está inaccesible.
 view-room-created-by-joining = Creaste la sala { $name }.
 view-thread-failed = No se pudo cargar el hilo: { $reason }

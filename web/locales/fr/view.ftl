@@ -355,6 +355,7 @@ view-call-removed = Vous n’avez plus accès à cet appel.
 view-call-moved = Vous avez rejoint l’appel sur un autre appareil.
 view-language = fr
 view-change-replicated = Vos modifications sont maintenant bien enregistrées.
+view-room-not-private-here = Ce serveur ne connaît pas { $name } comme salon privé. Tout le monde pourrait lire ce que vous y envoyez maintenant.
 view-change-stored = Votre modification n’est pas encore enregistrée de façon sûre, car une partie du chat est injoignable.
 view-room-created-by-joining = Le salon { $name } a été créé.
 view-thread-failed = Impossible de charger le fil : { $reason }

@@ -323,6 +323,7 @@ view-call-removed = この通話へのアクセス権がなくなりました。
 view-call-moved = 別のデバイスで通話に参加しました。
 view-language = ja
 view-change-replicated = 変更は安全に保存されました。
+view-room-not-private-here = このサーバーは { $name } をプライベートルームとして認識していません。今ここに送信する内容は誰でも読める可能性があります。
 view-change-stored = チャットの一部に接続できないため、変更はまだ安全に保存されていません。
 view-room-created-by-joining = ルーム { $name } を作成しました。
 view-thread-failed = スレッドを読み込めませんでした：{ $reason }

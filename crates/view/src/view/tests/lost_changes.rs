@@ -24,3 +24,24 @@ fn message_that_fails_in_another_conversation_is_pointed_to() {
     let shown = shown_texts(&mut front_end);
     assert!(shown.contains("Your message to deck was not sent."), "{shown}");
 }
+
+#[test]
+fn private_room_that_the_next_server_lacks_is_no_longer_shown_as_private() {
+    for is_known in [true, false] {
+        let with = ConversationKind::Room {
+            name: "deck".into(),
+            door: Door::Invited,
+            rank: Rank::Founder,
+            silence: String::new(),
+        };
+        let deck = Listing { with, ..listed("deck", 0, 0) };
+        let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![deck], vec![]);
+        assert!(front_end.screen().active.unwrap().is_private);
+
+        front_end.account_list.conversations.retain(|_| is_known);
+        front_end.fails_over();
+
+        assert_eq!(front_end.screen().active.unwrap().is_private, is_known);
+        assert_eq!(shown_texts(&mut front_end).contains("Anyone may be able to read"), !is_known);
+    }
+}
