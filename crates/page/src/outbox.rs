@@ -57,15 +57,15 @@ impl StoredOutbox {
     }
 }
 
-/// Merges the journals of several tabs. Unreadable ones are skipped, as are those of a different
+/// Merges the journals of several tabs. Unreadable ones are skipped, as are the messages of a different
 /// account than the first.
 pub(crate) fn merge_journals(left: &[Vec<u8>]) -> Journal {
     let mut all = Journal::default();
     let mut nth = 0;
     for notes in left.iter().filter_map(|bytes| Note::decode(bytes)) {
-        let one: Journal = notes.into_iter().collect();
+        let mut one: Journal = notes.into_iter().collect();
         if one.is_empty() || (all.account().is_some() && all.account() != one.account()) {
-            continue;
+            one = one.into_unowned();
         }
         one.account().into_iter().for_each(|account| all.apply(Note::Account(account)));
         for note in one.notes() {

@@ -58,7 +58,11 @@ impl Contents {
     /// The number of pending messages that belong to someone else.
     pub(super) fn claim(self, owner: &Owner) -> Result<Self, usize> {
         // An empty outbox has no owner, whoever used it before.
-        let mut taken = if self.journal.is_empty() { Self::default() } else { self };
+        let mut taken = if self.journal.is_empty() {
+            Self { journal: self.journal.into_unowned(), found_by: None }
+        } else {
+            self
+        };
         let is_own = match (taken.journal.account(), &taken.found_by) {
             (Some(account), _) => owner.account == Some(account),
             (None, Some(found_by)) => *found_by == owner.found_by,

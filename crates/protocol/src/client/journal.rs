@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::restrictions::RESTRICTIONS_MAX;
@@ -109,23 +110,34 @@ pub struct Journal {
     rooms: BTreeMap<u64, RoomId>,
     /// The extras of the messages that are replies or have files.
     extras: BTreeMap<u64, Extras>,
-    /// The unreplicated restrictions that the messages may rely on.
+    /// The unreplicated restrictions that the messages, or those of a later run, may rely on.
     restrictions: BTreeMap<(Key, Dependents), Option<Vec<u8>>>,
 }
 
 /// A restriction is recorded as a message to a room whose name is this prefix, followed by the encoded restriction.
 const RESTRICTION_PREFIX: &str = "\0restriction ";
 
-/// The records of a restriction. The second one keeps versions before 0.6.0 from sending the first.
+/// A restriction that no longer needs to be carried is recorded likewise, with its encoded key.
+const RESTRICTION_END_PREFIX: &str = "\0restriction-end ";
+
 pub(super) fn restriction_notes(restriction: &UnreplicatedRestriction) -> [Note; 2] {
-    let encoded = hex::encode(&crate::types::to_bytes(restriction));
-    let to = Target::Room(format!("{RESTRICTION_PREFIX}{encoded}"));
+    disguise(RESTRICTION_PREFIX, restriction)
+}
+
+pub(super) fn restriction_end_notes(key: Key) -> [Note; 2] {
+    disguise(RESTRICTION_END_PREFIX, &key)
+}
+
+/// Records a value as a message. The second record keeps versions before 0.6.0 from sending the first.
+fn disguise(prefix: &str, value: &impl Serialize) -> [Note; 2] {
+    let encoded = hex::encode(&crate::types::to_bytes(value));
+    let to = Target::Room(format!("{prefix}{encoded}"));
     [Note::Said { nth: 0, to, text: String::new(), level: Level::Stored }, Note::Done { nth: 0 }]
 }
 
-fn restriction_in(to: &Target) -> Option<UnreplicatedRestriction> {
+fn disguised_in<T: DeserializeOwned>(prefix: &str, to: &Target) -> Option<T> {
     let Target::Room(name) = to else { return None };
-    postcard::from_bytes(&hex::decode(name.strip_prefix(RESTRICTION_PREFIX)?)?).ok()
+    postcard::from_bytes(&hex::decode(name.strip_prefix(prefix)?)?).ok()
 }
 
 /// [`Note`] can't grow, so a message with extras is recorded as one to a room whose name is this
@@ -167,8 +179,11 @@ impl Journal {
         match note {
             Note::Account(account) => self.account = Some(account),
             Note::Said { nth, mut to, text, level } => {
-                if let Some(restriction) = restriction_in(&to) {
+                if let Some(restriction) = disguised_in(RESTRICTION_PREFIX, &to) {
                     return self.add_restriction(restriction);
+                }
+                if let Some(ended) = disguised_in::<Key>(RESTRICTION_END_PREFIX, &to) {
+                    return self.restrictions.retain(|(key, _), _| *key != ended);
                 }
                 if let Some((recipient, extras)) = extras_in(&to) {
                     to = recipient;
@@ -196,9 +211,6 @@ impl Journal {
                 self.messages.remove(&nth);
                 self.rooms.remove(&nth);
                 self.extras.remove(&nth);
-                if self.messages.is_empty() {
-                    self.restrictions.clear();
-                }
             }
         }
     }
@@ -216,6 +228,13 @@ impl Journal {
         self.restrictions.iter().map(|((key, dependents), sealed)| {
             UnreplicatedRestriction::new(*key, *dependents, sealed.clone())
         })
+    }
+
+    /// What is left without the messages and their owner. Any account can carry the restrictions.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn into_unowned(self) -> Self {
+        Self { restrictions: self.restrictions, ..Self::default() }
     }
 
     /// The shortest list of records that reproduces this state.

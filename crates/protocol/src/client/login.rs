@@ -269,7 +269,7 @@ impl Client {
         }
         self.rooms = Rooms::new(self.config.remembered);
         self.rereads = Refetches::default();
-        self.restrictions = super::Restrictions::default();
+        self.restrictions.clear();
         for cursor in [&mut self.cursor, &mut self.base, &mut self.attached_with] {
             *cursor = Vector::new();
         }

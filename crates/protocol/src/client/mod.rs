@@ -166,9 +166,8 @@ impl Client {
         let dialer = Dialer::new(&config, &mut rng);
         let mut outbox = Outbox::new();
         let mut tip = ServerClock::default();
-        let mut restrictions = Restrictions::default();
+        let restrictions = config.journal.as_ref().map(Restrictions::restore).unwrap_or_default();
         if let Some(journal) = &config.journal {
-            journal.restrictions().for_each(|restriction| restrictions.insert(restriction));
             let newest = outbox.restore(Time::default(), journal);
             newest.into_iter().for_each(|mid| tip.used(mid));
         }

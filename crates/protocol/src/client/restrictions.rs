@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::io::{ClientEvent, Failure};
-use super::journal::Journal;
+use super::journal::{Journal, restriction_end_notes, restriction_notes};
 use super::outbox::RejectedMessage;
 use super::request::OutgoingRequest;
 use super::rooms::Rooms;
@@ -33,6 +33,8 @@ pub(super) struct Restrictions {
     all: BTreeMap<Key, Restriction>,
     /// Whether the new server has yet to be sent anything but restrictions.
     is_arriving: bool,
+    /// The restrictions in the journal, and what it says relies on each.
+    journaled: BTreeMap<Key, BTreeSet<Dependents>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -40,7 +42,6 @@ struct Restriction {
     dependents: BTreeSet<Dependents>,
     sealed: Option<Vec<u8>>,
     state: State,
-    is_journaled: bool,
     /// Whether a message has failed because the restriction is missing. The user then knows, and later ones are their choice.
     has_asked: bool,
 }
@@ -90,6 +91,24 @@ impl Restriction {
 }
 
 impl Restrictions {
+    /// The restrictions that an earlier run has left in its journal.
+    pub(super) fn restore(journal: &Journal) -> Self {
+        let mut restrictions = Self::default();
+        for restriction in journal.restrictions() {
+            restrictions
+                .journaled
+                .entry(restriction.key)
+                .or_default()
+                .insert(restriction.dependents);
+            restrictions.insert(restriction);
+        }
+        restrictions
+    }
+
+    pub(super) fn clear(&mut self) {
+        self.all.clear();
+    }
+
     /// The restrictions at the current server that messages rely on and that can't be resent. The client moves by choice only
     /// to a server that has them.
     pub(super) fn needed_elsewhere(&self) -> Vector {
@@ -126,7 +145,7 @@ impl Restrictions {
             self.all.pop_first();
         }
         let restriction = self.all.entry(key).or_default();
-        restriction.is_journaled &= !restriction.dependents.insert(dependents);
+        restriction.dependents.insert(dependents);
         if matches!(restriction.state, State::Resending(_) | State::Checking(_)) {
             restriction.state = State::Present;
         }
@@ -167,7 +186,7 @@ impl Client {
     ) {
         self.restrictions.is_arriving = true;
         if bug!(RestrictionNotResent) {
-            self.restrictions.all.clear();
+            self.restrictions.clear();
         }
 
         let keys: Vec<Key> = self.restrictions.all.keys().copied().collect();
@@ -216,22 +235,23 @@ impl Client {
         self.restrictions.all.entry(key).and_modify(|restriction| restriction.state = state);
     }
 
-    /// Records the restrictions beside the messages, because the client that resends those after a restart needs them too.
+    /// Brings the journal's restrictions up to date. After a restart, the client may first reach a server that lacks them,
+    /// while its user still relies on them.
     pub(super) fn journal_restrictions(&mut self) {
-        // The journal forgets them with its last message.
-        let has_messages = self.outbox.len() > 0;
-        for (key, restriction) in &mut self.restrictions.all {
-            let was_journaled = std::mem::replace(&mut restriction.is_journaled, has_messages);
-            if was_journaled || !has_messages {
-                continue;
-            }
+        let Restrictions { all, journaled, .. } = &mut self.restrictions;
+
+        for (key, _) in journaled.extract_if(.., |key, _| !all.contains_key(key)) {
+            self.outbox.add_notes(restriction_end_notes(key));
+        }
+
+        for (key, restriction) in all {
+            let recorded = journaled.entry(*key).or_default();
             for dependents in &restriction.dependents {
-                let sealed = restriction.sealed.clone();
-                self.outbox.note_restriction(&UnreplicatedRestriction::new(
-                    *key,
-                    *dependents,
-                    sealed,
-                ));
+                if recorded.insert(*dependents) {
+                    let sealed = restriction.sealed.clone();
+                    let update = UnreplicatedRestriction::new(*key, *dependents, sealed);
+                    self.outbox.add_notes(restriction_notes(&update));
+                }
             }
         }
     }

@@ -8,8 +8,7 @@ use std::collections::BTreeMap;
 
 use super::{Outbox, OutboxMessage};
 use crate::client::io::Ticket;
-use crate::client::journal::{Journal, Note, journal_target, restriction_notes};
-use crate::features::durability::UnreplicatedRestriction;
+use crate::client::journal::{Journal, Note, journal_target};
 use crate::types::id::{AccountId, Mid};
 use crate::types::time::Time;
 
@@ -107,8 +106,9 @@ impl Outbox {
         self.notes.add(|| Note::Account(account));
     }
 
-    pub(in crate::client) fn note_restriction(&mut self, restriction: &UnreplicatedRestriction) {
-        for note in restriction_notes(restriction) {
+    /// Adds records that no message waits for.
+    pub(in crate::client) fn add_notes(&mut self, notes: impl IntoIterator<Item = Note>) {
+        for note in notes {
             self.notes.add(|| note);
         }
     }

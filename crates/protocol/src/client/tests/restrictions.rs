@@ -248,10 +248,24 @@ fn restriction_outlasts_a_restart_with_its_messages() {
 }
 
 #[test]
-fn journal_forgets_restrictions_with_its_last_message() {
+fn restriction_outlasts_a_restart_without_messages_until_a_server_has_it() {
     let mut journal = Journal::from_iter(journal_with_restriction());
     journal.apply(Note::Done { nth: 1 });
-    assert_eq!(journal.notes(), [Note::Account(ME)]);
+    let mut journal = journal.into_unowned();
+
+    let mut client = Client::new(Config { journal: Some(journal.clone()), ..config() }, 2);
+    client.handle_timeout(at(0));
+    let (conn, _) = dialed(&mut client);
+    accept(&mut client, 0, conn, next_server(MAJORITY_SINCE));
+    let Asked { request, .. } = only_request(&mut client, ResendRestriction::NUMBER);
+
+    client.handle(at(101), Input::Item(conn, Item::Done(Plain { request })));
+    for output in drain(&mut client) {
+        if let Output::Keep(_, notes) = output {
+            notes.into_iter().for_each(|note| journal.apply(note));
+        }
+    }
+    assert_eq!(journal.into_unowned(), Journal::default());
 }
 
 #[test]
