@@ -100,6 +100,7 @@ pub struct Chat {
     refusals: watch::Receiver<Refusals>,
     removals: watch::Receiver<Removals>,
     is_cut_off: watch::Receiver<bool>,
+    may_reach_majority: watch::Receiver<bool>,
     patience: Duration,
     left: Arc<Vec<Left>>,
     keeps: bool,
@@ -278,6 +279,7 @@ impl Chat {
         let task = Task::new(driver, account, state, refused, window.clone(), drafts);
         let removals = task.removals();
         let is_cut_off = task.watch_cut_off();
+        let may_reach_majority = task.watch_majority();
         tokio::spawn(task.run(called, events));
         let tickets = Arc::new(AtomicU64::new(0));
         let timeout = options.patience;
@@ -291,6 +293,7 @@ impl Chat {
             refusals,
             removals,
             is_cut_off,
+            may_reach_majority,
             patience: timeout,
             left,
             keeps,
@@ -345,6 +348,13 @@ impl Chat {
         let mut watched = self.is_cut_off.clone();
         let changed = watched.wait_for(|is_cut_off| *is_cut_off != known).await;
         changed.ok().map(|is_cut_off| *is_cut_off)
+    }
+
+    /// Waits until a message that is only stored can't be expected to be replicated soon. Cancel-safe.
+    #[doc(hidden)]
+    pub async fn majority_ruled_out(&self) {
+        // An error means that the session has ended, which rules it out too.
+        let _ = self.may_reach_majority.clone().wait_for(|may_reach| !may_reach).await;
     }
 
     /// A human-readable description of why no server was reached.

@@ -178,6 +178,17 @@ fn partition_leaves_both_sides_chatting_with_the_notice_only_on_the_smaller_one(
 }
 
 #[test]
+fn single_message_to_a_server_that_was_just_cut_off_is_replicated_before_send_ends() {
+    let cluster = TestCluster::up(3);
+    let faults = Faults::prepare(&cluster);
+    let ann = cluster.user("ann").on("s1");
+    ann.send(ROOM, "before the cut");
+
+    faults.cut_off("s1");
+    assert_eq!(ann.send(ROOM, "after the cut")["level"], "replicated");
+}
+
+#[test]
 fn stored_line_is_reported_as_failed_if_the_change_of_access_before_it_is_lost() {
     let cluster = TestCluster::up(3);
     let faults = Faults::prepare(&cluster);

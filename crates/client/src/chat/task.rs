@@ -79,6 +79,7 @@ pub(super) struct Task {
     refusals: watch::Sender<Refusals>,
     removals: watch::Sender<Removals>,
     is_cut_off: watch::Sender<bool>,
+    may_reach_majority: watch::Sender<bool>,
     window: Arc<Semaphore>,
     /// Events that the program has not taken yet.
     waiting: VecDeque<Activity>,
@@ -115,6 +116,7 @@ impl Task {
             refusals,
             removals: watch::Sender::default(),
             is_cut_off: watch::Sender::new(false),
+            may_reach_majority: watch::Sender::new(true),
             window,
             waiting: VecDeque::new(),
             decoder: ActivityDecoder::default(),
@@ -133,6 +135,10 @@ impl Task {
 
     pub(super) fn watch_cut_off(&self) -> watch::Receiver<bool> {
         self.is_cut_off.subscribe()
+    }
+
+    pub(super) fn watch_majority(&self) -> watch::Receiver<bool> {
+        self.may_reach_majority.subscribe()
     }
 
     pub(super) async fn run(
@@ -183,6 +189,7 @@ impl Task {
                     Received::Update(_) | Received::ChangeLevel => {}
                 },
             }
+            self.may_reach_majority.send_replace(self.driver.client().may_reach_majority());
             if !self.level_waiters.is_empty()
                 && let Some(level) = self.driver.client().change_level()
             {

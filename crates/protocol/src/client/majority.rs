@@ -15,7 +15,7 @@ use crate::features::majority::{CheckMajority, MajorityStatus};
 use crate::types::id::{Mid, Slot};
 use crate::types::time::Time;
 use crate::types::vector::Vector;
-use crate::wire::session::{CLIENT_MINOR, Item};
+use crate::wire::session::{CLIENT_MINOR, Item, MAJORITY_SINCE};
 
 /// How long a candidate has to connect, and then again to answer.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -55,6 +55,15 @@ impl Client {
     /// [`MajorityStatus`] announces each change.
     pub const fn is_cut_off(&self) -> bool {
         self.is_cut_off
+    }
+
+    /// Whether a message that is only stored may be replicated within seconds, if need be after a move. An older server doesn't
+    /// say that it is cut off, and a site that is away has nobody to move to.
+    #[doc(hidden)]
+    pub fn may_reach_majority(&self) -> bool {
+        let is_server_old =
+            matches!(&self.phase, Phase::Attached(session) if session.minor < MAJORITY_SINCE);
+        !self.is_cut_off && !is_server_old && self.sites_away().is_empty()
     }
 
     pub(super) fn set_cut_off(&mut self, is_cut_off: bool) {

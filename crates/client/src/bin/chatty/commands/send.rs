@@ -26,6 +26,9 @@ use crate::output::printer::{self, Printer};
 pub const ACK_TIMEOUT: Duration = Duration::from_secs(45);
 /// How long to wait for messages that are only stored to be replicated.
 const REPLICATION_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long to wait for them while the client may still move to a server with a majority. With the two seconds before
+/// a `stored` receipt, that covers the ten which a move can take.
+const MOVE_TIMEOUT: Duration = Duration::from_secs(8);
 /// Explains what happens to an unacknowledged message that is in the outbox.
 const SENT_LATER: &str = "; do not repeat the message: the next `send` with this --state sends it";
 
@@ -204,6 +207,11 @@ async fn send_text(
         }
         Err(error) => return Err(Trouble::Say(error)),
     };
+    let state = if state.level < level {
+        follow_to_majority(out, state, &mut leftover, &mut events).await?
+    } else {
+        state
+    };
     print_receipt(out, 1, &state)?;
     new_room.iter().for_each(|new| printer::note(new));
     let until = Instant::now() + ACK_TIMEOUT;
@@ -222,6 +230,41 @@ async fn send_text(
             printer::messages(count as u64)
         ))),
     }
+}
+
+/// The next event, unless `until` passes or the client finds that it has no majority to move to.
+async fn next_during_move(chat: &Chat, events: &mut Events, until: Instant) -> Option<Event> {
+    tokio::select! { biased;
+        event = events.next() => event,
+        () = chat.majority_ruled_out() => None,
+        () = sleep_until(until) => None,
+    }
+}
+
+/// Gives a message that is only stored the time to be replicated, and returns its last state. Its server may just have been
+/// cut off, and after the program has ended, nobody would take the message to another one.
+async fn follow_to_majority(
+    out: Printer,
+    stored: MessageState,
+    leftover: &mut RestoredMessages,
+    events: &mut Events,
+) -> Result<MessageState, Trouble> {
+    let until = Instant::now() + MOVE_TIMEOUT;
+    while let Some(event) = next_during_move(&leftover.chat, events, until).await {
+        match event {
+            Event::State(state)
+                if state.ticket == stored.ticket && state.level == Level::Replicated =>
+            {
+                return Ok(state);
+            }
+            Event::Failed { ticket, failure } if ticket == stored.ticket => {
+                return Err(failure.into());
+            }
+            event if leftover.on_event(out, &event)? => {}
+            event => printer::note_event(&event),
+        }
+    }
+    Ok(stored)
 }
 
 pub async fn one(
@@ -393,7 +436,7 @@ pub async fn stdin(
             () = sleep_until(until.unwrap_or_else(Instant::now)), if ended => break,
         }
     }
-    wait_for_replication(out, &mut lines, &mut events).await?;
+    wait_for_replication(out, level, &mut lines, &mut events).await?;
     let missing = lines.open.len() as u64 + u64::from(submitting.is_some()) + lines.refused;
     let left = lines.leftover.open.len() + lines.leftover.refused;
     chat.leave_cluster().await;
@@ -416,15 +459,22 @@ pub async fn stdin(
 /// After everything is sent, waits briefly for messages that are still on only one disk.
 async fn wait_for_replication(
     out: Printer,
+    level: Level,
     lines: &mut PendingLines,
     events: &mut Events,
 ) -> Result<(), Trouble> {
-    let until = Instant::now() + REPLICATION_TIMEOUT;
+    let began = Instant::now();
     while !(lines.stored.is_empty() && lines.leftover.stored.is_empty()) {
-        match tokio::time::timeout_at(until, events.next()).await {
-            Ok(Some(event)) => lines.on_event(out, event)?,
-            Ok(None) | Err(_) => break,
-        }
+        let event = match tokio::time::timeout_at(began + REPLICATION_TIMEOUT, events.next()).await
+        {
+            Ok(event) => event,
+            Err(_) if level == Level::Replicated => {
+                next_during_move(&lines.leftover.chat, events, began + MOVE_TIMEOUT).await
+            }
+            Err(_) => None,
+        };
+        let Some(event) = event else { break };
+        lines.on_event(out, event)?;
     }
     Ok(())
 }
