@@ -26,6 +26,8 @@ pub(crate) struct ClientReachability {
     served: Time,
     /// For each server, when it last had the client or was last unable to accept it.
     free: Vec<Time>,
+    /// How often it had attached at the last check.
+    attaches: u64,
 }
 
 impl World {
@@ -36,13 +38,19 @@ impl World {
     pub(crate) fn check_reachability(&mut self) -> Result<(), String> {
         let now = self.time;
         let takes: Vec<bool> = (0..self.swarm.servers).map(|n| self.accepts_clients(n)).collect();
-        let nothing = ClientReachability { served: now, free: vec![now; takes.len()] };
+        let nothing = ClientReachability { served: now, free: vec![now; takes.len()], attaches: 0 };
         self.liveness.reach.resize(self.users.len(), nothing.clone());
         for (p, user) in self.users.iter().enumerate() {
             let reach = &mut self.liveness.reach[p];
             if !user.is_running() || user.is_cut() || user.slow.1 > now {
-                reach.clone_from(&nothing);
+                *reach = ClientReachability { attaches: user.movements.moves, ..nothing.clone() };
                 continue;
+            }
+
+            // A session can begin and end between two checks.
+            if reach.attaches != user.movements.moves {
+                reach.attaches = user.movements.moves;
+                reach.served = now;
             }
             let slot = user.client().server();
             let at = (0..takes.len()).find(|n| slot == Some(&slot_of(*n)));

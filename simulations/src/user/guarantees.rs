@@ -58,6 +58,9 @@ impl World {
             if message.direct || reason.contains("in time") || reason.contains("older than") {
                 return Ok(()); // no such user, or the outcome is unknown
             }
+            if reason.contains("has not been seen yet") {
+                return Ok(()); // a wiped server can't begin to use a feature before it has met all others
+            }
             if reason.contains("removed you from") {
                 return Ok(()); // the history records the kick
             }
