@@ -41,31 +41,33 @@ impl View {
             return;
         }
 
-        let is_covered = self.prompts.is_wanted && self.reading.is_covered;
-        if self.conversations.active_id() != Some(conv) || is_covered {
-            self.point_to_refusal(conv, translate(failure), failure.is_certain());
-        }
-        // It has just left the stored outbox.
+        let is_elsewhere = self.conversations.active_id() != Some(conv);
         if self.prompts.is_wanted {
+            if is_elsewhere || self.reading.is_covered {
+                self.point_to_refusal(conv, translate(failure), failure.is_certain());
+            }
+            // It has just left the stored outbox.
             self.keep();
+        } else if is_elsewhere && let Some(title) = self.refusal_title(conv, failure.is_certain()) {
+            self.show_in_active(EntryKind::Error, format!("{title} ({})", translate(failure)));
         }
     }
 
     fn point_to_refusal(&mut self, conv: ConversationId, reason: String, is_certain: bool) {
-        let Some(conversation) = self.conversations.get(&conv) else { return };
-        let mut name = conversation.name.clone();
+        if let Some(title) = self.refusal_title(conv, is_certain) {
+            self.prompts.fail_in(conv, title, reason);
+        }
+    }
+
+    fn refusal_title(&self, conv: ConversationId, is_certain: bool) -> Option<String> {
+        let mut name = self.conversations.get(&conv)?.name.clone();
         self.rooms.apply_title(conv, &mut name, &self.session);
-        let title = if is_certain {
+
+        Some(if is_certain {
             tr!("failed-message", "Your message to {name} was not sent.", name)
         } else {
             tr!("failed-message-unsure", "Your message to {name} may not have been sent.", name)
-        };
-
-        if self.prompts.is_wanted {
-            self.prompts.fail_in(conv, title, reason);
-        } else {
-            self.show_in_active(EntryKind::Error, format!("{title} ({reason})"));
-        }
+        })
     }
 
     /// Of a message with a file, only the caption is saved.
