@@ -20,7 +20,7 @@ fn failover_resends_in_order_with_same_ids() {
 }
 
 #[test]
-fn each_level_is_reported_once_and_rejected_resend_revokes_nothing() {
+fn each_level_is_reported_once_and_each_rejected_resend_fails() {
     let (mut client, conn) = attached();
     for n in 1..=3 {
         send_text(&mut client, n, "hello");
@@ -40,11 +40,11 @@ fn each_level_is_reported_once_and_rejected_resend_revokes_nothing() {
     };
     client.handle(at(101), refuse(0, Code::Expired));
     assert_eq!(events(&mut client), [], "gone everywhere");
-    client.handle(at(101), refuse(1, Code::Kicked));
-    let [ClientEvent::Notice(notice)] = &events(&mut client)[..] else { panic!("no notice") };
-    assert!(notice.contains("(kicked)"), "{notice}");
-    client.handle(at(101), refuse(2, Code::Kicked));
-    assert_eq!(events(&mut client), [], "said once");
+    for (nth, ticket) in [(1, Ticket(2)), (2, Ticket(3))] {
+        client.handle(at(101), refuse(nth, Code::Kicked));
+        let failure = Failure::Unsure(Code::Kicked, "kicked".into());
+        assert_eq!(events(&mut client), [ClientEvent::Failed { ticket, failure }]);
+    }
     assert_eq!(client.outstanding(), (0, 0));
 }
 
