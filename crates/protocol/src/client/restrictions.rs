@@ -42,7 +42,7 @@ struct Restriction {
     dependents: BTreeSet<Dependents>,
     sealed: Option<Vec<u8>>,
     state: State,
-    /// Whether a message has failed because the restriction is missing. The user then knows, and later ones are their choice.
+    /// Whether a new message has failed because the restriction is missing. The user then knows, and later ones are their choice.
     has_asked: bool,
 }
 
@@ -312,13 +312,18 @@ impl Client {
 
     /// Lets the user decide about the messages that relied on a restriction which no server has any more.
     pub(super) fn on_restriction_lost(&mut self, key: Key) {
-        // If nothing was held back, the user is still asked about their next message.
-        let is_holding =
-            |restriction: &Restriction| restriction.state != State::Missing(BTreeSet::new());
-        if self.restrictions.all.get(&key).is_some_and(is_holding) {
-            let held = self.remove_restriction(key);
-            self.fail_dependents(held);
+        let Some(restriction) = self.restrictions.all.get_mut(&key) else { return };
+        let State::Missing(held) = &mut restriction.state else {
+            self.restrictions.all.remove(&key);
+            return;
+        };
+        let held = std::mem::take(held);
+
+        // The user may not be looking, so they are still asked about their next message.
+        if restriction.has_asked {
+            self.restrictions.all.remove(&key);
         }
+        self.fail_dependents(held);
     }
 
     /// Refuses the first new message that relies on a missing restriction, because its user may think that it is in force.
@@ -363,7 +368,11 @@ impl Client {
         let (stored, unanswered) = self.outbox.stored_and_unanswered(is_dependent);
 
         let drafts = self.outbox.remove_drafts(is_dependent);
-        let has_asked = !drafts.is_empty() || !unanswered.is_empty();
+
+        // The failure of a message from an earlier run doesn't ask the user, who may not be looking.
+        let unanswered_tickets = unanswered.iter().filter_map(|mid| self.outbox.ticket_of(*mid));
+        let has_asked =
+            unanswered_tickets.chain(drafts.iter().copied()).any(|ticket| !ticket.is_restored());
 
         for ticket in drafts {
             let failure = Failure::Refused(Code::Conflict, self.held_back_reason());

@@ -333,3 +333,28 @@ fn room_that_a_lagging_server_refuses_is_explained() {
         assert_eq!(notices(&mut client).contains("just been added to lobby"), is_behind);
     }
 }
+
+#[test]
+fn failure_of_a_restored_message_does_not_replace_the_refusal_of_the_next() {
+    let mut journal = Journal::from_iter(journal_with_restriction());
+    for _ in 0..2 {
+        let mut client = Client::new(Config { journal: Some(journal.clone()), ..config() }, 2);
+        client.handle_timeout(at(0));
+        let (conn, _) = dialed(&mut client);
+        accept(&mut client, 0, conn, next_server(OLD));
+        update(&mut client, conn, &status(Level::Stored));
+        update(&mut client, conn, &ChangeLost::new(Mid::default(), RESTRICTION));
+        for output in drain(&mut client) {
+            if let Output::Keep(_, notes) = output {
+                notes.into_iter().for_each(|note| journal.apply(note));
+            }
+        }
+
+        send_text(&mut client, 2, "another secret");
+        let events = events(&mut client);
+        assert!(
+            matches!(&events[..], [ClientEvent::Failed { ticket: Ticket(2), .. }]),
+            "{events:?}"
+        );
+    }
+}
