@@ -42,6 +42,8 @@ pub(crate) struct Restrictions {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Restriction {
     key: Key,
+    /// The register that it writes.
+    register: RegisterKey,
     /// Its room, or the cluster's, or that of an account.
     room: RoomId,
     kind: RestrictionKind,
@@ -53,8 +55,8 @@ struct Restriction {
 }
 
 impl Restriction {
-    const fn new(key: Key, room: RoomId, kind: RestrictionKind) -> Self {
-        Self { key, room, kind, author: None, sealed: None, holders: BTreeMap::new() }
+    const fn new(key: Key, register: RegisterKey, room: RoomId, kind: RestrictionKind) -> Self {
+        Self { key, register, room, kind, author: None, sealed: None, holders: BTreeMap::new() }
     }
 
     /// Whether a message in a room that not everyone can read relies on it.
@@ -82,7 +84,7 @@ impl Restrictions {
                 && kind.dependents != Dependents::None
                 && let RegisterKey::Member(room, _) | RegisterKey::Feature(_, room, _) = register
             {
-                restrictions.insert(Restriction::new(key, *room, kind));
+                restrictions.insert(Restriction::new(key, register.clone(), *room, kind));
             }
         }
         restrictions
@@ -135,7 +137,9 @@ pub(crate) fn on_persisted(chat: &mut Chat, node: &mut Node, now: Now, batch: &B
 
 fn record(chat: &mut Chat, node: &mut Node, entry: &Entry, previous: Option<&Entry>) {
     let Some((register, value)) = write_of(entry.log, &entry.event) else { return };
-    let Some(kind) = RestrictionKind::of(&chat.rooms, &register, &value) else { return };
+    let Some(kind) = RestrictionKind::of(&chat.rooms, &register, &value) else {
+        return end_lifted(chat, node, &register);
+    };
     let key = entry.event.key(entry.log.origin);
     if node.broadcast.replicated_upto(entry.log) >= key.seq {
         return;
@@ -150,7 +154,7 @@ fn record(chat: &mut Chat, node: &mut Node, entry: &Entry, previous: Option<&Ent
     });
     let author = Some(entry.event.actor);
     let restriction =
-        Restriction { author, sealed, ..Restriction::new(key, entry.event.room, kind) };
+        Restriction { author, sealed, ..Restriction::new(key, register, entry.event.room, kind) };
     chat.restrictions.insert(restriction);
 
     let sessions: Vec<SessionId> = chat.sessions.index.of(entry.event.actor).collect();
@@ -271,6 +275,33 @@ pub(crate) fn end_replicated(chat: &mut Chat, node: &mut Node) {
         !of_log.is_empty()
     });
 
+    release_holders(chat, node, ended);
+}
+
+/// Drops the restrictions in a register that a later write has lifted. If that write were lost, a client would otherwise
+/// bring back a ban that its user has undone. The kick that comes with a ban is never lifted, and still travels.
+fn end_lifted(chat: &mut Chat, node: &mut Node, register: &RegisterKey) {
+    if !matches!(register, RegisterKey::Feature(..)) {
+        return;
+    }
+    let winner = chat.rooms.winner(register);
+
+    let mut ended = Vec::new();
+    chat.restrictions.unreplicated.retain(|_, of_log| {
+        let lifted = of_log.extract_if(.., |_, restriction| {
+            restriction.register == *register
+                && restriction.sealed.is_some()
+                && Some(restriction.key) != winner
+        });
+        ended.extend(lifted.map(|(_, restriction)| restriction));
+        !of_log.is_empty()
+    });
+
+    release_holders(chat, node, ended);
+}
+
+/// Tells clients that they no longer need to carry these restrictions.
+fn release_holders(chat: &mut Chat, node: &mut Node, ended: Vec<Restriction>) {
     for Restriction { key, holders, .. } in ended {
         let status = ChangeStatus::new(Mid::default(), key, Some(Level::Replicated));
         chat.send_update(node, holders.into_keys().collect(), &status);

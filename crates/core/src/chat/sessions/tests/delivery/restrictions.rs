@@ -295,3 +295,29 @@ fn client_that_restarts_is_given_its_users_block_again() {
     assert_eq!(of_ann, block);
     assert_eq!(of_bob, []);
 }
+
+#[test]
+fn lifted_ban_is_no_longer_carried_but_its_kick_is() {
+    let mut team = Team::new();
+    let restrictions = team.ban_bob();
+
+    let lift = Ban { room: tea(), whom: UserRef::Account(team.bob()), sentence: BanAction::Lifted };
+    let request = team.world.request();
+    let mid = Mid::at(team.world.now.wall_ms, request.0.into());
+    team.world.submit(team.sessions[0], kit::feature_request(request, mid, &lift));
+
+    let statuses: Vec<ChangeStatus> = updates(&mut team.world, team.sessions[0]);
+    let mut second = Team::new().at_second_server();
+    let is_carried = |restriction: &UnreplicatedRestriction| {
+        !statuses.contains(&ChangeStatus::new(
+            Mid::default(),
+            restriction.key,
+            Some(Level::Replicated),
+        ))
+    };
+    let carried: Vec<_> = restrictions.into_iter().filter(is_carried).collect();
+    assert_eq!(carried.len(), 1);
+
+    second.resend_all(0, &carried);
+    assert!(!second.is_bob_banned());
+}
