@@ -1,6 +1,7 @@
 //! The session API for programs: async calls that return their answer, and a stream of events.
 
 pub(crate) mod stored_account;
+mod shared_restrictions;
 mod account_deletion;
 pub mod accounts;
 pub mod logins;
@@ -247,6 +248,9 @@ impl Chat {
             .with_listeners(account.listeners_path())
             .with_learned_servers(learned)
             .with_identity(account.file());
+        if let Some(restrictions) = account.restrictions() {
+            driver.with(|client, now| drop(client.adopt_journal(now, restrictions)));
+        }
         if reader == Audience::Program {
             driver = driver.unattended();
         }

@@ -182,6 +182,9 @@ impl ViewSession {
         let landing = DEFAULT_ROOM.to_owned();
         let view = View::new(view::Config { client: config, seed: seed()?, landing, kept: saved });
         let mut view = configure(view).on_device(device_name(account.file().as_ref()));
+        if let Some(restrictions) = account.restrictions() {
+            view.adopt_restrictions(restrictions);
+        }
         let has_outbox = outbox.is_some();
         if !has_outbox {
             view.answer(NO_OUTBOX.to_owned());

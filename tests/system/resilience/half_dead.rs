@@ -189,6 +189,33 @@ fn single_message_to_a_server_that_was_just_cut_off_is_replicated_before_send_en
 }
 
 #[test]
+fn later_commands_take_along_what_earlier_ones_did_at_a_cut_off_server() {
+    let cluster = TestCluster::up(3);
+    let faults = Faults::prepare(&cluster);
+    let ann = faults.user("ann").on("s1");
+    let bob = cluster.user("bob").on("s2");
+    for room in ["deck", "galley"] {
+        ann.ok(&["join", room]);
+        bob.ok(&["join", room]);
+    }
+    ann.ok(&["room", "deck", "--private"]);
+    cluster.wait_converged();
+
+    faults.partition(&["s1", "ann"], &["s2", "s3"]);
+    ann.ok(&["ban", "deck", "bob"]);
+    ann.ok(&["room", "galley", "--private"]);
+    cluster.signal("s1", Signal::SIGKILL);
+    faults.heal();
+
+    let refusal = ann.fails(&["send", "galley", "only for members"]);
+    assert!(refusal.contains("not in force on this server"), "{refusal}");
+
+    assert_eq!(ann.send("deck", "he is gone")["level"], "replicated");
+    let refusal = bob.fails(&["history", "deck"]);
+    assert!(refusal.contains("banned you"), "{refusal}");
+}
+
+#[test]
 fn stored_line_is_reported_as_failed_if_the_change_of_access_before_it_is_lost() {
     let cluster = TestCluster::up(3);
     let faults = Faults::prepare(&cluster);

@@ -53,13 +53,14 @@ pub(super) fn deleted_account(event: &ClientEvent, client: &Client) -> Option<Ac
     }
 }
 
-/// Those of these files that store the account, with their outboxes and drafts.
+/// Those of these files that store the account, with the files beside them.
 pub(super) fn files_of(account: AccountId, candidates: Vec<IdentityFile>) -> Vec<PathBuf> {
     let stores =
         |file: &IdentityFile| matches!(file.load(), Ok(Some(stored)) if stored.account == account);
     let with_data = |file: IdentityFile| {
         let path = file.path();
-        [path.with_extension("outbox"), path.with_extension("drafts"), path.to_owned()]
+        let beside = ["outbox", "drafts", super::shared_restrictions::EXTENSION];
+        beside.map(|extension| path.with_extension(extension)).into_iter().chain([path.to_owned()])
     };
     candidates.into_iter().filter(stores).flat_map(with_data).collect()
 }

@@ -3,11 +3,12 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use chatty_protocol::client::{Client, ClientEvent};
+use chatty_protocol::client::{Client, ClientEvent, Journal};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::check_nick;
 
 use super::account_deletion::{deleted_account, files_of, neighbors};
+use super::shared_restrictions::SharedRestrictions;
 use super::{ConnectError, Options};
 use crate::cluster::Cluster;
 use crate::identity::{Found, IdentityAt, IdentityError, IdentityFile, Kept, Minting};
@@ -28,6 +29,7 @@ pub(crate) struct Account {
     /// The name to request.
     pub(crate) requested_nick: Option<String>,
     minting: Option<Minting>,
+    restrictions: Option<SharedRestrictions>,
     saved_at: Instant,
     /// See [`Owner`].
     found_by: String,
@@ -66,6 +68,7 @@ impl Account {
         };
         let saved_at = Instant::now();
         let mut account = Self {
+            restrictions: file.as_ref().map(|file| SharedRestrictions::load(file.path())),
             file,
             cluster,
             token: Vec::new(),
@@ -116,6 +119,12 @@ impl Account {
         self.file.as_ref().map(|file| file.path().with_extension("tcp"))
     }
 
+    /// The restrictions that the account's other programs have left, if there are any.
+    pub(crate) fn restrictions(&self) -> Option<&Journal> {
+        let journal = self.restrictions.as_ref()?.journal();
+        (*journal != Journal::default()).then_some(journal)
+    }
+
     /// The file in which the account is stored.
     pub(crate) fn file(&self) -> Option<IdentityFile> {
         self.file.clone()
@@ -125,6 +134,12 @@ impl Account {
     /// to which that account was moved.
     pub(crate) fn save(&mut self, client: &Client) -> Result<Option<PathBuf>, IdentityError> {
         self.saved_at = Instant::now();
+
+        if let Some(restrictions) = self.restrictions.as_mut().filter(|_| self.file.is_some()) {
+            // A failure must not keep the token from being saved. The next save tries again.
+            let _ = restrictions.save(client.carried_restrictions());
+        }
+
         client.account().map_or(Ok(None), |account| self.store_token(account, client.token()))
     }
 
@@ -225,6 +240,7 @@ mod tests {
         let [file, copy] = files;
         Account {
             file: Some(file),
+            restrictions: None,
             cluster: None,
             token: b"guest".to_vec(),
             id: Some(id),

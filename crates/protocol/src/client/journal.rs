@@ -215,7 +215,7 @@ impl Journal {
         }
     }
 
-    fn add_restriction(&mut self, restriction: UnreplicatedRestriction) {
+    pub(super) fn add_restriction(&mut self, restriction: UnreplicatedRestriction) {
         let UnreplicatedRestriction { key, dependents, sealed } = restriction;
         self.restrictions.insert((key, dependents), sealed);
         if self.restrictions.len() > RESTRICTIONS_MAX {
@@ -235,6 +235,13 @@ impl Journal {
     #[must_use]
     pub fn into_unowned(self) -> Self {
         Self { restrictions: self.restrictions, ..Self::default() }
+    }
+
+    /// Applies another holder's changes to the restrictions: it had those of `before`, and now has those of `after`.
+    #[doc(hidden)]
+    pub fn update_restrictions(&mut self, before: &Self, after: &Self) {
+        self.restrictions.retain(|id, _| !before.restrictions.contains_key(id));
+        after.restrictions().for_each(|restriction| self.add_restriction(restriction));
     }
 
     /// The shortest list of records that reproduces this state.

@@ -198,6 +198,19 @@ impl Client {
         }
     }
 
+    /// The restrictions that this client carries, for [`Self::adopt_journal`] in another one.
+    #[doc(hidden)]
+    pub fn carried_restrictions(&self) -> Journal {
+        let mut journal = Journal::default();
+        for (key, restriction) in &self.restrictions.all {
+            for dependents in &restriction.dependents {
+                let sealed = restriction.sealed.clone();
+                journal.add_restriction(UnreplicatedRestriction::new(*key, *dependents, sealed));
+            }
+        }
+        journal
+    }
+
     /// Takes over the restrictions of a client that has ended, along with its messages.
     pub(super) fn adopt_restrictions(&mut self, journal: &Journal) {
         let keys: BTreeSet<Key> =

@@ -54,6 +54,13 @@ impl View {
         true
     }
 
+    /// Takes over the [restrictions](chatty_protocol::client::Client::carried_restrictions) of other programs. Call it before the
+    /// first input.
+    #[doc(hidden)]
+    pub fn adopt_restrictions(&mut self, restrictions: &Journal) {
+        self.session.adopt_journal(restrictions);
+    }
+
     /// Whether the account was refused, as during a suspension. Its waiting messages are then saved as refused until the
     /// user retries them, so the front end must empty its journal. After any other end, the next run sends them.
     pub fn has_given_up_journal(&self) -> bool {

@@ -1,0 +1,56 @@
+//! The file in which an account's programs on one computer share their unreplicated restrictions.
+//!
+//! `chatty ban` at a cut-off server ends before its ban is replicated. The next `chatty send` may reach another server, and
+//! must bring the ban there first. The file exists only while there is such a restriction.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use chatty_protocol::client::{Journal, Note};
+
+use crate::private_files;
+
+/// The file's extension. It is beside the account's file.
+pub(super) const EXTENSION: &str = "restrictions";
+
+#[derive(Debug)]
+pub(super) struct SharedRestrictions {
+    path: PathBuf,
+    /// What this program has read from the file or last written to it.
+    own: Journal,
+}
+
+impl SharedRestrictions {
+    pub(super) fn load(account_file: &Path) -> Self {
+        let path = account_file.with_extension(EXTENSION);
+        Self { own: read(&path), path }
+    }
+
+    pub(super) const fn journal(&self) -> &Journal {
+        &self.own
+    }
+
+    /// Saves the restrictions that this program carries now, and keeps those that others have added.
+    pub(super) fn save(&mut self, carried: Journal) -> io::Result<()> {
+        if carried == self.own {
+            return Ok(());
+        }
+
+        let mut shared = read(&self.path);
+        shared.update_restrictions(&self.own, &carried);
+
+        if shared != Journal::default() {
+            private_files::write(&self.path, &Note::encode(&shared.notes()))?;
+        } else if self.path.exists() {
+            std::fs::remove_file(&self.path)?;
+        }
+        self.own = carried;
+        Ok(())
+    }
+}
+
+/// An unreadable file counts as empty. The restrictions are still on their server.
+fn read(path: &Path) -> Journal {
+    let notes = std::fs::read(path).ok().and_then(|bytes| Note::decode(&bytes));
+    notes.into_iter().flatten().collect::<Journal>().into_unowned()
+}
