@@ -10,6 +10,7 @@ use chatty_client::{
 };
 use chatty_protocol::client::DRAFTS_MAX;
 use chatty_protocol::event::TEXT_BYTES_MAX;
+use chatty_protocol::features::majority::CUT_OFF_NOTICE;
 use chatty_protocol::session::check_text;
 use chatty_protocol::types::content::Kind;
 use tokio::sync::mpsc;
@@ -241,6 +242,13 @@ async fn next_during_move(chat: &Chat, events: &mut Events, until: Instant) -> O
     }
 }
 
+/// Explains why messages stay `stored`.
+fn note_if_cut_off(chat: &Chat) {
+    if chat.is_cut_off() {
+        printer::note(CUT_OFF_NOTICE);
+    }
+}
+
 /// Gives a message that is only stored the time to be replicated, and returns its last state. Its server may just have been
 /// cut off, and after the program has ended, nobody would take the message to another one.
 async fn follow_to_majority(
@@ -264,6 +272,7 @@ async fn follow_to_majority(
             event => printer::note_event(&event),
         }
     }
+    note_if_cut_off(&leftover.chat);
     Ok(stored)
 }
 
@@ -473,7 +482,10 @@ async fn wait_for_replication(
             }
             Err(_) => None,
         };
-        let Some(event) = event else { break };
+        let Some(event) = event else {
+            note_if_cut_off(&lines.leftover.chat);
+            break;
+        };
         lines.on_event(out, event)?;
     }
     Ok(())
