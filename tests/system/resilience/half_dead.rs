@@ -207,11 +207,12 @@ fn later_commands_take_along_what_earlier_ones_did_at_a_cut_off_server() {
     cluster.signal("s1", Signal::SIGKILL);
     faults.heal();
 
-    let refusal = ann.fails(&["send", "galley", "only for members"]);
+    let refusal = ann.refused(&["send", "galley", "only for members"]);
     assert!(refusal.contains("not in force on this server"), "{refusal}");
+    ann.send("galley", "checked, and sent again");
 
     assert_eq!(ann.send("deck", "he is gone")["level"], "replicated");
-    let refusal = bob.fails(&["history", "deck"]);
+    let refusal = bob.refused(&["history", "deck"]);
     assert!(refusal.contains("banned you"), "{refusal}");
 }
 

@@ -134,13 +134,15 @@ impl Account {
     /// to which that account was moved.
     pub(crate) fn save(&mut self, client: &Client) -> Result<Option<PathBuf>, IdentityError> {
         self.saved_at = Instant::now();
+        self.save_restrictions(client);
+        client.account().map_or(Ok(None), |account| self.store_token(account, client.token()))
+    }
 
+    /// Shares the client's restrictions with the account's other programs. If that fails, the next save tries again.
+    pub(crate) fn save_restrictions(&mut self, client: &Client) {
         if let Some(restrictions) = self.restrictions.as_mut().filter(|_| self.file.is_some()) {
-            // A failure must not keep the token from being saved. The next save tries again.
             let _ = restrictions.save(client.carried_restrictions());
         }
-
-        client.account().map_or(Ok(None), |account| self.store_token(account, client.token()))
     }
 
     /// A file that was deleted in the meantime stays deleted. A file in which another process has

@@ -275,6 +275,10 @@ impl Task {
             _ => Flow::Continue,
         };
         self.account.forget_if_deleted(&event, self.driver.client());
+        // A missing restriction refuses only one message, also if the program then exits at once.
+        if matches!(event, ClientEvent::Failed { .. }) {
+            self.account.save_restrictions(self.driver.client());
+        }
         if let Some(reason) = self.driver.client().end_reason() {
             self.refusals.send_modify(|refusals| refusals.note(SESSION, reason));
         }
