@@ -207,6 +207,7 @@ fn later_commands_take_along_what_earlier_ones_did_at_a_cut_off_server() {
     cluster.signal("s1", Signal::SIGKILL);
     faults.heal();
 
+    ann.send(ROOM, "another room is not affected");
     let refusal = ann.refused(&["send", "galley", "only for members"]);
     assert!(refusal.contains("not in force on this server"), "{refusal}");
     ann.send("galley", "checked, and sent again");

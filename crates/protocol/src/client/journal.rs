@@ -111,7 +111,7 @@ pub struct Journal {
     /// The extras of the messages that are replies or have files.
     extras: BTreeMap<u64, Extras>,
     /// The unreplicated restrictions that the messages, or those of a later run, may rely on.
-    restrictions: BTreeMap<(Key, Dependents), Option<Vec<u8>>>,
+    restrictions: BTreeMap<(Key, Dependents), UnreplicatedRestriction>,
 }
 
 /// A restriction is recorded as a message to a room whose name is this prefix, followed by the encoded restriction.
@@ -216,8 +216,7 @@ impl Journal {
     }
 
     pub(super) fn add_restriction(&mut self, restriction: UnreplicatedRestriction) {
-        let UnreplicatedRestriction { key, dependents, sealed } = restriction;
-        self.restrictions.insert((key, dependents), sealed);
+        self.restrictions.insert((restriction.key, restriction.dependents), restriction);
         if self.restrictions.len() > RESTRICTIONS_MAX {
             self.restrictions.pop_first();
         }
@@ -225,9 +224,7 @@ impl Journal {
 
     /// The restrictions that must reach a server before the messages. Some may have been replicated since.
     pub(super) fn restrictions(&self) -> impl Iterator<Item = UnreplicatedRestriction> {
-        self.restrictions.iter().map(|((key, dependents), sealed)| {
-            UnreplicatedRestriction::new(*key, *dependents, sealed.clone())
-        })
+        self.restrictions.values().cloned()
     }
 
     /// What is left without the messages and their owner. Any account can carry the restrictions.
@@ -235,6 +232,15 @@ impl Journal {
     #[must_use]
     pub fn into_unowned(self) -> Self {
         Self { restrictions: self.restrictions, ..Self::default() }
+    }
+
+    /// The restrictions that `known` lacks.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn restrictions_beyond(&self, known: &Self) -> Self {
+        let mut restrictions = self.restrictions.clone();
+        restrictions.retain(|id, _| !known.restrictions.contains_key(id));
+        Self { restrictions, ..Self::default() }
     }
 
     /// Applies another holder's changes to the restrictions: it had those of `before`, and now has those of `after`.

@@ -40,6 +40,8 @@ pub(super) struct Restrictions {
 #[derive(Clone, Debug, Default)]
 struct Restriction {
     dependents: BTreeSet<Dependents>,
+    /// The names of the rooms among those, as far as the server has given them.
+    room_names: BTreeMap<RoomId, String>,
     sealed: Option<Vec<u8>>,
     state: State,
     /// Whether a new message has failed because the restriction is missing. The user then knows, and later ones are their choice.
@@ -66,7 +68,9 @@ impl Restriction {
 
     /// Whether a message may rely on it. Its `room` is unknown if that is not open, and no server has stored the message.
     fn is_needed_by(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
-        let may_be_for = |restricted: RoomId| match (room, rooms.known_name(restricted), to) {
+        let name_of =
+            |room| rooms.known_name(room).or(self.room_names.get(&room).map(String::as_str));
+        let may_be_for = |restricted: RoomId| match (room, name_of(restricted), to) {
             (Some(room), ..) => room == restricted,
             (None, None, _) => true,
             // A room's first name still leads to it after a rename.
@@ -80,6 +84,15 @@ impl Restriction {
             Dependents::Room(restricted) => may_be_for(*restricted),
             Dependents::All => true,
         })
+    }
+
+    /// The update that would tell another client about it and these dependents.
+    fn to_update(&self, key: Key, dependents: Dependents) -> UnreplicatedRestriction {
+        let room_name = match dependents {
+            Dependents::Room(room) => self.room_names.get(&room).cloned(),
+            Dependents::None | Dependents::All => None,
+        };
+        UnreplicatedRestriction { key, dependents, sealed: self.sealed.clone(), room_name }
     }
 
     const fn request(&self) -> Option<RequestId> {
@@ -140,12 +153,15 @@ impl Restrictions {
     }
 
     pub(super) fn insert(&mut self, update: UnreplicatedRestriction) {
-        let UnreplicatedRestriction { key, dependents, sealed } = update;
+        let UnreplicatedRestriction { key, dependents, sealed, room_name } = update;
         if self.all.len() >= RESTRICTIONS_MAX && !self.all.contains_key(&key) {
             self.all.pop_first();
         }
         let restriction = self.all.entry(key).or_default();
         restriction.dependents.insert(dependents);
+        if let (Dependents::Room(room), Some(name)) = (dependents, room_name) {
+            restriction.room_names.insert(room, name);
+        }
         if matches!(restriction.state, State::Resending(_) | State::Checking(_)) {
             restriction.state = State::Present;
         }
@@ -204,8 +220,7 @@ impl Client {
         let mut journal = Journal::default();
         for (key, restriction) in &self.restrictions.all {
             for dependents in &restriction.dependents {
-                let sealed = restriction.sealed.clone();
-                journal.add_restriction(UnreplicatedRestriction::new(*key, *dependents, sealed));
+                journal.add_restriction(restriction.to_update(*key, *dependents));
             }
         }
         journal
@@ -261,8 +276,7 @@ impl Client {
             let recorded = journaled.entry(*key).or_default();
             for dependents in &restriction.dependents {
                 if recorded.insert(*dependents) {
-                    let sealed = restriction.sealed.clone();
-                    let update = UnreplicatedRestriction::new(*key, *dependents, sealed);
+                    let update = restriction.to_update(*key, *dependents);
                     self.outbox.add_notes(restriction_notes(&update));
                 }
             }

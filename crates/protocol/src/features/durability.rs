@@ -49,7 +49,7 @@ pub struct ChangeLost {
 /// A ban or another restriction that is not replicated yet, and that the account made or its message relies on. A
 /// [`ChangeStatus`] with the same key follows once it is replicated.
 #[update(162)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UnreplicatedRestriction {
     /// Its event.
@@ -58,6 +58,15 @@ pub struct UnreplicatedRestriction {
     pub dependents: Dependents,
     /// What to send in [`ResendRestriction`], unless this kind of change can't be resent. Only servers can read it.
     pub sealed: Option<Vec<u8>>,
+    /// The name of the room in `dependents`, if the user is in it. A client needs that for a room that it hasn't opened.
+    pub room_name: Option<String>,
+}
+
+impl UnreplicatedRestriction {
+    /// Creates it without a room's name.
+    pub const fn new(key: Key, dependents: Dependents, sealed: Option<Vec<u8>>) -> Self {
+        Self { key, dependents, sealed, room_name: None }
+    }
 }
 
 /// Which of a client's messages rely on a restriction.

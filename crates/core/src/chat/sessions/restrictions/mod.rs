@@ -261,7 +261,12 @@ fn hand_over(
 
     let dependents = dependents.unwrap_or(restriction.kind.dependents);
     if restriction.holders.entry(session).or_default().insert(dependents) {
-        let update = UnreplicatedRestriction::new(key, dependents, restriction.sealed.clone());
+        let mut update = UnreplicatedRestriction::new(key, dependents, restriction.sealed.clone());
+        if let Dependents::Room(room) = dependents
+            && chat.rooms.is_member(room, chat.sessions.account(session))
+        {
+            update.room_name = chat.rooms.name(room).map(str::to_owned);
+        }
         chat.send_update(node, vec![session], &update);
     }
 }

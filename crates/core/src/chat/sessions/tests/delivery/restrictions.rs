@@ -321,3 +321,9 @@ fn lifted_ban_is_no_longer_carried_but_its_kick_is() {
     second.resend_all(0, &carried);
     assert!(!second.is_bob_banned());
 }
+
+#[test]
+fn restriction_names_its_room_to_a_member() {
+    let restrictions = Team::new().ban_bob();
+    assert_eq!(restrictions[0].room_name.as_deref(), Some("tea"));
+}
