@@ -217,6 +217,7 @@ impl Client {
             }
         }
         self.finish_arriving(now, minor);
+        self.check_pending_texts();
         self.requests.release_flushed(|room, upto| self.outbox.is_flushed(room, upto));
         for request in self.requests.due(now, minor, |request| self.restrictions.allows(request)) {
             self.send(conn, request);

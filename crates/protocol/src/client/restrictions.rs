@@ -17,13 +17,17 @@ use crate::features::Feature;
 use crate::features::durability::{
     Dependents, ResendRestriction, UnreplicatedRestriction, WatchChange,
 };
+use crate::features::timeline::annotations::EditMessage;
+use crate::features::timeline::plans::ScheduleMessage;
 use crate::text;
 use crate::types::event::Kick;
 use crate::types::id::{Mid, Origin, RequestId, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::{Key, Time};
 use crate::types::vector::Vector;
-use crate::wire::session::{CHANGE_STATUS_SINCE, Code, Level, Line, MAJORITY_SINCE, Target};
+use crate::wire::session::{
+    CHANGE_STATUS_SINCE, Code, Level, Line, MAJORITY_SINCE, Target, id_and_name,
+};
 
 /// The maximum number of restrictions, twice what one server hands out. One more replaces the oldest.
 pub(super) const RESTRICTIONS_MAX: usize = 2048;
@@ -373,6 +377,34 @@ impl Client {
             return Err(Failure::Refused(Code::Conflict, self.held_back_reason()));
         }
         Ok(())
+    }
+
+    /// Applies [`Self::check_restrictions`] to the other requests that publish a text.
+    pub(super) fn check_pending_texts(&mut self) {
+        if self.restrictions.is_arriving || !self.restrictions.is_any_missing() {
+            return;
+        }
+
+        let edits = self.requests.of_feature::<EditMessage>().into_iter();
+        let edits = edits
+            .map(|(request, edit)| (request, Target::Room(String::new()), Some(edit.message.room)));
+        let scheduled = self.requests.of_feature::<ScheduleMessage>().into_iter();
+        let scheduled = scheduled.map(|(request, message)| match message.to {
+            Target::Room(room_ref) => {
+                let (room, name) = id_and_name(&room_ref);
+                (request, Target::Room(name.to_owned()), room)
+            }
+            user => (request, user, None),
+        });
+
+        for (request, to, room) in edits.chain(scheduled) {
+            if !self.requests.may_be_applied(request)
+                && let Err(failure) = self.check_restrictions(&to, room)
+                && let Some((Some(ticket), _)) = self.requests.take(request)
+            {
+                self.fail(ticket, failure, None);
+            }
+        }
     }
 
     /// Returns the messages that were held back for it.

@@ -7,6 +7,7 @@ use crate::features::durability::{
 };
 use crate::features::moderation::ban::{Ban, BanAction};
 use crate::features::timeline::annotations::EditMessage;
+use crate::features::timeline::plans::ScheduleMessage;
 use crate::features::user_ref::UserRef;
 use crate::features::{Feature as _, Tell};
 use crate::types::event::{Identity, Kick};
@@ -356,5 +357,30 @@ fn failure_of_a_restored_message_does_not_replace_the_refusal_of_the_next() {
             matches!(&events[..], [ClientEvent::Failed { ticket: Ticket(2), .. }]),
             "{events:?}"
         );
+    }
+}
+
+#[test]
+fn first_edit_or_scheduled_message_after_a_forced_move_is_refused_too() {
+    let edit = |client: &mut Client, mid| {
+        let message = Identity { room: lobby().id, account: ME, mid };
+        client.ask(at(200), Ticket(9), &EditMessage { message, text: "a secret".into() });
+    };
+    let schedule = |client: &mut Client, _| {
+        let to = Target::Room("lobby".into());
+        let message = ScheduleMessage::new(to, "a secret".into(), CLOCK_MS + 60_000, None, false);
+        client.ask(at(200), Ticket(9), &message);
+    };
+
+    let publishers: [fn(&mut Client, Mid); 2] = [edit, schedule];
+    for publish in publishers {
+        let (mut client, conn, mid) = relying(None);
+        let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
+        update(&mut client, conn, &status(Level::Stored));
+        drain(&mut client);
+
+        publish(&mut client, mid);
+        let outputs = drain(&mut client);
+        assert!(matches!(&outputs[..], [Output::Emit(ClientEvent::Failed { .. })]), "{outputs:?}");
     }
 }
