@@ -234,7 +234,7 @@ impl Chat {
         reader: Audience,
         entry: SignIn,
     ) -> Result<(Self, Events), ConnectError> {
-        let Prepared { trust, account, mut config, outbox, learned } =
+        let Prepared { trust, mut account, mut config, outbox, learned } =
             prepare(cluster, &options).await?;
         if matches!(entry, SignIn::Login(_) | SignIn::Approval(_) | SignIn::Reset { .. }) {
             // The previously stored account is not used, even if the password is rejected.
@@ -248,8 +248,8 @@ impl Chat {
             .with_listeners(account.listeners_path())
             .with_learned_servers(learned)
             .with_identity(account.file());
-        if let Some(restrictions) = account.restrictions() {
-            driver.with(|client, now| drop(client.adopt_journal(now, restrictions)));
+        if let Some(restrictions) = account.take_new_restrictions() {
+            driver.with(|client, now| drop(client.adopt_journal(now, &restrictions)));
         }
         if reader == Audience::Program {
             driver = driver.unattended();

@@ -173,7 +173,7 @@ impl ViewSession {
         options: Options,
         configure: impl FnOnce(View) -> View,
     ) -> Result<Self, ConnectError> {
-        let Prepared { trust, account, config, outbox, learned } =
+        let Prepared { trust, mut account, config, outbox, learned } =
             prepare(cluster, &options).await?;
         let file = account.drafts_path();
         // An unreadable file is treated as missing. Losing drafts is not fatal.
@@ -182,8 +182,8 @@ impl ViewSession {
         let landing = DEFAULT_ROOM.to_owned();
         let view = View::new(view::Config { client: config, seed: seed()?, landing, kept: saved });
         let mut view = configure(view).on_device(device_name(account.file().as_ref()));
-        if let Some(restrictions) = account.restrictions() {
-            view.adopt_restrictions(restrictions);
+        if let Some(restrictions) = account.take_new_restrictions() {
+            view.adopt_restrictions(Time::default(), &restrictions);
         }
         let has_outbox = outbox.is_some();
         if !has_outbox {
@@ -210,6 +210,9 @@ impl ViewSession {
 
     /// Handles something that the user did.
     pub fn act(&mut self, action: Action) {
+        if let Some(restrictions) = self.account.take_new_restrictions() {
+            self.driver.with(|view, now| view.adopt_restrictions(now, &restrictions));
+        }
         self.driver.with(|view, now| view.handle(now, view::Input::Action(action)));
     }
 
@@ -399,6 +402,7 @@ impl ViewSession {
             view::Output::Net(Output::Emit(event)) => return self.handle_event(event),
             view::Output::Net(_) => return None,
         };
+        self.account.save_restrictions(self.driver.machine().client());
         if self.account.is_save_due() {
             self.save();
         }

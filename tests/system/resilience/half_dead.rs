@@ -218,6 +218,29 @@ fn later_commands_take_along_what_earlier_ones_did_at_a_cut_off_server() {
 }
 
 #[test]
+fn running_program_takes_along_what_a_command_did_at_a_cut_off_server() {
+    let cluster = TestCluster::up(3);
+    let faults = Faults::prepare(&cluster);
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob").on("s2");
+    ann.ok(&["join", "deck"]);
+    bob.ok(&["join", "deck"]);
+    ann.ok(&["room", "deck", "--private"]);
+    let mut writer = ann.on("s2").sender("deck");
+    let first = writer.send_line("before the cut");
+    writer.replicated(first);
+    cluster.wait_converged();
+
+    faults.partition(&["s1", "ann"], &["s2", "s3"]);
+    faults.user("ann").on("s1").ok(&["ban", "deck", "bob"]);
+
+    let second = writer.send_line("he is gone");
+    writer.replicated(second);
+    let refusal = bob.refused(&["history", "deck"]);
+    assert!(refusal.contains("banned you"), "{refusal}");
+}
+
+#[test]
 fn stored_line_is_reported_as_failed_if_the_change_of_access_before_it_is_lost() {
     let cluster = TestCluster::up(3);
     let faults = Faults::prepare(&cluster);

@@ -21,13 +21,15 @@ pub(super) struct SharedRestrictions {
 }
 
 impl SharedRestrictions {
-    pub(super) fn load(account_file: &Path) -> Self {
-        let path = account_file.with_extension(EXTENSION);
-        Self { own: read(&path), path }
+    pub(super) fn beside(account_file: &Path) -> Self {
+        Self { path: account_file.with_extension(EXTENSION), own: Journal::default() }
     }
 
-    pub(super) const fn journal(&self) -> &Journal {
-        &self.own
+    /// The restrictions that other programs have added, which this one must carry from now on.
+    pub(super) fn take_new(&mut self) -> Option<Journal> {
+        let new = read(&self.path).restrictions_beyond(&self.own);
+        self.own.update_restrictions(&Journal::default(), &new);
+        (new != Journal::default()).then_some(new)
     }
 
     /// Saves the restrictions that this program carries now, and keeps those that others have added.

@@ -68,7 +68,7 @@ impl Account {
         };
         let saved_at = Instant::now();
         let mut account = Self {
-            restrictions: file.as_ref().map(|file| SharedRestrictions::load(file.path())),
+            restrictions: file.as_ref().map(|file| SharedRestrictions::beside(file.path())),
             file,
             cluster,
             token: Vec::new(),
@@ -119,10 +119,10 @@ impl Account {
         self.file.as_ref().map(|file| file.path().with_extension("tcp"))
     }
 
-    /// The restrictions that the account's other programs have left, if there are any.
-    pub(crate) fn restrictions(&self) -> Option<&Journal> {
-        let journal = self.restrictions.as_ref()?.journal();
-        (*journal != Journal::default()).then_some(journal)
+    /// The restrictions that the account's other programs have left since the last call. The client must adopt them before it
+    /// sends anything else.
+    pub(crate) fn take_new_restrictions(&mut self) -> Option<Journal> {
+        self.restrictions.as_mut()?.take_new()
     }
 
     /// The file in which the account is stored.

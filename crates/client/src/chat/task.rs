@@ -224,6 +224,10 @@ impl Task {
     }
 
     fn on_call(&mut self, call: Call) {
+        if let Some(restrictions) = self.account.take_new_restrictions() {
+            self.driver.with(|client, now| drop(client.adopt_journal(now, &restrictions)));
+        }
+
         match call {
             Call::Send { ticket, to, text, level, extras, reply } => {
                 self.unanswered.insert(ticket);

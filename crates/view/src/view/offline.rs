@@ -54,11 +54,12 @@ impl View {
         true
     }
 
-    /// Takes over the [restrictions](chatty_protocol::client::Client::carried_restrictions) of other programs. Call it before the
-    /// first input.
+    /// Takes over the [restrictions](chatty_protocol::client::Client::carried_restrictions) of other programs.
     #[doc(hidden)]
-    pub fn adopt_restrictions(&mut self, restrictions: &Journal) {
+    pub fn adopt_restrictions(&mut self, now: Time, restrictions: &Journal) {
+        self.session.set_now(now);
         self.session.adopt_journal(restrictions);
+        self.drain();
     }
 
     /// Whether the account was refused, as during a suspension. Its waiting messages are then saved as refused until the
