@@ -156,7 +156,16 @@ impl Restrictions {
         all.find(|(_, restriction)| restriction.request() == Some(request)).map(|(key, _)| *key)
     }
 
+    /// Records a restriction that the current server has.
     pub(super) fn insert(&mut self, update: UnreplicatedRestriction) {
+        let restriction = self.merge(update);
+        if matches!(restriction.state, State::Resending(_) | State::Checking(_)) {
+            restriction.state = State::Present;
+        }
+    }
+
+    /// Adds to what is known about a restriction.
+    fn merge(&mut self, update: UnreplicatedRestriction) -> &mut Restriction {
         let UnreplicatedRestriction { key, dependents, sealed, room_name } = update;
         if self.all.len() >= RESTRICTIONS_MAX && !self.all.contains_key(&key) {
             self.all.pop_first();
@@ -166,11 +175,9 @@ impl Restrictions {
         if let (Dependents::Room(room), Some(name)) = (dependents, room_name) {
             restriction.room_names.insert(room, name);
         }
-        if matches!(restriction.state, State::Resending(_) | State::Checking(_)) {
-            restriction.state = State::Present;
-        }
         // A server that has restarted can't seal it again.
         restriction.sealed = sealed.or(restriction.sealed.take());
+        restriction
     }
 }
 
@@ -232,9 +239,11 @@ impl Client {
 
     /// Takes over the restrictions of a client that has ended, along with its messages.
     pub(super) fn adopt_restrictions(&mut self, journal: &Journal) {
+        // The server hands a restriction over once, so one that this client holds must not be resent to it.
+        let keys = journal.restrictions().map(|restriction| restriction.key);
         let keys: BTreeSet<Key> =
-            journal.restrictions().map(|restriction| restriction.key).collect();
-        journal.restrictions().for_each(|restriction| self.restrictions.insert(restriction));
+            keys.filter(|key| !self.restrictions.all.contains_key(key)).collect();
+        journal.restrictions().for_each(|restriction| _ = self.restrictions.merge(restriction));
 
         let Phase::Attached(session) = &self.phase else { return };
         let minor = session.minor;

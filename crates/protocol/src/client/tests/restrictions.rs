@@ -384,3 +384,14 @@ fn first_edit_or_scheduled_message_after_a_forced_move_is_refused_too() {
         assert!(matches!(&outputs[..], [Output::Emit(ClientEvent::Failed { .. })]), "{outputs:?}");
     }
 }
+
+#[test]
+fn adopting_a_restriction_that_the_client_holds_changes_nothing() {
+    let (mut client, ..) = relying(Some(vec![7]));
+    let carried = client.carried_restrictions();
+    drain(&mut client);
+
+    client.adopt_journal(at(3), &carried);
+    assert_eq!(requests(&mut client), []);
+    assert_eq!(client.carried_restrictions(), carried);
+}
