@@ -407,10 +407,12 @@ impl Client {
         });
 
         for (request, to, room) in edits.chain(scheduled) {
-            if !self.requests.may_be_applied(request)
-                && let Err(failure) = self.check_restrictions(&to, room)
+            let may_be_applied = self.requests.may_be_applied(request);
+            if self.check_restrictions(&to, room).is_err()
                 && let Some((Some(ticket), _)) = self.requests.take(request)
             {
+                let failure =
+                    Failure::refused(Code::Conflict, self.held_back_reason(), may_be_applied);
                 self.fail(ticket, failure, None);
             }
         }

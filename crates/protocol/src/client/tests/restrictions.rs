@@ -395,3 +395,25 @@ fn adopting_a_restriction_that_the_client_holds_changes_nothing() {
     assert_eq!(requests(&mut client), []);
     assert_eq!(client.carried_restrictions(), carried);
 }
+
+#[test]
+fn unanswered_edit_is_not_resent_to_a_server_that_lacks_the_change() {
+    let (mut client, conn, mid) = relying(None);
+    let message = Identity { room: lobby().id, account: ME, mid };
+    client.ask(at(2), Ticket(9), &EditMessage { message, text: "a secret".into() });
+    only_request(&mut client, EditMessage::NUMBER);
+
+    let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
+    only_request(&mut client, WatchChange::NUMBER);
+    update(&mut client, conn, &status(Level::Stored));
+
+    let outputs = drain(&mut client);
+    assert!(!outputs.iter().any(|output| matches!(output, Output::Request(..))), "{outputs:?}");
+    let is_unsure = |output: &Output| {
+        matches!(
+            output,
+            Output::Emit(ClientEvent::Failed { ticket: Ticket(9), failure: Failure::Unsure(..) })
+        )
+    };
+    assert!(outputs.iter().any(is_unsure), "{outputs:?}");
+}
