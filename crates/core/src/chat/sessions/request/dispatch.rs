@@ -291,6 +291,12 @@ impl Chat {
             let (hlc, origin) = (context.node.clock.last(), context.node.config.me.origin);
             context.report_change(Key { hlc, origin, seq: next_seq - 1 });
         }
+        // The disk's answer is outdated now. If the cache evicts the change before the request runs again, it would be written again.
+        if next_seq > first_seq
+            && let Some(session) = self.sessions.all.get_mut(&id)
+        {
+            session.requests.looked_up = None;
+        }
         if let Err((code, reason)) = result {
             self.refuse(node, id, refusal(requested, code, reason));
         }
