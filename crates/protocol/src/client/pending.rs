@@ -244,6 +244,17 @@ impl PendingRequests {
         self.open.iter().filter_map(decode).collect()
     }
 
+    /// The pending changes of a topic, each with its room's name and, if that was open, its ID.
+    pub(super) fn topic_changes(&self) -> Vec<(RequestId, String, Option<RoomId>)> {
+        let changes = self.open.iter().filter_map(|(request, pending)| {
+            match pending.outgoing.as_legacy()? {
+                Ask::Topic { room, text: Some(_) } => Some((*request, room.clone(), pending.room)),
+                _ => None,
+            }
+        });
+        changes.collect()
+    }
+
     /// The application's pending change with this ID.
     pub(super) fn change(&self, id: Mid) -> Option<&OutgoingRequest> {
         let mut all = self.open.values().filter(|it| it.ticket.is_some()).map(|it| &it.outgoing);

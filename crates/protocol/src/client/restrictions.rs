@@ -406,7 +406,10 @@ impl Client {
             user => (request, user, None),
         });
 
-        for (request, to, room) in edits.chain(scheduled) {
+        let topics = self.requests.topic_changes().into_iter();
+        let topics = topics.map(|(request, name, room)| (request, Target::Room(name), room));
+
+        for (request, to, room) in edits.chain(scheduled).chain(topics) {
             let may_be_applied = self.requests.may_be_applied(request);
             if self.check_restrictions(&to, room).is_err()
                 && let Some((Some(ticket), _)) = self.requests.take(request)

@@ -361,7 +361,7 @@ fn failure_of_a_restored_message_does_not_replace_the_refusal_of_the_next() {
 }
 
 #[test]
-fn first_edit_or_scheduled_message_after_a_forced_move_is_refused_too() {
+fn first_edit_topic_or_scheduled_message_after_a_forced_move_is_refused_too() {
     let edit = |client: &mut Client, mid| {
         let message = Identity { room: lobby().id, account: ME, mid };
         client.ask(at(200), Ticket(9), &EditMessage { message, text: "a secret".into() });
@@ -372,7 +372,16 @@ fn first_edit_or_scheduled_message_after_a_forced_move_is_refused_too() {
         client.ask(at(200), Ticket(9), &message);
     };
 
-    let publishers: [fn(&mut Client, Mid); 2] = [edit, schedule];
+    let set_topic = |client: &mut Client, _| {
+        submit(
+            client,
+            200,
+            9,
+            crate::client::Ask::Topic { room: "lobby".into(), text: Some("a secret".into()) },
+        );
+    };
+
+    let publishers: [fn(&mut Client, Mid); 3] = [edit, schedule, set_topic];
     for publish in publishers {
         let (mut client, conn, mid) = relying(None);
         let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
