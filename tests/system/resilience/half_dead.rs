@@ -226,13 +226,16 @@ fn running_program_takes_along_what_a_command_did_at_a_cut_off_server() {
     ann.ok(&["join", "deck"]);
     bob.ok(&["join", "deck"]);
     ann.ok(&["room", "deck", "--private"]);
+    ann.ok(&["nick", "anna"]);
     let mut writer = ann.on("s2").sender("deck");
     let first = writer.send_line("before the cut");
     writer.replicated(first);
     cluster.wait_converged();
 
-    faults.partition(&["s1", "ann"], &["s2", "s3"]);
-    faults.user("ann").on("s1").ok(&["ban", "deck", "bob"]);
+    // The command finds the account under its other name.
+    let anna = faults.user("anna").on("s1");
+    faults.partition(&["s1", "anna"], &["s2", "s3"]);
+    anna.ok(&["ban", "deck", "bob"]);
 
     let second = writer.send_line("he is gone");
     writer.replicated(second);

@@ -59,8 +59,13 @@ pub(super) fn files_of(account: AccountId, candidates: Vec<IdentityFile>) -> Vec
         |file: &IdentityFile| matches!(file.load(), Ok(Some(stored)) if stored.account == account);
     let with_data = |file: IdentityFile| {
         let path = file.path();
-        let beside = ["outbox", "drafts", super::shared_restrictions::EXTENSION];
-        beside.map(|extension| path.with_extension(extension)).into_iter().chain([path.to_owned()])
+        let restrictions = super::shared_restrictions::path_of(account, path);
+        [
+            path.with_extension("outbox"),
+            path.with_extension("drafts"),
+            restrictions,
+            path.to_owned(),
+        ]
     };
     candidates.into_iter().filter(stores).flat_map(with_data).collect()
 }

@@ -7,11 +7,16 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use chatty_protocol::client::{Journal, Note};
+use chatty_protocol::id::AccountId;
 
 use crate::private_files;
 
-/// The file's extension. It is beside the account's file.
-pub(super) const EXTENSION: &str = "restrictions";
+/// The file is beside the account's file. It is named after the ID, because an account can have a file for each of its names,
+/// and links to them.
+pub(super) fn path_of(account: AccountId, account_file: &Path) -> PathBuf {
+    let account_file = account_file.canonicalize().unwrap_or_else(|_| account_file.to_owned());
+    account_file.with_file_name(format!("{account}.restrictions"))
+}
 
 #[derive(Debug)]
 pub(super) struct SharedRestrictions {
@@ -21,8 +26,8 @@ pub(super) struct SharedRestrictions {
 }
 
 impl SharedRestrictions {
-    pub(super) fn beside(account_file: &Path) -> Self {
-        Self { path: account_file.with_extension(EXTENSION), own: Journal::default() }
+    pub(super) fn of(account: AccountId, account_file: &Path) -> Self {
+        Self { path: path_of(account, account_file), own: Journal::default() }
     }
 
     /// The restrictions that other programs have added, which this one must carry from now on.

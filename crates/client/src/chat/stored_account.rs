@@ -68,7 +68,7 @@ impl Account {
         };
         let saved_at = Instant::now();
         let mut account = Self {
-            restrictions: file.as_ref().map(|file| SharedRestrictions::beside(file.path())),
+            restrictions: None,
             file,
             cluster,
             token: Vec::new(),
@@ -89,6 +89,8 @@ impl Account {
                 Found::Account(stored) => {
                     account.token = stored.token();
                     account.id = Some(stored.account);
+                    account.restrictions =
+                        Some(SharedRestrictions::of(stored.account, file.path()));
                     // The account already has a name, which may differ from the nick that it was
                     // found under, because `nick` changes it. A file that the user named implies no
                     // name, so there a nick is a request to rename.
@@ -176,6 +178,9 @@ impl Account {
         let copies = self.copies.iter().filter(|copy| !copy.stores_other_account(account));
         // A copy that can't be written keeps its old token.
         copies.for_each(|copy| drop(copy.save(&saved)));
+        if self.id != Some(account) {
+            self.restrictions = Some(SharedRestrictions::of(account, file.path()));
+        }
         (self.id, self.token) = (Some(account), token.to_vec());
         self.minting = None;
         Ok(aside)
