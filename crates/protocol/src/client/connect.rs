@@ -78,7 +78,7 @@ impl Client {
         let addr = match &self.phase {
             Phase::Dialing { conn: dialed, addr, .. } if *dialed == conn => addr.clone(),
             // Attach to one server at a time: two attaches by a new user would create two accounts.
-            Phase::Attaching { .. } => return self.dialer.has_connected(conn),
+            Phase::Attaching { .. } => return self.dialer.has_connected(now, conn),
             phase => {
                 // `None` means that the dial was cancelled. The driver may have connected before it
                 // saw that.

@@ -63,6 +63,8 @@ struct KnownServer {
     is_remote: bool,
     /// When it was last dialled.
     dialled_at: Time,
+    /// When that dial connected, if it then had to wait for another attach.
+    connected_at: Option<Time>,
     /// The list's order: lower is dialled first.
     rank: u64,
 }
@@ -127,6 +129,7 @@ impl Dialer {
             is_shared: false,
             is_remote: false,
             dialled_at: Time::default(),
+            connected_at: None,
             failure: 0,
             read_only_until: Time::default(),
             unreliable_until: Time::default(),
@@ -163,15 +166,17 @@ impl Dialer {
     }
 
     pub(super) fn started(&mut self, now: Time, addr: &str) {
-        self.known.iter_mut().filter(|it| it.addr == addr).for_each(|it| it.dialled_at = now);
+        for known in self.known.iter_mut().filter(|known| known.addr == addr) {
+            known.dialled_at = now;
+            known.connected_at = None;
+        }
     }
 
     /// How long the last dial to a server has taken.
     pub(super) fn dial_time(&self, now: Time, addr: &str) -> Duration {
-        self.known
-            .iter()
-            .find(|it| it.addr == addr)
-            .map_or(Duration::ZERO, |it| now.since(it.dialled_at))
+        self.known.iter().find(|known| known.addr == addr).map_or(Duration::ZERO, |known| {
+            known.connected_at.unwrap_or(now).since(known.dialled_at)
+        })
     }
 
     /// Moves the deadline of a background dial.
@@ -222,12 +227,13 @@ impl Dialer {
     }
 
     /// Records that a background dial has connected and must wait.
-    pub(super) fn has_connected(&mut self, conn: Conn) {
+    pub(super) fn has_connected(&mut self, now: Time, conn: Conn) {
         let is_it = |known: &&mut KnownServer| {
             known.background_dial.is_some_and(|(aside, _)| aside == conn)
         };
         if let Some(known) = self.known.iter_mut().find(is_it) {
             known.connected = true;
+            known.connected_at = Some(now);
         }
     }
 
@@ -605,6 +611,21 @@ mod tests {
         assert_eq!(dialer.refused(now, "gate:1"), None, "no other one may take it");
         dialer.failed(now, "gate:1", &mut rng);
         assert_eq!(dialer.next(now), None, "it fails under both");
+    }
+
+    #[test]
+    fn time_that_a_connection_has_waited_is_not_part_of_its_dial() {
+        let config = Config { servers: vec![server("s1")], ..Config::default() };
+        let mut dialer = Dialer::new(&config, &mut Rng::new(1));
+        let second = |n: u64| Time::from_micros(n * 1_000_000);
+
+        dialer.started(second(1), "s1:1");
+        dialer.move_to_background("s1:1", Conn(1), second(11));
+        dialer.has_connected(second(2), Conn(1));
+        assert_eq!(dialer.dial_time(second(5), "s1:1"), Duration::from_secs(1));
+
+        dialer.started(second(6), "s1:1");
+        assert_eq!(dialer.dial_time(second(9), "s1:1"), Duration::from_secs(3));
     }
 
     #[test]
