@@ -84,7 +84,7 @@ impl Restrictions {
                 && kind.dependents != Dependents::None
                 && let RegisterKey::Member(room, _) | RegisterKey::Feature(_, room, _) = register
             {
-                restrictions.insert(Restriction::new(key, register.clone(), *room, kind));
+                restrictions.insert(Restriction::new(key, *register, *room, kind));
             }
         }
         restrictions
