@@ -129,10 +129,8 @@ impl IdentityFile {
     /// # Errors
     /// [`IdentityError::NoHome`].
     pub fn of(cluster: &Cluster, nick: &str) -> Result<Self, IdentityError> {
-        let state = private_files::state_folder().ok_or(IdentityError::NoHome)?;
-        let authority = cluster.authority.to_string();
-        let cluster = authority.get(..32).unwrap_or(&authority);
-        Ok(Self(find_in(&state.join("chatty").join(cluster), nick)))
+        let folder = state_folder_of(cluster).ok_or(IdentityError::NoHome)?;
+        Ok(Self(find_in(&folder, nick)))
     }
 
     /// The file's path.
@@ -294,6 +292,13 @@ impl IdentityFile {
 pub(crate) fn supersedes(newer: &[u8], older: &[u8]) -> bool {
     let tokens = Token::unverified(newer).zip(Token::unverified(older));
     tokens.is_some_and(|(newer, older)| newer.supersedes(&older))
+}
+
+/// The folder for the user's accounts in a cluster. `None` if the user has no home.
+pub(crate) fn state_folder_of(cluster: &Cluster) -> Option<PathBuf> {
+    let authority = cluster.authority.to_string();
+    let name = authority.get(..32).unwrap_or(&authority);
+    Some(private_files::state_folder()?.join("chatty").join(name))
 }
 
 /// The file of a nick in this folder. Nicks that differ only in case share one file with a

@@ -1,6 +1,6 @@
 //! Deleting an account, and the files that this computer has of it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use chatty_protocol::client::{Client, ClientEvent, Failure};
 use chatty_protocol::features::account::delete::DeleteAccount;
@@ -9,6 +9,7 @@ use chatty_protocol::id::AccountId;
 use chatty_protocol::session::Code;
 use chatty_protocol::token::Token;
 
+use super::shared_restrictions::SharedRestrictions;
 use super::{Chat, ConnectError};
 use crate::identity::IdentityFile;
 
@@ -54,18 +55,22 @@ pub(super) fn deleted_account(event: &ClientEvent, client: &Client) -> Option<Ac
 }
 
 /// Those of these files that store the account, with the files beside them.
-pub(super) fn files_of(account: AccountId, candidates: Vec<IdentityFile>) -> Vec<PathBuf> {
+pub(super) fn files_of(
+    account: AccountId,
+    candidates: Vec<IdentityFile>,
+    state_folder: Option<&Path>,
+) -> Vec<PathBuf> {
     let stores =
         |file: &IdentityFile| matches!(file.load(), Ok(Some(stored)) if stored.account == account);
     let with_data = |file: IdentityFile| {
         let path = file.path();
-        let restrictions = super::shared_restrictions::path_of(account, path);
-        [
+        let mut paths = SharedRestrictions::of(account, path, state_folder).into_paths();
+        paths.extend([
             path.with_extension("outbox"),
             path.with_extension("drafts"),
-            restrictions,
             path.to_owned(),
-        ]
+        ]);
+        paths
     };
     candidates.into_iter().filter(stores).flat_map(with_data).collect()
 }

@@ -11,28 +11,42 @@ use chatty_protocol::id::AccountId;
 
 use crate::private_files;
 
-/// The file is beside the account's file. It is named after the ID, because an account can have a file for each of its names,
-/// and links to them.
-pub(super) fn path_of(account: AccountId, account_file: &Path) -> PathBuf {
-    let account_file = account_file.canonicalize().unwrap_or_else(|_| account_file.to_owned());
-    account_file.with_file_name(format!("{account}.restrictions"))
-}
-
 #[derive(Debug)]
 pub(super) struct SharedRestrictions {
-    path: PathBuf,
-    /// What this program has read from the file or last written to it.
+    /// Usually one file. See [`Self::of`].
+    paths: Vec<PathBuf>,
+    /// What this program has read from the files or last written to them.
     own: Journal,
 }
 
 impl SharedRestrictions {
-    pub(super) fn of(account: AccountId, account_file: &Path) -> Self {
-        Self { path: path_of(account, account_file), own: Journal::default() }
+    /// The file is named after the ID, because an account can have a file for each of its names. Programs that use the same
+    /// account file meet beside it, and those that use different ones meet in the cluster's state folder.
+    pub(super) fn of(account: AccountId, account_file: &Path, state_folder: Option<&Path>) -> Self {
+        let name = format!("{account}.restrictions");
+        let account_file = account_file.canonicalize().unwrap_or_else(|_| account_file.to_owned());
+        let state_folder = state_folder.and_then(|folder| folder.canonicalize().ok());
+
+        let mut paths = vec![account_file.with_file_name(&name)];
+        paths.extend(state_folder.map(|folder| folder.join(&name)));
+        paths.dedup();
+        Self { paths, own: Journal::default() }
+    }
+
+    pub(super) fn into_paths(self) -> Vec<PathBuf> {
+        self.paths
     }
 
     /// The restrictions that other programs have added, which this one must carry from now on.
     pub(super) fn take_new(&mut self) -> Option<Journal> {
-        let new = read(&self.path).restrictions_beyond(&self.own);
+        let mut new = Journal::default();
+        for path in &self.paths {
+            new.update_restrictions(
+                &Journal::default(),
+                &read(path).restrictions_beyond(&self.own),
+            );
+        }
+
         self.own.update_restrictions(&Journal::default(), &new);
         (new != Journal::default()).then_some(new)
     }
@@ -43,15 +57,23 @@ impl SharedRestrictions {
             return Ok(());
         }
 
-        let mut shared = read(&self.path);
-        shared.update_restrictions(&self.own, &carried);
-
-        if shared != Journal::default() {
-            private_files::write(&self.path, &Note::encode(&shared.notes()))?;
-        } else if self.path.exists() {
-            std::fs::remove_file(&self.path)?;
-        }
+        // One of the folders may be read-only, which must not keep the other from being written.
+        let results = self.paths.iter().map(|path| update(path, &self.own, &carried));
+        results.reduce(Result::or).transpose()?;
         self.own = carried;
+        Ok(())
+    }
+}
+
+fn update(path: &Path, before: &Journal, after: &Journal) -> io::Result<()> {
+    let mut shared = read(path);
+    shared.update_restrictions(before, after);
+
+    if shared != Journal::default() {
+        private_files::write(path, &Note::encode(&shared.notes()))
+    } else if path.exists() {
+        std::fs::remove_file(path)
+    } else {
         Ok(())
     }
 }
@@ -60,4 +82,29 @@ impl SharedRestrictions {
 fn read(path: &Path) -> Journal {
     let notes = std::fs::read(path).ok().and_then(|bytes| Note::decode(&bytes));
     notes.into_iter().flatten().collect::<Journal>().into_unowned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn linked_account_file_shares_with_its_target_and_with_the_state_folder() {
+        let root = std::env::temp_dir().join(format!("chatty-shared-{}", std::process::id()));
+        let [state, elsewhere] = ["state", "elsewhere"].map(|name| root.join(name));
+        for (folder, name) in [(&state, "anna.id"), (&elsewhere, "moved.id")] {
+            std::fs::create_dir_all(folder).unwrap();
+            std::fs::write(folder.join(name), "").unwrap();
+        }
+        std::os::unix::fs::symlink(elsewhere.join("moved.id"), state.join("ann.id")).unwrap();
+        let paths =
+            |file: PathBuf, state| SharedRestrictions::of(AccountId::new(1), &file, state).paths;
+
+        let of_link = paths(state.join("ann.id"), Some(&state));
+        let of_new_name = paths(state.join("anna.id"), Some(&state));
+        let of_target = paths(elsewhere.join("moved.id"), None);
+        std::fs::remove_dir_all(&root).unwrap();
+
+        assert_eq!(of_link, [of_target, of_new_name].concat());
+    }
 }

@@ -12,7 +12,7 @@ use super::shared_restrictions::SharedRestrictions;
 use super::{ConnectError, Options};
 use crate::cluster::Cluster;
 use crate::identity::{Found, IdentityAt, IdentityError, IdentityFile, Kept, Minting};
-use crate::identity::{nick_in, supersedes};
+use crate::identity::{nick_in, state_folder_of, supersedes};
 use crate::outbox::Owner;
 
 /// How often a newer token is saved.
@@ -30,6 +30,8 @@ pub(crate) struct Account {
     pub(crate) requested_nick: Option<String>,
     minting: Option<Minting>,
     restrictions: Option<SharedRestrictions>,
+    /// The cluster's state folder, wherever the account's file is.
+    state_folder: Option<PathBuf>,
     saved_at: Instant,
     /// See [`Owner`].
     found_by: String,
@@ -48,6 +50,7 @@ impl Account {
             check_nick(&given).is_ok().then_some(given)
         });
         let name = requested.clone().unwrap_or_else(|| nick_in(cluster));
+        let state_folder = state_folder_of(cluster);
         let (file, cluster) = match &options.identity {
             IdentityAt::StateFolder => {
                 (Some(IdentityFile::of(cluster, &name)?), Some(cluster.clone()))
@@ -69,6 +72,7 @@ impl Account {
         let saved_at = Instant::now();
         let mut account = Self {
             restrictions: None,
+            state_folder,
             file,
             cluster,
             token: Vec::new(),
@@ -89,8 +93,11 @@ impl Account {
                 Found::Account(stored) => {
                     account.token = stored.token();
                     account.id = Some(stored.account);
-                    account.restrictions =
-                        Some(SharedRestrictions::of(stored.account, file.path()));
+                    account.restrictions = Some(SharedRestrictions::of(
+                        stored.account,
+                        file.path(),
+                        account.state_folder.as_deref(),
+                    ));
                     // The account already has a name, which may differ from the nick that it was
                     // found under, because `nick` changes it. A file that the user named implies no
                     // name, so there a nick is a request to rename.
@@ -179,7 +186,8 @@ impl Account {
         // A copy that can't be written keeps its old token.
         copies.for_each(|copy| drop(copy.save(&saved)));
         if self.id != Some(account) {
-            self.restrictions = Some(SharedRestrictions::of(account, file.path()));
+            self.restrictions =
+                Some(SharedRestrictions::of(account, file.path(), self.state_folder.as_deref()));
         }
         (self.id, self.token) = (Some(account), token.to_vec());
         self.minting = None;
@@ -203,7 +211,7 @@ impl Account {
             Some(file) if self.cluster.is_some() => neighbors(&file),
             file => file.into_iter().collect(),
         };
-        self.deleted_files = files_of(account, candidates);
+        self.deleted_files = files_of(account, candidates, self.state_folder.as_deref());
         self.deleted_files.extend(self.open_outbox.take());
         self.remove_deleted_files();
     }
@@ -248,6 +256,7 @@ mod tests {
         Account {
             file: Some(file),
             restrictions: None,
+            state_folder: None,
             cluster: None,
             token: b"guest".to_vec(),
             id: Some(id),
