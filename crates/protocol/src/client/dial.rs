@@ -42,8 +42,6 @@ struct KnownServer {
     retry_at: Time,
     /// The background dial to this server, and its deadline.
     background_dial: Option<(Conn, Time)>,
-    /// Whether that dial has connected and is waiting for another server to answer an attach.
-    connected: bool,
     /// The back-off of the next failure.
     step: Duration,
     /// The attach timeout.
@@ -122,7 +120,6 @@ impl Dialer {
             addr: addr.to_owned(),
             retry_at: Time::default(),
             background_dial: None,
-            connected: false,
             step: self.timing.backoff_min,
             attach: self.timing.attach,
             untrusted: false,
@@ -222,7 +219,8 @@ impl Dialer {
     /// Continues a dial in the background while other servers are tried.
     pub(super) fn move_to_background(&mut self, addr: &str, conn: Conn, until: Time) {
         if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
-            (known.background_dial, known.connected) = (Some((conn, until)), false);
+            known.background_dial = Some((conn, until));
+            known.connected_at = None;
         }
     }
 
@@ -232,7 +230,6 @@ impl Dialer {
             known.background_dial.is_some_and(|(aside, _)| aside == conn)
         };
         if let Some(known) = self.known.iter_mut().find(is_it) {
-            known.connected = true;
             known.connected_at = Some(now);
         }
     }
@@ -240,7 +237,7 @@ impl Dialer {
     /// Returns a background connection that is waiting to be used.
     pub(super) fn connected(&self) -> Option<Conn> {
         let waits = |known: &KnownServer| {
-            known.background_dial.filter(|_| known.connected).map(|(conn, _)| conn)
+            known.background_dial.filter(|_| known.connected_at.is_some()).map(|(conn, _)| conn)
         };
         self.known.iter().find_map(waits)
     }
