@@ -680,6 +680,7 @@ generators! { d;
         Self::new(message.identity.room, message.key)
     };
     Chat Nothing WatchChange => Self::new(d.mid, d.message()?.key);
+    Chat Nothing WatchRestriction => Self::new(d.message()?.key, vec![d.room]);
     Chat Nothing ResendRestriction => {
         let Explorer { dice, model, .. } = &mut *d.explorer;
         let mut sealed = dice.pick(&model.restrictions)?.1.clone();

@@ -4,13 +4,14 @@
 //! the requests that came later are unknown.
 
 use chatty_core::chat::features::Feature as _;
-use chatty_core::chat::features::durability::ResendRestriction;
+use chatty_core::chat::features::durability::{ResendRestriction, WatchRestriction};
 use chatty_core::chat::features::majority::CheckMajority;
 use chatty_core::session::{Item, MAJORITY_SINCE, Request, Welcome};
 
 const OLDER_MINOR: u16 = MAJORITY_SINCE - 1;
 /// The requests that the older release lacks.
-const NEWER_REQUESTS: [u16; 2] = [CheckMajority::NUMBER, ResendRestriction::NUMBER];
+const NEWER_REQUESTS: [u16; 3] =
+    [CheckMajority::NUMBER, ResendRestriction::NUMBER, WatchRestriction::NUMBER];
 /// No release has a request with this number.
 const UNKNOWN_REQUEST: u16 = u16::MAX;
 

@@ -199,18 +199,22 @@ fn later_commands_take_along_what_earlier_ones_did_at_a_cut_off_server() {
         bob.ok(&["join", room]);
     }
     ann.ok(&["room", "deck", "--private"]);
+    ann.ok(&["op", "galley", "bob"]);
     cluster.wait_converged();
 
     faults.partition(&["s1", "ann"], &["s2", "s3"]);
     ann.ok(&["ban", "deck", "bob"]);
     ann.ok(&["room", "galley", "--private"]);
+    bob.ok(&["rename", "galley", "kitchen"]);
+    bob.ok(&["new", "galley"]);
     cluster.signal("s1", Signal::SIGKILL);
     faults.heal();
 
     ann.send(ROOM, "another room is not affected");
-    let refusal = ann.refused(&["send", "galley", "only for members"]);
+    ann.send("galley", "nor is the one that has taken the old name");
+    let refusal = ann.refused(&["send", "kitchen", "only for members"]);
     assert!(refusal.contains("not in force on this server"), "{refusal}");
-    ann.send("galley", "checked, and sent again");
+    ann.send("kitchen", "checked, and sent again");
 
     assert_eq!(ann.send("deck", "he is gone")["level"], "replicated");
     let refusal = bob.refused(&["history", "deck"]);

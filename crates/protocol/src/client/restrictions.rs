@@ -15,7 +15,8 @@ use super::{Client, Phase};
 use crate::bugs::bug;
 use crate::features::Feature;
 use crate::features::durability::{
-    Dependents, ResendRestriction, UnreplicatedRestriction, WatchChange,
+    Dependents, ResendRestriction, RestrictedRoomNames, UnreplicatedRestriction, WatchChange,
+    WatchRestriction,
 };
 use crate::features::timeline::annotations::EditMessage;
 use crate::features::timeline::plans::ScheduleMessage;
@@ -46,6 +47,8 @@ struct Restriction {
     dependents: BTreeSet<Dependents>,
     /// The names of the rooms among those, as far as the server has given them.
     room_names: BTreeMap<RoomId, String>,
+    /// The folded names that lead to those rooms at the current server, if it lacks the restriction.
+    names_at_server: BTreeMap<RoomId, BTreeSet<String>>,
     sealed: Option<Vec<u8>>,
     state: State,
     /// Whether a new message has failed because the restriction is missing. The user then knows, and later ones are their choice.
@@ -77,9 +80,12 @@ impl Restriction {
         let may_be_for = |restricted: RoomId| match (room, name_of(restricted), to) {
             (Some(room), ..) => room == restricted,
             (None, None, _) => true,
-            // A room's first name still leads to it after a rename.
             (None, Some(known), Target::Room(name)) => {
-                fold(known) == fold(name) || RoomId::public(name) == restricted
+                match self.names_at_server.get(&restricted) {
+                    Some(names) => names.contains(&fold(name)),
+                    // The server is too old or lacks the room. A room's first name still leads to it after a rename.
+                    None => fold(known) == fold(name) || RoomId::public(name) == restricted,
+                }
             }
             (None, Some(_), Target::Nick(_) | Target::Account(_)) => false,
         };
@@ -88,6 +94,14 @@ impl Restriction {
             Dependents::Room(restricted) => may_be_for(*restricted),
             Dependents::All => true,
         })
+    }
+
+    fn dependent_rooms(&self) -> Vec<RoomId> {
+        let rooms = self.dependents.iter().filter_map(|dependents| match dependents {
+            Dependents::Room(room) => Some(*room),
+            Dependents::None | Dependents::All => None,
+        });
+        rooms.collect()
     }
 
     /// The update that would tell another client about it and these dependents.
@@ -161,6 +175,15 @@ impl Restrictions {
         let restriction = self.merge(update);
         if matches!(restriction.state, State::Resending(_) | State::Checking(_)) {
             restriction.state = State::Present;
+        }
+    }
+
+    pub(super) fn set_names(&mut self, update: &RestrictedRoomNames) {
+        let Some(restriction) = self.all.get_mut(&update.key) else { return };
+
+        restriction.names_at_server.clear();
+        for (room, name) in &update.names {
+            restriction.names_at_server.entry(*room).or_default().insert(fold(name));
         }
     }
 
@@ -256,7 +279,7 @@ impl Client {
     /// Makes sure that a server of version `minor` has a restriction, and that it reports when that is replicated.
     fn bring_restriction(&mut self, key: Key, minor: u16, is_present: bool) {
         let Some(restriction) = self.restrictions.all.get(&key).cloned() else { return };
-        let watch = WatchChange::new(Mid::default(), key);
+        let rooms = restriction.dependent_rooms();
         let can_watch = minor >= CHANGE_STATUS_SINCE;
         let sealed = restriction.sealed.filter(|_| minor >= MAJORITY_SINCE);
 
@@ -267,13 +290,22 @@ impl Client {
                 self.outbox.hold_back(&held);
                 State::Missing(held)
             }
-            (_, None) if can_watch => State::Checking(self.ask_first(&watch)),
+            (_, None) if can_watch => State::Checking(self.watch_restriction(key, &rooms, minor)),
             (_, None) => return self.on_restriction_missing(key),
         };
         if can_watch && matches!(state, State::Present | State::Missing(_)) {
-            self.ask_first(&watch);
+            self.watch_restriction(key, &rooms, minor);
         }
         self.restrictions.all.entry(key).and_modify(|restriction| restriction.state = state);
+    }
+
+    /// Asks a server of version `minor` for a restriction's status, and for the names of its rooms if it can give them.
+    fn watch_restriction(&mut self, key: Key, rooms: &[RoomId], minor: u16) -> RequestId {
+        if minor >= MAJORITY_SINCE {
+            self.ask_first(&WatchRestriction::new(key, rooms.to_vec()))
+        } else {
+            self.ask_first(&WatchChange::new(Mid::default(), key))
+        }
     }
 
     /// Brings the journal's restrictions up to date. After a restart, the client may first reach a server that lacks them,

@@ -5,7 +5,9 @@ use std::time::Duration;
 use super::server_clock::SKEW_MAX_MS;
 use crate::features::Tell as _;
 use crate::features::admin::sites::SitesUpdate;
-use crate::features::durability::{ChangeLost, ChangeStatus, UnreplicatedRestriction};
+use crate::features::durability::{
+    ChangeLost, ChangeStatus, RestrictedRoomNames, UnreplicatedRestriction,
+};
 use crate::features::majority::MajorityStatus;
 use crate::features::refusal_detail::RefusalDetail;
 use crate::types::event::Msg;
@@ -312,6 +314,8 @@ impl Client {
             self.on_majority_status(now, status);
         } else if let Some(restriction) = UnreplicatedRestriction::read(update) {
             self.restrictions.insert(restriction);
+        } else if let Some(names) = RestrictedRoomNames::read(update) {
+            self.restrictions.set_names(&names);
         } else if let Some(status) = ChangeStatus::read(update) {
             self.on_restriction_status(status.key, status.level);
             self.on_change_status(status);

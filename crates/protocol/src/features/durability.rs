@@ -89,3 +89,31 @@ pub struct ResendRestriction {
     /// As the first server sent it.
     pub sealed: Vec<u8>,
 }
+
+/// The maximum number of rooms that [`WatchRestriction`] describes. Later ones are ignored.
+pub const RESTRICTED_ROOMS_MAX: usize = 64;
+
+/// The maximum number of names in [`RestrictedRoomNames`].
+pub const RESTRICTED_NAMES_MAX: usize = 256;
+
+/// Like [`WatchChange`], for a restriction that can't be resent. [`RestrictedRoomNames`] comes before its status.
+#[request(248, Reads)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct WatchRestriction {
+    /// Its event.
+    pub key: Key,
+    /// The rooms among its [`Dependents`].
+    pub rooms: Vec<RoomId>,
+}
+
+/// The names that lead to the rooms of a [`WatchRestriction`] at this server, which may know of renames that the client doesn't.
+#[update(163)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
+#[non_exhaustive]
+pub struct RestrictedRoomNames {
+    /// The restriction's event.
+    pub key: Key,
+    /// The current names first, and then the former ones. Rooms that the user can't read are left out.
+    pub names: Vec<(RoomId, String)>,
+}

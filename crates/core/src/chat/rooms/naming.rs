@@ -105,6 +105,25 @@ impl Rooms {
         })
     }
 
+    /// The folded names that find these rooms, starting with the current ones.
+    pub(crate) fn names_leading_to(&self, rooms: &BTreeSet<RoomId>) -> Vec<(RoomId, String)> {
+        let current = rooms.iter().filter_map(|room| Some((*room, self.name(*room)?)));
+        let original =
+            rooms.iter().filter_map(|room| match self.registers.get(&RegisterKey::Room(*room)) {
+                Some(Register::Room { name, .. }) => Some((*room, name.as_str())),
+                _ => None,
+            });
+        let indexed = self.room_names.by_name.iter().map(|(name, room)| (*room, name.as_str()));
+        let indexed = indexed.filter(|(room, _)| rooms.contains(room));
+
+        // Another room may have taken a former name.
+        let former = original.chain(indexed).filter(|(room, name)| self.find(name) == Some(*room));
+
+        let mut seen = BTreeSet::new();
+        let names = current.chain(former).map(|(room, name)| (room, fold(name)));
+        names.filter(|name| seen.insert(name.clone())).collect()
+    }
+
     /// The ID that the next room with this name would get.
     pub fn next_id_for(&self, name: &str) -> RoomId {
         let mut room = RoomId::public(&fold(name));

@@ -4,6 +4,7 @@ use super::majority::CutOffServer;
 use super::*;
 use crate::features::durability::{
     ChangeLost, ChangeStatus, Dependents, ResendRestriction, UnreplicatedRestriction, WatchChange,
+    WatchRestriction,
 };
 use crate::features::moderation::ban::{Ban, BanAction};
 use crate::features::timeline::annotations::EditMessage;
@@ -123,7 +124,8 @@ fn forced_move_holds_back_stored_messages_and_asks_about_the_others() {
         let (mut client, conn, mid) = relying(sealed);
         send_text(&mut client, 2, "unanswered");
         let conn = fail_over(&mut client, conn, next_server(minor));
-        only_request(&mut client, WatchChange::NUMBER);
+        let watch = if minor == OLD { WatchChange::NUMBER } else { WatchRestriction::NUMBER };
+        only_request(&mut client, watch);
 
         update(&mut client, conn, &status(Level::Stored));
         let outputs = drain(&mut client);
@@ -413,7 +415,7 @@ fn unanswered_edit_is_not_resent_to_a_server_that_lacks_the_change() {
     only_request(&mut client, EditMessage::NUMBER);
 
     let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
-    only_request(&mut client, WatchChange::NUMBER);
+    only_request(&mut client, WatchRestriction::NUMBER);
     update(&mut client, conn, &status(Level::Stored));
 
     let outputs = drain(&mut client);

@@ -4,9 +4,11 @@ use super::withheld::RemoteWriter;
 use crate::chat::features::Tell;
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch, ignores};
 use crate::chat::features::durability::{
-    ChangeLost, ChangeStatus, Dependents, ResendRestriction, UnreplicatedRestriction, WatchChange,
+    ChangeLost, ChangeStatus, Dependents, ResendRestriction, RestrictedRoomNames,
+    UnreplicatedRestriction, WatchChange, WatchRestriction,
 };
 use crate::chat::features::moderation::ban::{Ban, BanAction};
+use crate::chat::features::room::naming::RenameRoom;
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::rooms::bans::StoredBan;
@@ -230,6 +232,25 @@ fn server_without_a_majority_confirms_that_it_has_a_restriction() {
         updates::<UnreplicatedRestriction>(&mut team.world, cid).len()
     });
     assert_eq!(confirmed, [0, 1]);
+}
+
+#[test]
+fn watching_a_restriction_gives_every_name_of_its_room_only_to_readers() {
+    let Team { mut world, sessions: [ann, _, cid], .. } = Team::new();
+    let outsider = world.attach(Attach { minor: CLIENT_MINOR, ..guest("dan") });
+    for name in ["Coffee", "Cocoa"] {
+        world
+            .exchange(ann, |n| numbered_request(n, &RenameRoom { room: tea(), name: name.into() }));
+    }
+
+    let [of_member, of_outsider] = [cid, outsider].map(|session| {
+        let request = world.request();
+        let watch = WatchRestriction::new(Key::MIN, vec![tea()]);
+        world.submit(session, numbered_request(request.0, &watch));
+        updates::<RestrictedRoomNames>(&mut world, session).remove(0).names
+    });
+    assert_eq!(of_member, ["cocoa", "tea", "coffee"].map(|name| (tea(), name.to_owned())));
+    assert_eq!(of_outsider, []);
 }
 
 #[test]

@@ -48,7 +48,7 @@ use crate::chat::features::apps::*;
 use crate::chat::features::call::{
     DeclineCall, JoinCall, LeaveCall, TestCall, UpdateCall, WatchCalls,
 };
-use crate::chat::features::durability::{ResendRestriction, WatchChange};
+use crate::chat::features::durability::{ResendRestriction, WatchChange, WatchRestriction};
 use crate::chat::features::invite::{
     ClaimIdentity, GetIdentityOffer, Invite, InviteIdentities, ListInvitations, RevokeInvitations,
     UseInvitation,
@@ -406,6 +406,7 @@ fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> 
         numbered_request(n, &RevokeResetLink(Default::default())),
         numbered_request(n, &ListResetLinks::default()),
         numbered_request(n, &WatchChange::new(Default::default(), crate::types::time::Key::MIN)),
+        numbered_request(n, &WatchRestriction::new(crate::types::time::Key::MIN, vec![room])),
         numbered_request(n, &ResendRestriction::new(vec![1; 64])),
         numbered_request(n, &CheckMajority::new(Default::default())),
         numbered_request(n, &AddCertificate(Fingerprint([1; 32]))),
