@@ -147,6 +147,19 @@ impl RestoredMessages {
             _ => Ok(false),
         }
     }
+
+    /// Ends the session, which writes the outbox, and reports what has become of these messages until then.
+    async fn end_session(&mut self, out: Printer, events: &mut Events) -> Result<(), Trouble> {
+        let chat = self.chat.clone();
+        let report = async {
+            while let Some(event) = events.next().await {
+                self.on_event(out, &event)?;
+            }
+            Ok(())
+        };
+        let (reported, ()) = tokio::join!(report, chat.leave_cluster());
+        reported
+    }
 }
 
 /// Sends one message. The text `-` means all of standard input.
@@ -180,7 +193,10 @@ async fn send_text(
         tokio::select! {
             sending = &mut sending => match sending {
                 // A message that is refused individually is removed from the outbox.
-                Ok(Err(failure)) if chat.state().ended.is_none() => return Err(failure.into()),
+                Ok(Err(failure)) if chat.state().ended.is_none() => {
+                    leftover.end_session(out, &mut events).await?;
+                    return Err(failure.into());
+                }
                 Ok(sending) => break sending.map_err(|failure| failure.to_string()),
                 Err(_) => {
                     break Err(format!("the message was not acknowledged{}", chat.troubles()));
