@@ -205,16 +205,23 @@ fn later_commands_take_along_what_earlier_ones_did_at_a_cut_off_server() {
     faults.partition(&["s1", "ann"], &["s2", "s3"]);
     ann.ok(&["ban", "deck", "bob"]);
     ann.ok(&["room", "galley", "--private"]);
+    let outbox = cluster.folder().join("ann.outbox").display().to_string();
+    ann.ok(&["send", "galley", "stored before", "--level", "stored", "--outbox", &outbox]);
     bob.ok(&["rename", "galley", "kitchen"]);
     bob.ok(&["new", "galley"]);
     cluster.signal("s1", Signal::SIGKILL);
     faults.heal();
 
     ann.send(ROOM, "another room is not affected");
-    ann.send("galley", "nor is the one that has taken the old name");
-    let refusal = ann.refused(&["send", "kitchen", "only for members"]);
-    assert!(refusal.contains("not in force on this server"), "{refusal}");
-    ann.send("kitchen", "checked, and sent again");
+
+    // Ann may mean her room by either name, although the old one now leads to Bob's.
+    for name in ["galley", "kitchen"] {
+        let refusal = ann.refused(&["send", name, "only for members", "--outbox", &outbox]);
+        assert!(refusal.contains("not in force on this server"), "{refusal}");
+        ann.ok(&["send", name, "checked, and sent again", "--outbox", &outbox]);
+    }
+    let history = format!("{:?}", bob.ok(&["history", "kitchen"]));
+    assert!(history.contains("checked") && !history.contains("stored before"), "{history}");
 
     assert_eq!(ann.send("deck", "he is gone")["level"], "replicated");
     let refusal = bob.refused(&["history", "deck"]);

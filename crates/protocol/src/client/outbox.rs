@@ -131,6 +131,7 @@ pub(super) struct Outbox {
 }
 
 /// Where a message is sent.
+#[derive(Clone, Debug)]
 pub(super) struct Destination {
     pub(super) to: Target,
     /// The room that `to` names, if the client knows it.

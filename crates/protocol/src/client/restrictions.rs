@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::io::{ClientEvent, Failure};
 use super::journal::{Journal, restriction_end_notes, restriction_notes};
-use super::outbox::RejectedMessage;
+use super::outbox::{Destination, RejectedMessage};
 use super::request::OutgoingRequest;
 use super::rooms::Rooms;
 use super::{Client, Phase};
@@ -38,8 +38,10 @@ pub(super) struct Restrictions {
     all: BTreeMap<Key, Restriction>,
     /// Whether the new server has yet to be sent anything but restrictions.
     is_arriving: bool,
-    /// The restrictions in the journal, and what it says relies on each.
-    journaled: BTreeMap<Key, BTreeSet<Dependents>>,
+    /// The destinations of the new messages that were refused since then. One refusal answers for all restrictions.
+    refused_on_arrival: Vec<Destination>,
+    /// The restrictions in the journal, with what it says relies on each, and the name of that room.
+    journaled: BTreeMap<Key, BTreeSet<(Dependents, Option<String>)>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -47,8 +49,8 @@ struct Restriction {
     dependents: BTreeSet<Dependents>,
     /// The names of the rooms among those, as far as the server has given them.
     room_names: BTreeMap<RoomId, String>,
-    /// The folded names that lead to those rooms at the current server, if it lacks the restriction.
-    names_at_server: BTreeMap<RoomId, BTreeSet<String>>,
+    /// The folded names that lead to those rooms at the current server, starting with the current one.
+    names_at_server: BTreeMap<RoomId, Vec<String>>,
     sealed: Option<Vec<u8>>,
     state: State,
     /// Whether a new message has failed because the restriction is missing. The user then knows, and later ones are their choice.
@@ -96,6 +98,38 @@ impl Restriction {
         })
     }
 
+    /// Whether a user may mean a message for a room that needs it. They may know the room by a name that leads elsewhere at
+    /// the current server.
+    fn may_be_meant(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
+        let name = to.room_name().filter(|_| room.is_none()).map(fold);
+        let is_known_name = self.room_names.values().any(|known| Some(fold(known)) == name);
+        is_known_name || self.is_needed_by(rooms, to, room)
+    }
+
+    /// Like [`Self::may_be_meant`], for a message that went to an earlier server. Its room's first name was valid there too.
+    fn was_meant(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
+        let first_named = to.room_name().filter(|_| room.is_none()).map(RoomId::public);
+        first_named.is_some_and(|room| self.dependents.contains(&Dependents::Room(room)))
+            || self.may_be_meant(rooms, to, room)
+    }
+
+    /// Records that a message was refused, so that the user's next one to that destination is their choice.
+    fn note_refusal(&mut self, rooms: &Rooms, to: &Target, room: Option<RoomId>) {
+        if self.is_needed_by(rooms, to, room) {
+            self.has_asked = true;
+            return;
+        }
+
+        // The name leads elsewhere now. The user has yet to be asked about the room itself, under its new name.
+        let name = to.room_name().map(fold);
+        for (room, known) in &mut self.room_names {
+            let current = self.names_at_server.get(room).and_then(|names| names.first());
+            if let Some(current) = current.filter(|_| Some(fold(known)) == name) {
+                known.clone_from(current);
+            }
+        }
+    }
+
     fn dependent_rooms(&self) -> Vec<RoomId> {
         let rooms = self.dependents.iter().filter_map(|dependents| match dependents {
             Dependents::Room(room) => Some(*room),
@@ -106,11 +140,15 @@ impl Restriction {
 
     /// The update that would tell another client about it and these dependents.
     fn to_update(&self, key: Key, dependents: Dependents) -> UnreplicatedRestriction {
-        let room_name = match dependents {
+        let room_name = self.room_name(dependents);
+        UnreplicatedRestriction { key, dependents, sealed: self.sealed.clone(), room_name }
+    }
+
+    fn room_name(&self, dependents: Dependents) -> Option<String> {
+        match dependents {
             Dependents::Room(room) => self.room_names.get(&room).cloned(),
             Dependents::None | Dependents::All => None,
-        };
-        UnreplicatedRestriction { key, dependents, sealed: self.sealed.clone(), room_name }
+        }
     }
 
     const fn request(&self) -> Option<RequestId> {
@@ -130,7 +168,7 @@ impl Restrictions {
                 .journaled
                 .entry(restriction.key)
                 .or_default()
-                .insert(restriction.dependents);
+                .insert((restriction.dependents, restriction.room_name.clone()));
             restrictions.insert(restriction);
         }
         restrictions
@@ -183,7 +221,7 @@ impl Restrictions {
 
         restriction.names_at_server.clear();
         for (room, name) in &update.names {
-            restriction.names_at_server.entry(*room).or_default().insert(fold(name));
+            restriction.names_at_server.entry(*room).or_default().push(fold(name));
         }
     }
 
@@ -235,6 +273,7 @@ impl Client {
         stale: &[(Origin, u64)],
     ) {
         self.restrictions.is_arriving = true;
+        self.restrictions.refused_on_arrival.clear();
         if bug!(RestrictionNotResent) {
             self.restrictions.clear();
         }
@@ -320,7 +359,8 @@ impl Client {
         for (key, restriction) in all {
             let recorded = journaled.entry(*key).or_default();
             for dependents in &restriction.dependents {
-                if recorded.insert(*dependents) {
+                let room_name = restriction.room_name(*dependents);
+                if recorded.insert((*dependents, room_name)) {
                     let update = restriction.to_update(*key, *dependents);
                     self.outbox.add_notes(restriction_notes(&update));
                 }
@@ -341,6 +381,7 @@ impl Client {
         if restrictions.is_arriving && restrictions.all.values().all(|one| one.request().is_none())
         {
             restrictions.is_arriving = false;
+            restrictions.refused_on_arrival.clear();
             self.resume_changes(now, minor);
         }
     }
@@ -407,11 +448,12 @@ impl Client {
         let mut must_ask = false;
         self.restrictions.all.retain(|_, restriction| {
             let State::Missing(held) = &restriction.state else { return true };
-            if !restriction.has_asked && restriction.is_needed_by(&self.rooms, to, room) {
-                restriction.has_asked = true;
+            let holds_messages = !held.is_empty();
+            if !restriction.has_asked && restriction.may_be_meant(&self.rooms, to, room) {
+                restriction.note_refusal(&self.rooms, to, room);
                 must_ask = true;
             }
-            !(restriction.has_asked && held.is_empty())
+            holds_messages || !restriction.has_asked
         });
 
         if must_ask {
@@ -464,22 +506,29 @@ impl Client {
     /// Keeps the messages that rely on a restriction from the current server. The stored ones reach it by replication
     /// together with the restriction, so they only wait. The user decides about the others.
     fn on_restriction_missing(&mut self, key: Key) {
-        let Some(restriction) = self.restrictions.all.remove(&key) else { return };
+        let Some(mut restriction) = self.restrictions.all.remove(&key) else { return };
         if bug!(DependentMessageResent) {
             return;
         }
         let rooms = &self.rooms;
-        let is_dependent = |to: &Target, room| restriction.is_needed_by(rooms, to, room);
-        let (stored, unanswered) = self.outbox.stored_and_unanswered(is_dependent);
-
-        let drafts = self.outbox.remove_drafts(is_dependent);
+        let (stored, unanswered) =
+            self.outbox.stored_and_unanswered(|to, room| restriction.was_meant(rooms, to, room));
+        let drafts =
+            self.outbox.remove_drafts(|to, room| restriction.may_be_meant(rooms, to, room));
 
         // The failure of a message from an earlier run doesn't ask the user, who may not be looking.
-        let unanswered_tickets = unanswered.iter().filter_map(|mid| self.outbox.ticket_of(*mid));
-        let has_asked =
-            unanswered_tickets.chain(drafts.iter().copied()).any(|ticket| !ticket.is_restored());
+        let mut unanswered_tickets =
+            unanswered.iter().filter_map(|mid| self.outbox.ticket_of(*mid));
+        restriction.has_asked = unanswered_tickets.any(|ticket| !ticket.is_restored());
 
-        for ticket in drafts {
+        let refused = &mut self.restrictions.refused_on_arrival;
+        let new_drafts = drafts.iter().filter(|(ticket, _)| !ticket.is_restored());
+        refused.extend(new_drafts.map(|(_, destination)| destination.clone()));
+        for Destination { to, room } in refused {
+            restriction.note_refusal(rooms, to, *room);
+        }
+
+        for (ticket, _) in drafts {
             let failure = Failure::Refused(Code::Conflict, self.held_back_reason());
             self.emit(ClientEvent::Failed { ticket, failure });
         }
@@ -493,9 +542,9 @@ impl Client {
                  messages that you sent after it will only be delivered then"
             ));
         }
-        if !stored.is_empty() || (restriction.has_dependents() && !has_asked) {
-            let missing = Restriction { state: State::Missing(stored), has_asked, ..restriction };
-            self.restrictions.all.insert(key, missing);
+        if !stored.is_empty() || (restriction.has_dependents() && !restriction.has_asked) {
+            restriction.state = State::Missing(stored);
+            self.restrictions.all.insert(key, restriction);
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::Outbox;
+use super::{Destination, Outbox};
 use crate::client::io::Ticket;
 use crate::types::id::{Mid, RoomId};
 use crate::wire::session::Target;
@@ -12,11 +12,13 @@ impl Outbox {
     pub(in crate::client) fn remove_drafts(
         &mut self,
         is_for: impl Fn(&Target, Option<RoomId>) -> bool,
-    ) -> Vec<Ticket> {
+    ) -> Vec<(Ticket, Destination)> {
         let drafts = self.drafts.iter().filter(|draft| is_for(&draft.to, draft.room));
-        let tickets: Vec<Ticket> = drafts.map(|draft| draft.ticket).collect();
-        tickets.iter().for_each(|ticket| self.withdraw(*ticket));
-        tickets
+        let removed: Vec<_> = drafts
+            .map(|draft| (draft.ticket, Destination { to: draft.to.clone(), room: draft.room }))
+            .collect();
+        removed.iter().for_each(|(ticket, _)| self.withdraw(*ticket));
+        removed
     }
 
     /// The messages for some rooms that a server has stored, and those that none has acknowledged.
