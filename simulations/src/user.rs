@@ -173,6 +173,8 @@ pub(crate) struct SimUser {
     awaited: BTreeMap<Ticket, AwaitedRequest>,
     /// The unreplicated access changes that its client relies on and can't resend.
     pins: BTreeSet<Key>,
+    /// Whether any server has handed the client a restriction.
+    has_carried_restriction: bool,
     /// The users whose bans from the private room its client has made, or has relied on.
     pub(crate) carried_bans: BTreeSet<AccountId>,
 }
@@ -252,6 +254,7 @@ impl SimUser {
             kicks_seen: Vec::new(),
             awaited: BTreeMap::new(),
             pins: BTreeSet::new(),
+            has_carried_restriction: false,
             carried_bans: BTreeSet::new(),
         }
     }

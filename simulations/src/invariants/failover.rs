@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use chatty_core::client::Ticket;
 use chatty_core::event::Identity;
-use chatty_core::id::Slot;
+use chatty_core::id::{RoomId, Slot};
 use chatty_core::io::Standing;
 use chatty_core::kit::WALL_MS;
 use chatty_core::node::membership::MemberStatus;
@@ -24,7 +24,7 @@ use chatty_core::types::roster::Stage;
 
 use crate::environment::server_links::RouteFaults;
 use crate::faults::Fault;
-use crate::user::Movements;
+use crate::user::{Movements, PRIVATE_ROOM};
 use crate::world::World;
 
 /// The promised time.
@@ -198,8 +198,17 @@ impl World {
 
         let first_noticed = |ticket| watch.unreplicated.get(&ticket).copied().unwrap_or(self.time);
         let wall_ms = WALL_MS + self.time.as_micros() / 1000;
-        watch.unreplicated =
-            user.unreplicated(wall_ms).map(|ticket| (ticket, first_noticed(ticket))).collect();
+
+        // A stored message must wait if only a cut-off server knows its sender as a member of the private room.
+        let replica = current.and_then(|n| self.servers[n].replica.as_ref());
+        let team = RoomId::public(PRIVATE_ROOM);
+        let is_outsider = replica
+            .zip(user.account())
+            .is_some_and(|(replica, account)| !replica.rooms().is_member(team, account));
+        let must_wait = |ticket: &Ticket| is_outsider && user.room_of(*ticket) == Some(team);
+
+        let due = user.unreplicated(wall_ms).filter(|ticket| !must_wait(ticket));
+        watch.unreplicated = due.map(|ticket| (ticket, first_noticed(ticket))).collect();
     }
 
     /// Whether something has been due for the promised time, with no new fault meanwhile.
@@ -302,6 +311,8 @@ impl World {
             since = since.max(match fault.injection.fault {
                 // These restart one server after another, and end later than their duration says.
                 Fault::Upgrade | Fault::Newer | Fault::Rot => fault.until + INCIDENT_MAX,
+                // The server restarts, and later its operator replaces the disk.
+                Fault::RollBack => fault.until + INCIDENT_MAX,
                 _ if is_lasting && fault.until > self.time => fault.from,
                 _ => fault.until,
             });

@@ -28,6 +28,8 @@ const NEXT_FEED: Duration = Duration::from_secs(1);
 /// How long an event may take to reach every disk without faults. It is well below the 5 s after
 /// which a digest repairs whatever everything else missed.
 const SPREAD_MAX: Duration = Duration::from_secs(4);
+/// The backlog of a long partition takes longer through a small window, but must not pause for this long.
+const SPREAD_PAUSE_MAX: Duration = Duration::from_millis(500);
 
 /// How long a link's backlog takes to clear after the link recovers.
 const RECOVERY_TIME: Duration = Duration::from_secs(10);
@@ -43,6 +45,8 @@ pub(crate) struct LivenessMonitor {
     met: BTreeSet<(Origin, Origin)>,
     /// The events that some disk held at that time. There have been no faults since.
     must_spread: Option<(Time, Vector)>,
+    /// How many of them were missing when that last changed, if they are overdue or nearly so.
+    spread_progress: Option<(Time, u64)>,
     /// Each client's recent connectivity.
     pub(crate) reach: Vec<ClientReachability>,
 }
@@ -175,6 +179,21 @@ impl World {
         Ok(())
     }
 
+    /// Whether some disk has recently received one of these events.
+    fn is_spreading(&mut self, owed: &Vector) -> bool {
+        let replicas = self.originals().filter_map(|server| server.replica.as_ref());
+        let missing = replicas
+            .flat_map(|replica| {
+                owed.iter().map(|(log, upto)| upto.saturating_sub(replica.durable().upto(log)))
+            })
+            .sum();
+
+        let unchanged = self.liveness.spread_progress.filter(|(_, before)| *before == missing);
+        let (changed_at, _) =
+            *self.liveness.spread_progress.insert(unchanged.unwrap_or((self.time, missing)));
+        self.time.since(changed_at) <= SPREAD_PAUSE_MAX
+    }
+
     fn check_spread(&mut self) -> Result<(), String> {
         let all = self.insiders().count();
         let well = self.insiders().all(|server| {
@@ -195,9 +214,10 @@ impl World {
                 owed.join(replica.durable());
             }
             self.liveness.must_spread = Some((self.time, owed));
+            self.liveness.spread_progress = None;
             return Ok(());
         };
-        if self.time.since(since) <= SPREAD_MAX {
+        if self.time.since(since) <= SPREAD_MAX - SPREAD_PAUSE_MAX || self.is_spreading(&owed) {
             self.liveness.must_spread = Some((since, owed));
             return Ok(());
         }

@@ -203,6 +203,8 @@ impl World {
             Item::Refused(refused) => self.users[p].on_refused(refused),
             Item::Sent(sent) => self.record_relied_on_bans(p, sent),
             Item::Moved(moved) => self.users[p].ui_state.record_move(&moved.shown.line),
+            // A server that only has the earlier copy of a message sends it as a new one.
+            Item::Event(shown) => self.users[p].ui_state.record_move(&shown.line),
             Item::Fact(update) if update.number == ConversationsUpdate::NUMBER => {
                 self.users[p].ui_state.is_followed = true;
             }

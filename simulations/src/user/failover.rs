@@ -33,10 +33,11 @@ pub(super) enum AwaitedRequest {
 impl SimUser {
     /// Follows what servers tell the client about access changes that can't be resent.
     pub(super) fn track_pins(&mut self, update: &Fact) {
-        if let Some(UnreplicatedRestriction { key, sealed: None, .. }) =
-            UnreplicatedRestriction::read(update)
-        {
-            self.pins.insert(key);
+        if let Some(restriction) = UnreplicatedRestriction::read(update) {
+            self.has_carried_restriction = true;
+            if restriction.sealed.is_none() {
+                self.pins.insert(restriction.key);
+            }
         } else if let Some(ChangeStatus { key, level: Some(Level::Replicated), .. }) =
             ChangeStatus::read(update)
         {
@@ -88,6 +89,11 @@ impl SimUser {
             _ => true,
         };
         self.sent.iter().filter(move |(_, message)| is_pending(message)).map(|(ticket, _)| *ticket)
+    }
+
+    /// The room in which a server has stored one of the user's messages.
+    pub(crate) fn room_of(&self, ticket: Ticket) -> Option<RoomId> {
+        self.sent.get(&ticket)?.room
     }
 
     /// Whether no server has acknowledged this message, and it is for a public room.

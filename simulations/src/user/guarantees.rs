@@ -30,6 +30,12 @@ impl World {
     pub(crate) fn check_users(&self) -> Result<(), String> {
         for user in &self.users {
             for message in user.sent.values().chain(&user.sent_before_crash) {
+                // A client refuses a message if its new server lacks a restriction that the message relies on.
+                let refusal = message.refused.as_deref().unwrap_or_default();
+                if user.has_carried_restriction && refusal.contains("not in force on this server") {
+                    continue;
+                }
+
                 let account = message.account.or(user.account());
                 self.check_message(message, account)?;
             }
