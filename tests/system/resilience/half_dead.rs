@@ -206,7 +206,9 @@ fn later_commands_take_along_what_earlier_ones_did_at_a_cut_off_server() {
     ann.ok(&["ban", "deck", "bob"]);
     ann.ok(&["room", "galley", "--private"]);
     let outbox = cluster.folder().join("ann.outbox").display().to_string();
-    ann.ok(&["send", "galley", "stored before", "--level", "stored", "--outbox", &outbox]);
+    ann.ok(&["rename", "galley", "pantry"]);
+    ann.ok(&["rename", "pantry", "larder"]);
+    ann.ok(&["send", "pantry", "stored before", "--level", "stored", "--outbox", &outbox]);
     bob.ok(&["rename", "galley", "kitchen"]);
     bob.ok(&["new", "galley"]);
     cluster.signal("s1", Signal::SIGKILL);
@@ -214,14 +216,15 @@ fn later_commands_take_along_what_earlier_ones_did_at_a_cut_off_server() {
 
     ann.send(ROOM, "another room is not affected");
 
-    // Ann may mean her room by either name, although the old one now leads to Bob's.
-    for name in ["galley", "kitchen"] {
+    // Ann may mean her room by any of these names, although only the last one leads to it now.
+    for name in ["pantry", "galley", "kitchen"] {
         let refusal = ann.refused(&["send", name, "only for members", "--outbox", &outbox]);
         assert!(refusal.contains("not in force on this server"), "{refusal}");
         ann.ok(&["send", name, "checked, and sent again", "--outbox", &outbox]);
+
+        let history = format!("{:?}", bob.ok(&["history", name]));
+        assert!(history.contains("checked") && !history.contains("stored before"), "{history}");
     }
-    let history = format!("{:?}", bob.ok(&["history", "kitchen"]));
-    assert!(history.contains("checked") && !history.contains("stored before"), "{history}");
 
     assert_eq!(ann.send("deck", "he is gone")["level"], "replicated");
     let refusal = bob.refused(&["history", "deck"]);

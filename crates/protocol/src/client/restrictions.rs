@@ -40,16 +40,16 @@ pub(super) struct Restrictions {
     is_arriving: bool,
     /// The destinations of the new messages that were refused since then. One refusal answers for all restrictions.
     refused_on_arrival: Vec<Destination>,
-    /// The restrictions in the journal, with what it says relies on each, and the name of that room.
-    journaled: BTreeMap<Key, BTreeSet<(Dependents, Option<String>)>>,
+    /// The restrictions in the journal, with what it says relies on each, and the names of that room.
+    journaled: BTreeMap<Key, BTreeSet<(Dependents, Vec<String>)>>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Restriction {
     dependents: BTreeSet<Dependents>,
-    /// The names of the rooms among those, as far as the server has given them.
-    room_names: BTreeMap<RoomId, String>,
-    /// The folded names that lead to those rooms at the current server, starting with the current one.
+    /// The folded names that led to the rooms among those at the server that handed it over, as far as it has given them.
+    room_names: BTreeMap<RoomId, Vec<String>>,
+    /// The folded names that lead to those rooms at the current server.
     names_at_server: BTreeMap<RoomId, Vec<String>>,
     sealed: Option<Vec<u8>>,
     state: State,
@@ -75,42 +75,45 @@ impl Restriction {
         self.dependents.iter().any(|dependents| *dependents != Dependents::None)
     }
 
-    /// Whether a message may rely on it. Its `room` is unknown if that is not open, and no server has stored the message.
+    /// Whether a new message would go to a room that needs it. Its `room` is unknown if that is not open.
     fn is_needed_by(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
-        let name_of =
-            |room| rooms.known_name(room).or(self.room_names.get(&room).map(String::as_str));
-        let may_be_for = |restricted: RoomId| match (room, name_of(restricted), to) {
-            (Some(room), ..) => room == restricted,
-            (None, None, _) => true,
-            (None, Some(known), Target::Room(name)) => {
-                match self.names_at_server.get(&restricted) {
-                    Some(names) => names.contains(&fold(name)),
-                    // The server is too old or lacks the room. A room's first name still leads to it after a rename.
-                    None => fold(known) == fold(name) || RoomId::public(name) == restricted,
-                }
-            }
-            (None, Some(_), Target::Nick(_) | Target::Account(_)) => false,
-        };
-        self.dependents.iter().any(|dependents| match dependents {
-            Dependents::None => false,
-            Dependents::Room(restricted) => may_be_for(*restricted),
-            Dependents::All => true,
+        self.dependents.iter().any(|dependents| match (dependents, room) {
+            (Dependents::None, _) => false,
+            (Dependents::Room(restricted), Some(room)) => room == *restricted,
+            (Dependents::Room(restricted), None) => self.may_lead_to(rooms, to, *restricted),
+            (Dependents::All, _) => true,
         })
     }
 
-    /// Whether a user may mean a message for a room that needs it. They may know the room by a name that leads elsewhere at
-    /// the current server.
+    /// Whether the current server may take a target for this room.
+    fn may_lead_to(&self, rooms: &Rooms, to: &Target, room: RoomId) -> bool {
+        let handed_over = self.room_names.get(&room).into_iter().flatten().cloned();
+        let known: Vec<String> = handed_over.chain(rooms.known_name(room).map(fold)).collect();
+        if known.is_empty() {
+            return true;
+        }
+
+        let Some(name) = to.room_name() else { return false };
+        match self.names_at_server.get(&room) {
+            Some(names) => names.contains(&fold(name)),
+            // The server is too old or lacks the room. A room's first name still leads to it after a rename.
+            None => known.contains(&fold(name)) || RoomId::public(name) == room,
+        }
+    }
+
+    /// Whether a user may mean a new message for a room that needs it. They may know the room by a name that leads elsewhere
+    /// at the current server.
     fn may_be_meant(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
         let name = to.room_name().filter(|_| room.is_none()).map(fold);
-        let is_known_name = self.room_names.values().any(|known| Some(fold(known)) == name);
+        let is_known_name =
+            self.room_names.values().flatten().any(|known| Some(known) == name.as_ref());
         is_known_name || self.is_needed_by(rooms, to, room)
     }
 
-    /// Like [`Self::may_be_meant`], for a message that went to an earlier server. Its room's first name was valid there too.
-    fn was_meant(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
-        let first_named = to.room_name().filter(|_| room.is_none()).map(RoomId::public);
-        first_named.is_some_and(|room| self.dependents.contains(&Dependents::Room(room)))
-            || self.may_be_meant(rooms, to, room)
+    /// Whether a message that went to an earlier server may rely on it. Only that server knows where a room's name led.
+    fn may_be_relied_on(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
+        let is_by_name = room.is_none() && to.room_name().is_some();
+        (is_by_name && self.has_dependents()) || self.is_needed_by(rooms, to, room)
     }
 
     /// Records that a message was refused, so that the user's next one to that destination is their choice.
@@ -120,12 +123,12 @@ impl Restriction {
             return;
         }
 
-        // The name leads elsewhere now. The user has yet to be asked about the room itself, under its new name.
-        let name = to.room_name().map(fold);
+        // The name leads elsewhere now. The user has yet to be asked about the room itself, under its name at this server.
+        let Some(refused) = to.room_name().map(fold) else { return };
         for (room, known) in &mut self.room_names {
-            let current = self.names_at_server.get(room).and_then(|names| names.first());
-            if let Some(current) = current.filter(|_| Some(fold(known)) == name) {
-                known.clone_from(current);
+            known.retain(|name| *name != refused);
+            if known.is_empty() {
+                known.extend(self.names_at_server.get(room).into_iter().flatten().cloned());
             }
         }
     }
@@ -140,14 +143,14 @@ impl Restriction {
 
     /// The update that would tell another client about it and these dependents.
     fn to_update(&self, key: Key, dependents: Dependents) -> UnreplicatedRestriction {
-        let room_name = self.room_name(dependents);
-        UnreplicatedRestriction { key, dependents, sealed: self.sealed.clone(), room_name }
+        let room_names = self.names_of(dependents);
+        UnreplicatedRestriction { key, dependents, sealed: self.sealed.clone(), room_names }
     }
 
-    fn room_name(&self, dependents: Dependents) -> Option<String> {
+    fn names_of(&self, dependents: Dependents) -> Vec<String> {
         match dependents {
-            Dependents::Room(room) => self.room_names.get(&room).cloned(),
-            Dependents::None | Dependents::All => None,
+            Dependents::Room(room) => self.room_names.get(&room).cloned().unwrap_or_default(),
+            Dependents::None | Dependents::All => Vec::new(),
         }
     }
 
@@ -168,7 +171,7 @@ impl Restrictions {
                 .journaled
                 .entry(restriction.key)
                 .or_default()
-                .insert((restriction.dependents, restriction.room_name.clone()));
+                .insert((restriction.dependents, restriction.room_names.clone()));
             restrictions.insert(restriction);
         }
         restrictions
@@ -227,14 +230,16 @@ impl Restrictions {
 
     /// Adds to what is known about a restriction.
     fn merge(&mut self, update: UnreplicatedRestriction) -> &mut Restriction {
-        let UnreplicatedRestriction { key, dependents, sealed, room_name } = update;
+        let UnreplicatedRestriction { key, dependents, sealed, room_names } = update;
         if self.all.len() >= RESTRICTIONS_MAX && !self.all.contains_key(&key) {
             self.all.pop_first();
         }
         let restriction = self.all.entry(key).or_default();
         restriction.dependents.insert(dependents);
-        if let (Dependents::Room(room), Some(name)) = (dependents, room_name) {
-            restriction.room_names.insert(room, name);
+        if let Dependents::Room(room) = dependents
+            && !room_names.is_empty()
+        {
+            restriction.room_names.insert(room, room_names.iter().map(|name| fold(name)).collect());
         }
         // A server that has restarted can't seal it again.
         restriction.sealed = sealed.or(restriction.sealed.take());
@@ -359,8 +364,7 @@ impl Client {
         for (key, restriction) in all {
             let recorded = journaled.entry(*key).or_default();
             for dependents in &restriction.dependents {
-                let room_name = restriction.room_name(*dependents);
-                if recorded.insert((*dependents, room_name)) {
+                if recorded.insert((*dependents, restriction.names_of(*dependents))) {
                     let update = restriction.to_update(*key, *dependents);
                     self.outbox.add_notes(restriction_notes(&update));
                 }
@@ -511,8 +515,9 @@ impl Client {
             return;
         }
         let rooms = &self.rooms;
-        let (stored, unanswered) =
-            self.outbox.stored_and_unanswered(|to, room| restriction.was_meant(rooms, to, room));
+        let (stored, unanswered) = self
+            .outbox
+            .stored_and_unanswered(|to, room| restriction.may_be_relied_on(rooms, to, room));
         let drafts =
             self.outbox.remove_drafts(|to, room| restriction.may_be_meant(rooms, to, room));
 

@@ -58,14 +58,14 @@ pub struct UnreplicatedRestriction {
     pub dependents: Dependents,
     /// What to send in [`ResendRestriction`], unless this kind of change can't be resent. Only servers can read it.
     pub sealed: Option<Vec<u8>>,
-    /// The name of the room in `dependents`, if the user is in it. A client needs that for a room that it hasn't opened.
-    pub room_name: Option<String>,
+    /// The names that lead to the room in `dependents`, if the user is in it. A client needs them for a room that it hasn't opened.
+    pub room_names: Vec<String>,
 }
 
 impl UnreplicatedRestriction {
-    /// Creates it without a room's name.
+    /// Creates it without a room's names.
     pub const fn new(key: Key, dependents: Dependents, sealed: Option<Vec<u8>>) -> Self {
-        Self { key, dependents, sealed, room_name: None }
+        Self { key, dependents, sealed, room_names: Vec::new() }
     }
 }
 
@@ -93,8 +93,8 @@ pub struct ResendRestriction {
 /// The maximum number of rooms that [`WatchRestriction`] describes. Later ones are ignored.
 pub const RESTRICTED_ROOMS_MAX: usize = 64;
 
-/// The maximum number of names in [`RestrictedRoomNames`].
-pub const RESTRICTED_NAMES_MAX: usize = 256;
+/// The maximum number of names in [`RestrictedRoomNames`] and in [`UnreplicatedRestriction`].
+pub const RESTRICTED_NAMES_MAX: usize = 128;
 
 /// Like [`WatchChange`], for a restriction that can't be resent. [`RestrictedRoomNames`] comes before its status.
 #[request(248, Reads)]

@@ -16,7 +16,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::is_restricted;
-use crate::chat::features::durability::{ChangeStatus, Dependents, UnreplicatedRestriction};
+use crate::chat::features::durability::{
+    ChangeStatus, Dependents, RESTRICTED_NAMES_MAX, UnreplicatedRestriction,
+};
 use crate::chat::registers::AUDIT;
 use crate::chat::rooms::Rooms;
 use crate::node::Node;
@@ -265,7 +267,8 @@ fn hand_over(
         if let Dependents::Room(room) = dependents
             && chat.rooms.is_member(room, chat.sessions.account(session))
         {
-            update.room_name = chat.rooms.name(room).map(str::to_owned);
+            let names = chat.rooms.names_leading_to(&BTreeSet::from([room])).into_iter();
+            update.room_names = names.map(|(_, name)| name).take(RESTRICTED_NAMES_MAX).collect();
         }
         chat.send_update(node, vec![session], &update);
     }

@@ -346,5 +346,5 @@ fn lifted_ban_is_no_longer_carried_but_its_kick_is() {
 #[test]
 fn restriction_names_its_room_to_a_member() {
     let restrictions = Team::new().ban_bob();
-    assert_eq!(restrictions[0].room_name.as_deref(), Some("tea"));
+    assert_eq!(restrictions[0].room_names, ["tea"]);
 }
