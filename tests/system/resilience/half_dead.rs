@@ -282,3 +282,25 @@ fn stored_line_is_reported_as_failed_if_the_change_of_access_before_it_is_lost()
     assert!(!writer.finish().success());
     assert_eq!(texts(&cluster.converged_history(ROOM)), ["for everyone"]);
 }
+
+#[test]
+fn outbox_resends_to_the_room_that_a_cut_off_server_has_renamed() {
+    let cluster = TestCluster::up(3);
+    let faults = Faults::prepare(&cluster);
+    let ann = faults.user("ann").on("s1");
+    let bob = cluster.user("bob").on("s2");
+    ann.ok(&["join", "galley"]);
+    cluster.wait_converged();
+
+    faults.partition(&["s1", "ann"], &["s2", "s3"]);
+    let outbox = cluster.folder().join("ann.outbox").display().to_string();
+    ann.ok(&["rename", "galley", "pantry"]);
+    ann.ok(&["send", "pantry", "stored before", "--level", "stored", "--outbox", &outbox]);
+    bob.ok(&["join", "pantry"]);
+    cluster.signal("s1", Signal::SIGKILL);
+    faults.heal();
+
+    ann.ok(&["send", ROOM, "next", "--outbox", &outbox]);
+    let has_it = |room| format!("{:?}", bob.ok(&["history", room])).contains("stored before");
+    assert_eq!((has_it("galley"), has_it("pantry")), (true, false));
+}

@@ -21,7 +21,7 @@ use crate::types::time::{Key, Time};
 use crate::wire::session::{Code, Level, Send, Sent, Target};
 
 use super::io::{Failure, Ticket};
-use super::journal::{Note, journal_target};
+use super::journal::{Note, journal_target, stored_in_notes};
 use super::room_ref::{RoomRef, encode_target};
 use journaling::{JournalQueue, Journaling};
 pub(super) use retry::RejectedMessage;
@@ -333,8 +333,15 @@ impl Outbox {
         let mid = self.in_flight.remove(&sent.request)?;
         self.window = (self.window + 1).min(WINDOW_MAX);
         let message = self.retained.get_mut(&mid)?;
+        let is_newly_bound = message.room != Some(sent.room) && message.to.room_name().is_some();
+        let nth = message.nth;
         message.room = Some(sent.room);
         message.key = Some(sent.key);
+
+        // A later run must resend it to this room, wherever the name leads at its server.
+        if is_newly_bound && sent.level < Level::Replicated {
+            self.add_notes(stored_in_notes(nth, sent.room));
+        }
         self.reached(mid, sent.level, sent.replicas)
     }
 

@@ -7,7 +7,7 @@ use crate::client::{Journal, Note};
 use crate::features::timeline::files::SendFile;
 use crate::types::file::{Attachment, PieceHashes};
 use crate::types::message::{Extras, MessageRef, Reply};
-use crate::wire::session::CLIENT_MINOR;
+use crate::wire::session::{CLIENT_MINOR, by_id};
 
 fn keeping(journal: Journal) -> Client {
     Client::new(Config { journal: Some(journal), ..config() }, 1)
@@ -86,10 +86,35 @@ fn message_leaves_journal_only_when_replicated() {
     client.handle(at(2), Input::Kept(2));
     let send = left(&mut client).1.pop().unwrap();
     client.handle(at(3), Input::Item(conn, sent(&send, Level::Stored)));
-    assert_eq!(left(&mut client).0, []);
+    let stored = left(&mut client).0;
+    assert!(!stored.iter().any(|(_, notes)| notes.contains(&Note::Done { nth: 1 })), "{stored:?}");
     let mids = vec![(send.mid, 2)];
     client.handle(at(4), Input::Item(conn, Item::Replicated(Replicated { mids })));
-    assert_eq!(left(&mut client).0, [(3, vec![Note::Done { nth: 1 }])]);
+    assert_eq!(left(&mut client).0, [(4, vec![Note::Done { nth: 1 }])]);
+}
+
+#[test]
+fn restored_message_goes_to_the_room_that_stored_it() {
+    let mut client = keeping(Journal::default());
+    let conn = attach(&mut client);
+    let to = Target::Room("renamed".into());
+    let command = Command::Send { ticket: Ticket(5), to, text: "hi".into(), level: Level::Stored };
+    client.handle(at(1), Input::Command(command));
+    let (mut batches, _) = left(&mut client);
+    client.handle(at(2), Input::Kept(2));
+    let send = left(&mut client).1.pop().unwrap();
+    client.handle(at(3), Input::Item(conn, sent(&send, Level::Stored)));
+    batches.extend(left(&mut client).0);
+
+    let journal: Journal = batches.into_iter().flat_map(|(_, notes)| notes).collect();
+    let mut restarted = keeping(journal.notes().into_iter().collect());
+    restarted.handle_timeout(at(0));
+    let (conn, _) = dialed(&mut restarted);
+    accept(&mut restarted, 0, conn, Welcome { minor: CLIENT_MINOR, ..welcome("s2") });
+
+    let resent = left(&mut restarted).1.pop().unwrap();
+    let stored_in = Target::Room(by_id(RoomId::public("lobby"), "renamed"));
+    assert_eq!((resent.mid, resent.to), (send.mid, stored_in));
 }
 
 #[test]
