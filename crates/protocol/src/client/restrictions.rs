@@ -75,6 +75,10 @@ impl Restriction {
         self.dependents.iter().any(|dependents| *dependents != Dependents::None)
     }
 
+    fn holds_back(&self, mid: &Mid) -> bool {
+        matches!(&self.state, State::Missing(held) if held.contains(mid))
+    }
+
     /// Whether a new message would go to a room that needs it. Its `room` is unknown if that is not open.
     fn is_needed_by(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
         self.dependents.iter().any(|dependents| match (dependents, room) {
@@ -110,10 +114,11 @@ impl Restriction {
         is_known_name || self.is_needed_by(rooms, to, room)
     }
 
-    /// Whether a message that went to an earlier server may rely on it. Only that server knows where a room's name led.
+    /// Whether a message that went to an earlier server may rely on it. Its room's first name was valid there too.
     fn may_be_relied_on(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
-        let is_by_name = room.is_none() && to.room_name().is_some();
-        (is_by_name && self.has_dependents()) || self.is_needed_by(rooms, to, room)
+        let first_named = to.room_name().filter(|_| room.is_none()).map(RoomId::public);
+        first_named.is_some_and(|room| self.dependents.contains(&Dependents::Room(room)))
+            || self.may_be_meant(rooms, to, room)
     }
 
     /// Records that a message was refused, so that the user's next one to that destination is their choice.
@@ -539,8 +544,11 @@ impl Client {
         }
         self.fail_dependents(unanswered);
 
-        if !stored.is_empty() {
-            self.outbox.hold_back(&stored);
+        // Several restrictions may hold back the same messages. The user is told once.
+        let is_held = |mid: &Mid| self.restrictions.all.values().any(|other| other.holds_back(mid));
+        let is_news = !stored.iter().all(is_held);
+        self.outbox.hold_back(&stored);
+        if is_news {
             self.notify(text!(
                 "messages-held-back",
                 "a recent ban or change of access is not in force until your last server is back; the \

@@ -151,6 +151,20 @@ fn forced_move_holds_back_stored_messages_and_asks_about_the_others() {
 }
 
 #[test]
+fn user_is_told_once_about_a_message_that_several_restrictions_hold_back() {
+    let (mut client, conn, _) = relying(None);
+    let second = Key { seq: 6, ..RESTRICTION };
+    let dependents = Dependents::Room(lobby().id);
+    update(&mut client, conn, &UnreplicatedRestriction::new(second, dependents, None));
+    let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
+
+    for key in [RESTRICTION, second] {
+        update(&mut client, conn, &ChangeStatus::new(Mid::default(), key, Some(Level::Stored)));
+    }
+    assert_eq!(notices(&mut client).matches("is not in force").count(), 1);
+}
+
+#[test]
 fn held_message_fails_when_its_restriction_is_lost() {
     let (mut client, conn, mid) = relying(None);
     let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
