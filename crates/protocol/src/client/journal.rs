@@ -128,13 +128,6 @@ pub(super) fn restriction_end_notes(key: Key) -> [Note; 2] {
     disguise(RESTRICTION_END_PREFIX, &key)
 }
 
-/// The room in which a server has stored a message is recorded likewise, with the message's number.
-const STORED_IN_PREFIX: &str = "\0stored-in ";
-
-pub(super) fn stored_in_notes(nth: u64, room: RoomId) -> [Note; 2] {
-    disguise(STORED_IN_PREFIX, &(nth, room))
-}
-
 /// Records a value as a message. The second record keeps versions before 0.6.0 from sending the first.
 fn disguise(prefix: &str, value: &impl Serialize) -> [Note; 2] {
     let encoded = hex::encode(&crate::types::to_bytes(value));
@@ -191,12 +184,6 @@ impl Journal {
                 }
                 if let Some(ended) = disguised_in::<Key>(RESTRICTION_END_PREFIX, &to) {
                     return self.restrictions.retain(|(key, _), _| *key != ended);
-                }
-                if let Some((stored, room)) = disguised_in(STORED_IN_PREFIX, &to) {
-                    if self.messages.contains_key(&stored) {
-                        self.rooms.insert(stored, room);
-                    }
-                    return;
                 }
                 if let Some((recipient, extras)) = extras_in(&to) {
                     to = recipient;

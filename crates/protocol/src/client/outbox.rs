@@ -21,7 +21,7 @@ use crate::types::time::{Key, Time};
 use crate::wire::session::{Code, Level, Send, Sent, Target};
 
 use super::io::{Failure, Ticket};
-use super::journal::{Note, journal_target, stored_in_notes};
+use super::journal::{Note, journal_target};
 use super::room_ref::{RoomRef, encode_target};
 use journaling::{JournalQueue, Journaling};
 pub(super) use retry::RejectedMessage;
@@ -334,13 +334,16 @@ impl Outbox {
         self.window = (self.window + 1).min(WINDOW_MAX);
         let message = self.retained.get_mut(&mid)?;
         let is_newly_bound = message.room != Some(sent.room) && message.to.room_name().is_some();
-        let nth = message.nth;
         message.room = Some(sent.room);
         message.key = Some(sent.key);
 
-        // A later run must resend it to this room, wherever the name leads at its server.
+        // A later run must resend it to this room, wherever the name leads at its server. Both records are written at
+        // once, and replace the earlier ones.
         if is_newly_bound && sent.level < Level::Replicated {
-            self.add_notes(stored_in_notes(nth, sent.room));
+            let OutboxMessage { nth, wanted: level, .. } = *message;
+            let to = journal_target(&message.to, message.room, &message.extras);
+            self.notes.add(|| Note::Said { nth, to, text: message.text.clone(), level });
+            self.notes.add(|| Note::Named { nth, mid });
         }
         self.reached(mid, sent.level, sent.replicas)
     }

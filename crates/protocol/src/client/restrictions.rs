@@ -75,8 +75,8 @@ impl Restriction {
         self.dependents.iter().any(|dependents| *dependents != Dependents::None)
     }
 
-    fn holds_back(&self, mid: &Mid) -> bool {
-        matches!(&self.state, State::Missing(held) if held.contains(mid))
+    fn holds_messages_back(&self) -> bool {
+        matches!(&self.state, State::Missing(held) if !held.is_empty())
     }
 
     /// Whether a new message would go to a room that needs it. Its `room` is unknown if that is not open.
@@ -544,9 +544,9 @@ impl Client {
         }
         self.fail_dependents(unanswered);
 
-        // Several restrictions may hold back the same messages. The user is told once.
-        let is_held = |mid: &Mid| self.restrictions.all.values().any(|other| other.holds_back(mid));
-        let is_news = !stored.iter().all(is_held);
+        // Several restrictions may be missing. The user is told once.
+        let is_news = !stored.is_empty()
+            && !self.restrictions.all.values().any(Restriction::holds_messages_back);
         self.outbox.hold_back(&stored);
         if is_news {
             self.notify(text!(
