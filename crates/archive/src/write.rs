@@ -290,7 +290,10 @@ impl Writer {
             text: details.caption(&text).to_owned(),
             edited: annotations.edit.and_then(|edit| edit.edited_ms()).map(Timestamp),
             reply_to: details.reply.map(|reply| message_id(reply.parent)),
-            thread: details.reply.filter(|it| it.root != it.parent).map(|it| message_id(it.root)),
+            thread: details
+                .reply
+                .filter(|reply| reply.root != reply.parent)
+                .map(|reply| message_id(reply.root)),
             mentions: event.besides().mentions.iter().map(AccountId::to_string).collect(),
             reactions,
             pinned: self.pins.contains(&reference),
@@ -332,7 +335,7 @@ impl Writer {
         let thumbnail = thumbnail_path(file).filter(is_saved);
         self.summary.files += u64::from(path.is_some());
         self.summary.missing_files += u64::from(path.is_none());
-        let (width, height) = file.dimensions.map(|it| (it.width, it.height)).unzip();
+        let (width, height) = file.dimensions.map(|size| (size.width, size.height)).unzip();
         let (name, hash) = (file.name.clone(), Some(hex::encode(&file.hash)));
         record::File {
             name,
@@ -406,7 +409,8 @@ impl Writer {
             self.summary.missing_files += 1;
             return Ok(None);
         };
-        let extension = sniff(&image).and_then(|it| it.strip_prefix("image/")).unwrap_or("bin");
+        let extension =
+            sniff(&image).and_then(|media_type| media_type.strip_prefix("image/")).unwrap_or("bin");
         let hash = short_hash(blake3::hash(&image).as_bytes());
         let path = format!("{FILES_FOLDER}/images/{hash}.{extension}");
         self.missing(&path).map_or(Ok(()), |new| new.save(&image))?;

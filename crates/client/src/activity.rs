@@ -128,7 +128,9 @@ impl DetailedMessage {
 
     /// Whether this user has acknowledged it, which they do by reacting with ✅.
     pub fn is_acknowledged_by(&self, account: AccountId) -> bool {
-        self.reactions.iter().any(|it| it.emoji == ACKNOWLEDGEMENT && it.includes(account))
+        self.reactions
+            .iter()
+            .any(|reaction| reaction.emoji == ACKNOWLEDGEMENT && reaction.includes(account))
     }
 
     /// Whether it still waits for this user's acknowledgement.

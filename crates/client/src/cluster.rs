@@ -108,7 +108,7 @@ fn read_json<T: DeserializeOwned>(file: &Path) -> Option<T> {
 
 /// Where this machine's server may be.
 fn server_folders() -> impl Iterator<Item = PathBuf> {
-    let of_user = private_files::data_folder().map(|it| it.join("chatty-server"));
+    let of_user = private_files::data_folder().map(|folder| folder.join("chatty-server"));
     let named = std::env::var_os("CHATTY_DIR").map(PathBuf::from);
     [named, Some(SERVICE_FOLDER.into()), of_user].into_iter().flatten()
 }
@@ -202,7 +202,9 @@ impl Cluster {
     /// The cluster of the server that `new` or `join` set up in a folder.
     fn of_server(folder: &Path) -> Option<Self> {
         let placement = read_json::<Placement>(&folder.join(PLACEMENT_FILE));
-        let url = placement.map(|it| it.url).or_else(|| read_json(&folder.join(SERVER_FILE)))?;
+        let url = placement
+            .map(|placement| placement.url)
+            .or_else(|| read_json(&folder.join(SERVER_FILE)))?;
         Some(Self { folder: Some(folder.to_owned()), ..Self::parse_url(&url).ok()? })
     }
 
@@ -210,7 +212,7 @@ impl Cluster {
     #[doc(hidden)]
     pub fn local_problem(folder: Option<&Path>) -> Option<Problem> {
         let read = |folder: &Path| read_json(&folder.join(PROBLEM_FILE));
-        folder.map_or_else(|| server_folders().find_map(|it| read(&it)), read)
+        folder.map_or_else(|| server_folders().find_map(|folder| read(&folder)), read)
     }
 
     /// Saves this cluster as the default for a user who names none and has none of their own.

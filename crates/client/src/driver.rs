@@ -257,7 +257,10 @@ impl<M: Machine> Driver<M> {
     /// Whether the connection survives rare pings. Over TCP, the server expects frequent ones.
     pub fn can_rest(&self) -> bool {
         self.allows_background
-            && self.link.as_ref().is_some_and(|it| matches!(it.transport, LinkTransport::Quic(_)))
+            && self
+                .link
+                .as_ref()
+                .is_some_and(|link| matches!(link.transport, LinkTransport::Quic(_)))
     }
 
     /// The state machine.
@@ -399,7 +402,8 @@ impl<M: Machine> Driver<M> {
         let mut servers = client.servers();
         let current = servers.iter().position(|server| Some(&server.name) == client.server());
         servers.rotate_left(current.unwrap_or_default());
-        let targets = servers.into_iter().map(|it| (it.name, self.dial_target(it.addr)));
+        let targets =
+            servers.into_iter().map(|server| (server.name, self.dial_target(server.addr)));
         FileServers::new(targets.collect(), self.head_start)
     }
 
@@ -611,7 +615,11 @@ impl<M: Machine> Driver<M> {
                 Ok(item) if self.listeners.handle_item(&item) => {
                     self.machine.handle(now, Input::Heard(conn));
                 }
-                Ok(item) if self.renewal.as_mut().is_some_and(|it| it.holds(conn, &item)) => return,
+                Ok(item)
+                    if self.renewal.as_mut().is_some_and(|renewal| renewal.holds(conn, &item)) =>
+                {
+                    return;
+                }
                 Ok(item) => {
                     if let Item::Welcome(welcome) = &item {
                         self.learned.update(&welcome.servers, &self.reached);

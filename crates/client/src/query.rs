@@ -42,7 +42,9 @@ pub async fn status_with_files(
     addr: &str,
     limit: Duration,
 ) -> Result<(Status, Option<FileStatus>), String> {
-    full_status(cluster, Route::Direct(addr), limit).await.map(|it| (it.status, it.files))
+    full_status(cluster, Route::Direct(addr), limit)
+        .await
+        .map(|answer| (answer.status, answer.files))
 }
 
 /// How a query reaches its server.

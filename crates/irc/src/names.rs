@@ -82,7 +82,7 @@ pub(crate) fn unescape(mut text: &str) -> String {
 
 /// The character that the escape at the start of a text stands for.
 fn escape_at(text: &str) -> Option<char> {
-    let digits = text.strip_prefix('\\')?.get(..2).filter(|it| !it.starts_with('+'))?;
+    let digits = text.strip_prefix('\\')?.get(..2).filter(|digits| !digits.starts_with('+'))?;
     u8::from_str_radix(digits, 16).ok().filter(u8::is_ascii).map(char::from)
 }
 

@@ -138,7 +138,10 @@ impl Router {
                 self.check(now);
             }
             for id in Vec::from_iter(
-                self.browsers.iter().filter(|(_, it)| it.deadline <= now).map(|(id, _)| *id),
+                self.browsers
+                    .iter()
+                    .filter(|(_, browser)| browser.deadline <= now)
+                    .map(|(id, _)| *id),
             ) {
                 let mut outcomes = Vec::new();
                 self.browsers
@@ -194,11 +197,9 @@ impl Router {
 
     fn close(&mut self, now: Instant, id: ConnectionId) {
         self.paths.retain(|_, (of, _)| *of != id);
-        if self
-            .browsers
-            .remove(&id)
-            .is_some_and(|it| !it.is_connected && now >= it.created_at + FAILURE_AFTER)
-        {
+        if self.browsers.remove(&id).is_some_and(|browser| {
+            !browser.is_connected && now >= browser.created_at + FAILURE_AFTER
+        }) {
             self.count_failure(now);
         }
     }
@@ -257,8 +258,8 @@ impl Router {
                 Outcome::KeyframeRequest(stream) => self.request_keyframe(now, stream),
             }
         }
-        if self.browsers.get(&id).is_some_and(|it| {
-            it.has_failed || !it.is_connected && now >= it.created_at + CONNECT_LIMIT
+        if self.browsers.get(&id).is_some_and(|browser| {
+            browser.has_failed || !browser.is_connected && now >= browser.created_at + CONNECT_LIMIT
         }) {
             self.close(now, id);
             (self.report)(MediaEvent::Connection(id, Err(CallEnd::Failed)));
@@ -295,10 +296,14 @@ impl Router {
         (stream.loudness, stream.arrived_at) =
             (stream.loudness.saturating_sub(1).max(packet.loudness), Some(now));
         let to_browser = |id: &&ConnectionId| {
-            self.browsers.get_mut(id).is_some_and(|it| it.forward(now, packet, stream.loudness))
+            self.browsers
+                .get_mut(id)
+                .is_some_and(|browser| browser.forward(now, packet, stream.loudness))
         };
         let to_link = |(id, room): &&(LinkId, RoomId)| {
-            self.links.get_mut(id).is_some_and(|it| it.forward(now, *room, packet, stream.loudness))
+            self.links
+                .get_mut(id)
+                .is_some_and(|link| link.forward(now, *room, packet, stream.loudness))
         };
         let sent = stream.browsers.iter().filter(to_browser).count()
             + stream.links.iter().filter(to_link).count();
@@ -313,7 +318,9 @@ impl Router {
         stream.keyframe_requested_at = Some(now);
         match stream.source {
             Some(Source::Browser(from)) => drop(
-                self.browsers.entry(from).and_modify(|it| it.request_keyframe(now, id.track())),
+                self.browsers
+                    .entry(from)
+                    .and_modify(|browser| browser.request_keyframe(now, id.track())),
             ),
             Some(Source::Link(link)) => {
                 _ = self

@@ -327,7 +327,7 @@ mod tests {
         let closed = bind();
         closed.connect(sender.local_addr().unwrap()).unwrap();
         let (mut buffers, mut meta) = ([[0; 8]; 4], [RecvMeta::default(); 4]);
-        let mut buffers = buffers.each_mut().map(|it| IoSliceMut::new(it));
+        let mut buffers = buffers.each_mut().map(|buffer| IoSliceMut::new(buffer));
         for (burst, has_error) in (1..10).flat_map(|burst| [(burst, false), (burst, true)]) {
             for _ in 0..burst {
                 sender.send_to(b"x", socket.local_addr().unwrap()).unwrap();

@@ -469,7 +469,7 @@ impl Machine {
         while let Some(output) = self.view.poll_output() {
             self.handle_output(output);
         }
-        if self.outbox.as_ref().is_some_and(|it| it.lacks(self.view.changes_version())) {
+        if self.outbox.as_ref().is_some_and(|outbox| outbox.lacks(self.view.changes_version())) {
             self.save_outbox();
         }
         if self.now.since(self.token_at) >= TOKEN_SAVE_PERIOD {

@@ -409,13 +409,13 @@ mod tests {
 
     #[test]
     fn queues_shrink_with_the_memory_and_together_leave_room_for_the_rest() {
-        let total = |it: Limits| {
-            it.buffers_bytes
-                + it.tails_bytes
-                + it.requests_bytes
-                + it.answers_bytes
-                + it.lines_bytes
-                + it.unsaved_bytes
+        let total = |limits: Limits| {
+            limits.buffers_bytes
+                + limits.tails_bytes
+                + limits.requests_bytes
+                + limits.answers_bytes
+                + limits.lines_bytes
+                + limits.unsaved_bytes
         };
         assert_eq!(total(Limits::default().within_memory(192 << 20)), 111 << 20);
         assert_eq!(Limits::default().within_memory(u64::MAX), Limits::default());

@@ -50,7 +50,7 @@ async fn follow_address(
             .members
             .for_clients()
             .iter()
-            .find(|it| it.name == config.name)
+            .find(|server| server.name == config.name)
             .cloned();
         let address = own.map_or_else(|| config.address().to_owned(), |server| server.addr);
         // If the lookup fails, the last result is still the best guess.

@@ -110,8 +110,9 @@ fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, Store
         let with_reactors = |entry: Line| {
             let annotations = entry.event.details().annotations.unwrap_or_default();
             let mut reactions = annotations.reactions.iter().chain(&annotations.notes.votes);
-            let message =
-                entry.identity().filter(|_| reactions.any(|it| it.count() > it.users.len()));
+            let message = entry
+                .identity()
+                .filter(|_| reactions.any(|reaction| reaction.count() > reaction.users.len()));
             let record = message.map(|message| view.annotations(&message)).transpose()?.flatten();
             let reactors = record.unwrap_or_default().reactions.into_iter();
             Ok((entry, reactors.map(|reaction| (reaction.account, reaction.nick)).collect()))

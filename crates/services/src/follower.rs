@@ -40,7 +40,11 @@ impl Cursor {
     pub(crate) fn is_valid_in(&self, store: &FjallReader) -> Result<bool, StoreError> {
         store.with_view(|view| {
             for (log, (upto, chain)) in &self.logs {
-                if view.events(*log, *upto, *upto, 1)?.first().is_none_or(|it| it.chain != *chain) {
+                if view
+                    .events(*log, *upto, *upto, 1)?
+                    .first()
+                    .is_none_or(|event| event.chain != *chain)
+                {
                     return Ok(false);
                 }
             }

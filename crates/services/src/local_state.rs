@@ -59,9 +59,10 @@ impl Placement {
         let own =
             SocketAddr::new(ip.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST)), config.listen.port());
         let members = Members::of(config.name.clone(), view);
-        let peers = members.others().filter(|it| !members.is_remote(&it.name));
-        let addresses =
-            Vec::from_iter([own.to_string()].into_iter().chain(peers.map(|it| it.addr.clone())));
+        let peers = members.others().filter(|server| !members.is_remote(&server.name));
+        let addresses = Vec::from_iter(
+            [own.to_string()].into_iter().chain(peers.map(|peer| peer.addr.clone())),
+        );
         let url = format!("chatty://{}/#{authority}", addresses.join(","));
         Some(Self { url, ..Self::in_view(view, disk)? })
     }
@@ -102,7 +103,7 @@ impl FormerServers {
 
     /// Adds those members of a view that are left behind.
     pub fn add(&mut self, view: &ClusterView, is_left: impl Fn(&Slot) -> bool) {
-        for member in view.roster.members.iter().filter(|it| is_left(&it.name)) {
+        for member in view.roster.members.iter().filter(|member| is_left(&member.name)) {
             if self.addresses.len() >= ADDRESSES_MAX {
                 self.addresses.pop_first();
             }
@@ -127,7 +128,7 @@ impl FormerServers {
 /// Records why the server in this folder isn't serving, for `chatty health`. `None` clears that.
 pub fn set_problem(data: &Path, problem: Option<&Problem>) -> Result<(), FileError> {
     let file = data.join(PROBLEM_FILE);
-    match problem.and_then(|it| serde_json::to_string(it).ok()) {
+    match problem.and_then(|problem| serde_json::to_string(problem).ok()) {
         Some(text) => as_owner_of(data, || files::write(&file, &text, Readable::ByOwner)),
         None => files::remove(&file).map_err(FileError::new(&file, "deleting")),
     }

@@ -130,7 +130,10 @@ pub fn until_stopped(
 ) -> Result<(), RunError> {
     let config = config::load(file).map_err(CheckError::from)?;
     logging::start(&config.name, &config.log)?;
-    config::FileKeys::read(&config).suspicious_sizes().iter().for_each(|it| tracing::warn!("{it}"));
+    config::FileKeys::read(&config)
+        .suspicious_sizes()
+        .iter()
+        .for_each(|warning| tracing::warn!("{warning}"));
     let done = run(config, peers, web_files);
     logging::flush();
     done
@@ -149,7 +152,7 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
     let done = runtime.block_on(async {
         let signals = Signals::install()?;
         let mut running = start_when_bindable(config, web_files).await?;
-        let drain_limit = peers.as_ref().map(|it| it.drain_limit).unwrap_or_default();
+        let drain_limit = peers.as_ref().map(|peer| peer.drain_limit).unwrap_or_default();
         if let Some((peers, me)) = peers.zip(running.endpoint.identity()) {
             running.sources.spawn(running.enrolments.clone().watch_peers(
                 peers,
@@ -585,7 +588,9 @@ fn index_settings(config: &Config) -> IndexSettings {
 /// The state of the web app's certificate, for the monitor.
 fn web_certificate(certificates: &web::Certificates) -> WebCertificate {
     WebCertificate {
-        validity: certificates.validity().map(|it| (it.not_before(), it.not_after())),
+        validity: certificates
+            .validity()
+            .map(|validity| (validity.not_before(), validity.not_after())),
         has_order_failed: certificates.https_error().is_some(),
     }
 }

@@ -227,13 +227,17 @@ impl Apps {
     ) {
         let (id, time_ms) = (conversations.next_entry_id(), session.clock_ms());
         let conv = conversations.in_room(reply.room, session);
-        let Some(timeline) =
-            conv.and_then(|conv| conversations.get_mut(&conv)).map(|it| &mut it.timeline)
+        let Some(timeline) = conv
+            .and_then(|conv| conversations.get_mut(&conv))
+            .map(|conversation| &mut conversation.timeline)
         else {
             return;
         };
         let is_earlier = |entry: &&RawEntry| {
-            entry.private.as_ref().is_some_and(|it| (it.app, it.id) == (reply.app, reply.id))
+            entry
+                .private
+                .as_ref()
+                .is_some_and(|private| (private.app, private.id) == (reply.app, reply.id))
         };
         let earlier = timeline.newest_first().find(is_earlier).map(|entry| entry.id);
         earlier.into_iter().for_each(|id| _ = timeline.remove(id));
@@ -378,10 +382,13 @@ impl Apps {
             (AppAction::CloseHome, _) => self.views.home = None,
             (AppAction::Refresh, _) if session.client().server().is_some() => self.load(session),
             (AppAction::Dismiss(entry), _) => {
-                let timeline = conversations.active_mut().map(|it| &mut it.timeline);
+                let timeline =
+                    conversations.active_mut().map(|conversation| &mut conversation.timeline);
                 timeline
-                    .filter(|it| it.get(entry).is_some_and(|entry| entry.private.is_some()))
-                    .and_then(|it| it.remove(entry));
+                    .filter(|timeline| {
+                        timeline.get(entry).is_some_and(|entry| entry.private.is_some())
+                    })
+                    .and_then(|timeline| timeline.remove(entry));
             }
             (AppAction::Load, _) => {
                 self.is_shown = true;

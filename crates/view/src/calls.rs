@@ -107,7 +107,8 @@ impl Calls {
             !list.is_complete || list.calls.iter().any(|call| call.room == *room)
         });
         for call in list.calls {
-            let (room, has_me) = (call.room, call.participants.iter().any(|it| it.account == me));
+            let (room, has_me) =
+                (call.room, call.participants.iter().any(|participant| participant.account == me));
             if let Some((_, started_ms)) =
                 self.own.as_mut().filter(|(own, _)| *own == room && has_me)
             {
@@ -256,7 +257,9 @@ impl Calls {
     ) -> bool {
         let is_direct = conversation.is_group_conversation()
             || matches!(conversation, ConversationId::Person(_));
-        let is_calling = |it: &CallParticipant| !it.is_lost && !preferences.is_ignored(it.account);
+        let is_calling = |participant: &CallParticipant| {
+            !participant.is_lost && !preferences.is_ignored(participant.account)
+        };
         is_direct
             && !known.was_answered
             && !known.declined.contains(&session.me())
@@ -271,22 +274,30 @@ impl Calls {
         conversations: &Conversations,
         session: &Session,
     ) -> CallsState {
-        let member = |it: &CallParticipant| CallMember {
-            user: Author::new(it.account, &it.nick, it.account == session.me()),
-            speaker: it.speaker,
-            can_speak: it.can_speak,
+        let member = |participant: &CallParticipant| CallMember {
+            user: Author::new(
+                participant.account,
+                &participant.nick,
+                participant.account == session.me(),
+            ),
+            speaker: participant.speaker,
+            can_speak: participant.can_speak,
             media: CallMedia {
-                has_voice: it.sending.has_voice,
-                has_camera: it.sending.has_camera,
-                has_screen: it.sending.has_screen,
+                has_voice: participant.sending.has_voice,
+                has_camera: participant.sending.has_camera,
+                has_screen: participant.sending.has_screen,
             },
-            is_lost: it.is_lost,
-            site: it.site.clone().map(|site| {
+            is_lost: participant.is_lost,
+            site: participant.site.clone().map(|site| {
                 if site.is_empty() { tr!("view-main-site", "the main site") } else { site }
             }),
-            lacks_video: it.throttle
-                >= if it.sending.has_screen { Throttle::NoVideo } else { Throttle::NoCameras },
-            lacks_audio: it.throttle == Throttle::NoAudio,
+            lacks_video: participant.throttle
+                >= if participant.sending.has_screen {
+                    Throttle::NoVideo
+                } else {
+                    Throttle::NoCameras
+                },
+            lacks_audio: participant.throttle == Throttle::NoAudio,
         };
         let summary = |known: &KnownCall| {
             let Call { room, started_ms, ref participants, .. } = known.call;

@@ -65,7 +65,8 @@ impl ConnectionTracker {
             ClientEvent::Unreachable { addr, why: reason } => self.unreachable(now, addr, reason),
             ClientEvent::Held { server, why: reason } => self.add(server.as_str(), reason),
             ClientEvent::Ended(failure) => {
-                self.ended = Some(failure.as_ref().map(|it| translate(it)).unwrap_or_default());
+                self.ended =
+                    Some(failure.as_ref().map(|failure| translate(failure)).unwrap_or_default());
             }
             _ => {}
         }

@@ -82,7 +82,8 @@ impl ImportedDirects {
     /// The imported room of a direct conversation's message. As a rule that is the first, if its author is imported.
     pub(crate) fn room_of(&self, conv: ConversationId, message: MessageRef) -> Option<RoomId> {
         let known = self.exceptions.get(&message);
-        self.earlier(conv).find(|room| known.map_or(message.author.is_imported(), |it| it == room))
+        self.earlier(conv)
+            .find(|room| known.map_or(message.author.is_imported(), |known| known == room))
     }
 
     /// Remembers the rooms of these messages, where necessary.
@@ -138,7 +139,8 @@ impl ImportedDirects {
 }
 
 pub(crate) fn is_member(room: RoomId, conversations: &Conversations) -> bool {
-    conversations.get(&ConversationId::Room(room)).is_some_and(|it| {
-        it.listed_at.is_some() && !matches!(it.status, ConversationStatus::Removed(_))
+    conversations.get(&ConversationId::Room(room)).is_some_and(|conversation| {
+        conversation.listed_at.is_some()
+            && !matches!(conversation.status, ConversationStatus::Removed(_))
     })
 }

@@ -101,7 +101,8 @@ impl People {
         self.version += 1;
         match action {
             PeopleAction::Show { accounts, nicks } => {
-                self.profiles.show(accounts.iter().filter_map(|it| it.parse().ok()), &nicks);
+                self.profiles
+                    .show(accounts.iter().filter_map(|account| account.parse().ok()), &nicks);
                 self.images.want();
             }
             PeopleAction::Search(queries) => self.searches.set_queries(queries),
@@ -189,9 +190,11 @@ impl People {
         let has_expired = self.expiry.is_some_and(|at| at <= session.now());
         if has_expired {
             // A profile has only its user's next pause.
-            let is_over =
-                |it: &&UserProfile| it.pause_ms.is_some_and(|(_, end)| end <= session.clock_ms());
-            for account in Vec::from_iter(self.profiles.iter().filter(is_over).map(|it| it.account))
+            let is_over = |profile: &&UserProfile| {
+                profile.pause_ms.is_some_and(|(_, end)| end <= session.clock_ms())
+            };
+            for account in
+                Vec::from_iter(self.profiles.iter().filter(is_over).map(|profile| profile.account))
             {
                 self.profiles.invalidate(account);
             }
@@ -239,13 +242,16 @@ impl People {
     }
 
     pub(crate) fn full_name(&self, account: AccountId) -> Option<&str> {
-        self.profiles.get(account).map(|it| it.name.as_str()).filter(|name| !name.is_empty())
+        self.profiles
+            .get(account)
+            .map(|profile| profile.name.as_str())
+            .filter(|name| !name.is_empty())
     }
 
     /// A user's profile, if it is loaded or a search has found it.
     pub(crate) fn profile(&self, account: AccountId, session: &Session) -> Option<Profile> {
-        let found = || self.searches.found().find(|it| it.account == account);
-        self.profiles.get(account).or_else(found).map(|it| render_profile(it, session))
+        let found = || self.searches.found().find(|profile| profile.account == account);
+        self.profiles.get(account).or_else(found).map(|profile| render_profile(profile, session))
     }
 
     /// The nickname of anyone whom a search can have listed.
@@ -255,7 +261,7 @@ impl People {
         conversations: &Conversations,
     ) -> Option<String> {
         let mut all = self.known().cloned().chain(acquaintances(conversations));
-        all.find(|it| it.account == account).map(|it| it.nick)
+        all.find(|user| user.account == account).map(|user| user.nick)
     }
 
     pub(crate) fn render(
@@ -268,7 +274,11 @@ impl People {
         PeopleState {
             is_supported: !self.is_server_too_old,
             me: self.profile(session.me(), session),
-            profiles: self.profiles.shown().filter_map(|it| self.profile(it, session)).collect(),
+            profiles: self
+                .profiles
+                .shown()
+                .filter_map(|account| self.profile(account, session))
+                .collect(),
             searches: self.searches.render(
                 self.can_fetch(session),
                 &self.profiles,
@@ -288,9 +298,11 @@ fn pinned(conversations: &Conversations, session: &Session) -> Vec<AccountId> {
     let peer = |conv: &ConversationId| {
         if let ConversationId::Person(it) = conv { Some(*it) } else { None }
     };
-    let members = conversations.active().into_iter().flat_map(|it| &it.members.people);
-    let active =
-        members.map(|it| it.account).chain(conversations.active_id().as_ref().and_then(peer));
+    let members =
+        conversations.active().into_iter().flat_map(|conversation| &conversation.members.people);
+    let active = members
+        .map(|member| member.account)
+        .chain(conversations.active_id().as_ref().and_then(peer));
     let peers = conversations.iter().filter_map(|(conv, _)| peer(conv));
     [session.me()].into_iter().chain(active).chain(peers).take(profiles::PINNED_MAX).collect()
 }
@@ -304,10 +316,10 @@ fn render_profile(profile: &UserProfile, session: &Session) -> Profile {
         name,
         title,
         time_zone,
-        status: status.map(|it| ProfileStatus {
-            emoji: it.emoji,
-            text: it.text,
-            expires_ms: it.expires_ms,
+        status: status.map(|status| ProfileStatus {
+            emoji: status.emoji,
+            text: status.text,
+            expires_ms: status.expires_ms,
         }),
         photo: photo.map(|image| image.to_string()),
         is_name_ambiguous: profile.is_name_ambiguous,

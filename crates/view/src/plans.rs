@@ -144,7 +144,10 @@ impl Plans {
     }
 
     fn find(&self, link: &str) -> Option<&Scheduled> {
-        self.scheduled.iter().flatten().find(|it| Some(it.message) == link::parse(link))
+        self.scheduled
+            .iter()
+            .flatten()
+            .find(|scheduled| Some(scheduled.message) == link::parse(link))
     }
 
     pub(crate) fn load(&mut self, session: &mut Session) {
@@ -229,10 +232,13 @@ impl Plans {
             ))
         };
         self.reminders = list.reminders.into_iter().filter_map(item).collect();
-        let waited = self.scheduled.iter().flatten().filter(|it| it.failure.is_none());
-        let waited = BTreeSet::from_iter(waited.map(|it| it.message));
-        for failed in
-            list.scheduled.iter().filter(|it| it.failure.is_some() && waited.contains(&it.message))
+        let waited =
+            self.scheduled.iter().flatten().filter(|scheduled| scheduled.failure.is_none());
+        let waited = BTreeSet::from_iter(waited.map(|scheduled| scheduled.message));
+        for failed in list
+            .scheduled
+            .iter()
+            .filter(|scheduled| scheduled.failure.is_some() && waited.contains(&scheduled.message))
         {
             self.notifications.push(Notification {
                 conversation: conversation_of(failed),
@@ -326,7 +332,8 @@ impl Plans {
         conversations: &Conversations,
         session: &Session,
     ) -> u32 {
-        let failed = self.scheduled.iter().flatten().filter(|it| it.failure.is_some()).count();
+        let failed =
+            self.scheduled.iter().flatten().filter(|scheduled| scheduled.failure.is_some()).count();
         u32::try_from(
             failed
                 + self
@@ -415,20 +422,21 @@ impl Plans {
     ) -> Option<PlansState> {
         // Drafts, polls and reminders also work without a server.
         let is_offline = self.is_wanted && session.is_offline();
-        let scheduled = self.scheduled.as_deref().or(is_offline.then_some(&[]))?.iter().map(|it| {
-            ScheduledItem {
-                at_ms: it.message.mid.unix_ms(),
-                link: link::format(it.message),
-                conversation: conversation_of(it),
-                name: it.name.clone(),
-                text: it.content.text.clone(),
-                failure: it.failure.map(|reason| translate(&reason.text())),
-                warning: self
-                    .access_end
-                    .and_then(|end| end.warning(it.message.mid.unix_ms()))
-                    .map(|warning| translate(&warning)),
-            }
-        });
+        let scheduled =
+            self.scheduled.as_deref().or(is_offline.then_some(&[]))?.iter().map(|scheduled| {
+                ScheduledItem {
+                    at_ms: scheduled.message.mid.unix_ms(),
+                    link: link::format(scheduled.message),
+                    conversation: conversation_of(scheduled),
+                    name: scheduled.name.clone(),
+                    text: scheduled.content.text.clone(),
+                    failure: scheduled.failure.map(|reason| translate(&reason.text())),
+                    warning: self
+                        .access_end
+                        .and_then(|end| end.warning(scheduled.message.mid.unix_ms()))
+                        .map(|warning| translate(&warning)),
+                }
+            });
         let drafts = conversations.iter().flat_map(|(conv, conversation)| {
             let threads = conversation
                 .thread_drafts
@@ -465,9 +473,10 @@ pub(crate) fn shown_text(item: &ReminderItem, preferences: &Preferences) -> Stri
 
 pub(crate) fn target_of(conv: ConversationId, conversations: &Conversations) -> Target {
     match conv {
-        ConversationId::Room(room) => {
-            Target::Room(by_id(room, conversations.get(&conv).map_or("", |it| &it.name)))
-        }
+        ConversationId::Room(room) => Target::Room(by_id(
+            room,
+            conversations.get(&conv).map_or("", |conversation| &conversation.name),
+        )),
         ConversationId::Person(account) => Target::Account(account),
     }
 }

@@ -59,25 +59,26 @@ impl Polls {
         session: &Session,
     ) {
         let Some(poll) = poll_of(entry) else { return };
-        let (message, notes) = (entry.message().map(|it| session.identity(conv, it)), &entry.notes);
+        let (message, notes) =
+            (entry.message().map(|message| session.identity(conv, message)), &entry.notes);
         let (choices, listed) = (
             own_choices(conv, entry, session),
-            self.voters.as_ref().filter(|it| Some(it.message) == message),
+            self.voters.as_ref().filter(|voters| Some(voters.message) == message),
         );
         let option = |(nth, text): (usize, &&str)| {
             let current = notes.votes.get(nth);
             let is_current = |list: &&Reaction| {
-                current.is_some_and(|it| {
-                    it.count() == list.count()
-                        && list.users.iter().all(|(user, _)| it.includes(*user))
+                current.is_some_and(|current| {
+                    current.count() == list.count()
+                        && list.users.iter().all(|(user, _)| current.includes(*user))
                 })
             };
             let users = listed
-                .and_then(|it| it.votes.get(nth))
+                .and_then(|listed| listed.votes.get(nth))
                 .filter(is_current)
                 .or(current)
                 .into_iter()
-                .flat_map(|it| &it.users);
+                .flat_map(|list| &list.users);
             PollOption {
                 text: (*text).to_owned(),
                 spans: spans(text, names).into_iter().map(Into::into).collect(),

@@ -85,7 +85,7 @@ impl Preferences {
 
     pub(crate) fn is_ignored(&self, account: AccountId) -> bool {
         let is_listed =
-            |it: &AccountId| self.settings.binary_search(&Setting::Ignored(*it)).is_ok();
+            |account: &AccountId| self.settings.binary_search(&Setting::Ignored(*account)).is_ok();
         is_listed(&account) || self.identity_holders.get(&account).is_some_and(is_listed)
     }
 

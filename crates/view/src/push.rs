@@ -62,7 +62,11 @@ impl Push {
     }
 
     pub(crate) fn send_test(&mut self, session: &mut Session) {
-        let endpoint = self.subscription.as_ref().map(|it| it.endpoint.clone()).unwrap_or_default();
+        let endpoint = self
+            .subscription
+            .as_ref()
+            .map(|subscription| subscription.endpoint.clone())
+            .unwrap_or_default();
         session.request_feature(NO_CONVERSATION, RequestPurpose::Push, &TestPush(endpoint));
         (self.test, self.test_ticket) = (RequestStatus::Pending, session.last_ticket());
     }
@@ -97,8 +101,9 @@ impl Push {
     pub(crate) fn on_response(&mut self, ticket: Ticket, failure: Option<&Failure>) {
         match failure {
             _ if ticket == self.test_ticket => {
-                self.test =
-                    failure.map_or(RequestStatus::Done, |it| RequestStatus::Failed(it.to_string()));
+                self.test = failure.map_or(RequestStatus::Done, |failure| {
+                    RequestStatus::Failed(failure.to_string())
+                });
             }
             _ if ticket != self.latest => {}
             None if self.subscription.is_some() => self.status = RequestStatus::Done,

@@ -281,7 +281,7 @@ pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Sessio
         let keys =
             if has_activity { conversation.read_logs.clone() } else { conversation.to_mark() };
         let earlier = session.imported.earlier(*conv);
-        for room in earlier.filter(|it| session.imported.has_new_messages(*it)).chain([room]) {
+        for room in earlier.filter(|room| session.imported.has_new_messages(*room)).chain([room]) {
             shown.extend(keys.iter().map(|key| (room, *key)));
         }
         conversation.marked = conversation.read.map(|read| (read, now));

@@ -79,7 +79,7 @@ impl RoomList {
 
     fn set(&mut self, room: RoomId, is_listed: bool) {
         if !is_listed {
-            self.shown.retain(|it| *it != room);
+            self.shown.retain(|other| *other != room);
         } else if !self.shown.contains(&room) {
             self.shown.push(room);
         }
@@ -92,12 +92,12 @@ impl RoomList {
 
 /// The room whose details an update has, if any.
 pub(crate) fn described_by(update: &Fact) -> Option<RoomId> {
-    (ArchiveStatus::read(update).map(|it| it.room))
+    (ArchiveStatus::read(update).map(|status| status.room))
         .or_else(|| RoomSection::read(update).map(|section| section.room))
         .or_else(|| ExternalMembers::read(update).map(|members| members.room))
-        .or_else(|| GroupMembers::read(update).map(|it| it.room))
-        .or_else(|| ImportedDirect::read(update).map(|it| it.room))
-        .or_else(|| AddedBy::read(update).map(|it| it.room))
+        .or_else(|| GroupMembers::read(update).map(|group| group.room))
+        .or_else(|| ImportedDirect::read(update).map(|direct| direct.room))
+        .or_else(|| AddedBy::read(update).map(|added| added.room))
 }
 
 fn other_user(user: (AccountId, String)) -> Author {
@@ -141,7 +141,7 @@ impl Rooms {
     }
 
     pub(crate) fn is_archived(&self, conv: ConversationId) -> bool {
-        self.details.get(&conv).is_some_and(|it| it.is_archived)
+        self.details.get(&conv).is_some_and(|details| details.is_archived)
     }
 
     /// The other members of a conversation that is named by them. An unnamed private room isn't: it has a moderator.
@@ -188,7 +188,9 @@ impl Rooms {
                     .group
                     .as_ref()
                     .is_some_and(|all| all.len() == nicks.len() && all.iter().all(is_named))
-                && conversations.get(conv).is_some_and(|it| it.listed_at.is_some())
+                && conversations
+                    .get(conv)
+                    .is_some_and(|conversation| conversation.listed_at.is_some())
         });
         found.map(|(conv, _)| *conv)
     }

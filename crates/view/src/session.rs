@@ -154,7 +154,7 @@ impl Session {
         away.map(|(site, ms)| SiteAway {
             name: site.as_ref().map_or_else(
                 || tr!("view-main-site", "the main site"),
-                |it| it.as_str().to_owned(),
+                |site| site.as_str().to_owned(),
             ),
             since_ms: *ms,
         })
@@ -265,13 +265,13 @@ impl Session {
     pub(crate) fn log_in(&mut self, login: &impl Feature) -> Result<(), Failure> {
         self.client
             .log_in_with(self.now, login)
-            .map_err(|it| translate_failure(&self.client, it, None))
+            .map_err(|failure| translate_failure(&self.client, failure, None))
     }
 
     pub(crate) fn reauthenticate(&mut self, login: &impl Feature) -> Result<(), Failure> {
         self.client
             .reauthenticate(self.now, login)
-            .map_err(|it| translate_failure(&self.client, it, None))
+            .map_err(|failure| translate_failure(&self.client, failure, None))
     }
 
     pub(crate) fn send_with(&mut self, ticket: Ticket, to: Target, text: String, extras: Extras) {

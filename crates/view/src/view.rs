@@ -367,7 +367,7 @@ impl View {
 
     /// Whether the user has been asked to confirm the draft by submitting it again.
     pub fn is_confirming(&self) -> bool {
-        self.conversations.active().is_some_and(|it| it.is_confirming)
+        self.conversations.active().is_some_and(|conversation| conversation.is_confirming)
     }
 
     /// Whether the message with this link is known to be deleted, as opposed to merely not loaded.

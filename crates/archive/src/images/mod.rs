@@ -43,7 +43,7 @@ pub fn preview(image: impl Into<Bytes>) -> Preview {
     let image: Bytes = image.into();
     let orientation = Orientation::of(&image);
     let dimensions = dimensions(&image, orientation);
-    let large = dimensions.filter(|it| it.width.max(it.height) as usize > THUMBNAIL_SIDE);
+    let large = dimensions.filter(|size| size.width.max(size.height) as usize > THUMBNAIL_SIDE);
     let thumbnail = large.and_then(|_| {
         Pixels::of_jpeg(&image, THUMBNAIL_SIDE)?.shrunk(THUMBNAIL_SIDE, orientation)?.to_jpeg()
     });
@@ -51,7 +51,8 @@ pub fn preview(image: impl Into<Bytes>) -> Preview {
 }
 
 fn dimensions(image: &[u8], orientation: Orientation) -> Option<Dimensions> {
-    let stored = imagesize::blob_size(image).ok().filter(|it| it.width > 0 && it.height > 0)?;
+    let stored =
+        imagesize::blob_size(image).ok().filter(|size| size.width > 0 && size.height > 0)?;
     let (width, height) = orientation.upright_size(stored.width, stored.height);
     Some(Dimensions { width: width.try_into().ok()?, height: height.try_into().ok()? })
 }

@@ -81,7 +81,7 @@ impl Pixels {
         let (width, height) = within((width, height), side);
         let (width, height) = decoder.scale(width as u16, height as u16).ok()?;
         let bytes = decoder.decode().ok()?;
-        let profile = decoder.icc_profile().filter(|it| it.len() <= PROFILE_BYTES_MAX);
+        let profile = decoder.icc_profile().filter(|profile| profile.len() <= PROFILE_BYTES_MAX);
         Some(Self { bytes, channels, size: (width.into(), height.into()), profile })
     }
 
@@ -92,7 +92,7 @@ impl Pixels {
         let mut decoder =
             PngDecoder::new_with_options(ZCursor::new(png.encoder().bytes()), options);
         decoder.decode_headers().ok()?;
-        let size = decoder.dimensions().filter(|it| it.0 * it.1 <= LOSSLESS_PIXELS_MAX)?;
+        let size = decoder.dimensions().filter(|size| size.0 * size.1 <= LOSSLESS_PIXELS_MAX)?;
         let bytes = decoder.decode_raw().ok()?;
         Some(match decoder.colorspace()?.num_components() {
             2 => {

@@ -53,7 +53,8 @@ fn has_role(object: &Value, role: &str) -> bool {
 
 /// The users in a list, which has names or objects. Notes to oneself name their user twice.
 pub(super) fn usernames(object: &Value, key: &str) -> BTreeSet<String> {
-    let names = list(object, key).iter().filter_map(|it| it.as_str().or(it["username"].as_str()));
+    let names =
+        list(object, key).iter().filter_map(|entry| entry.as_str().or(entry["username"].as_str()));
     names.filter(|name| !name.is_empty()).map(str::to_lowercase).collect()
 }
 
@@ -209,10 +210,12 @@ impl Directory {
     pub(super) fn finish(mut self, catalog: &mut Catalog) -> (Names, BTreeSet<String>) {
         let closed = self.merge_teams();
         let is_public = |room: &Room| room.kind == RoomKind::Public || closed.contains(&room.id);
-        let public = self.channels.iter().filter(|it| is_public(&it.room));
+        let public = self.channels.iter().filter(|channel| is_public(&channel.room));
         let names = Names {
             users: self.users.keys().cloned().collect(),
-            channels: public.map(|it| (it.room.id.clone(), it.room.name.clone())).collect(),
+            channels: public
+                .map(|channel| (channel.room.id.clone(), channel.room.name.clone()))
+                .collect(),
             emoji: self.emoji.keys().cloned().collect(),
         };
         self.users.into_values().for_each(|user| catalog.add_user(user));

@@ -103,9 +103,10 @@ impl<'a> Thread<'a> {
         Ok(Message {
             room: self.room.clone(),
             id: export.ids.of(self, post),
-            author: webhook
-                .as_ref()
-                .map_or_else(|| name(post, "user"), |it| format!("{WEBHOOK_PREFIX}{it}")),
+            author: webhook.as_ref().map_or_else(
+                || name(post, "user"),
+                |webhook_name| format!("{WEBHOOK_PREFIX}{webhook_name}"),
+            ),
             name: webhook.unwrap_or_default(),
             time: Timestamp(sent),
             text: body,
@@ -129,7 +130,7 @@ fn check(post: &Value) -> Result<(), Malformed> {
     let is_membership = |action: &str| {
         ["join_", "guest_join_", "leave_", "add_", "remove_"]
             .iter()
-            .any(|it| action.starts_with(it))
+            .any(|prefix| action.starts_with(prefix))
     };
     let kind = text(post, "type");
     let reason = match kind.strip_prefix("system_") {
@@ -160,11 +161,15 @@ pub(super) fn webhook_creator(message: &Message) -> Option<&str> {
 /// A post's text, followed by what an integration attached to it.
 fn body(post: &Value, notes: &mut Vec<&'static str>) -> String {
     let (kind, message, props) = (text(post, "type"), text(post, "message"), &post["props"]);
-    let mut parts = vec![match message.strip_prefix('*').and_then(|it| it.strip_suffix('*')) {
+    let mut parts = vec![match message.strip_prefix('*').and_then(|rest| rest.strip_suffix('*')) {
         Some(action) if kind == "me" => format!("/me {action}"),
         _ => message.to_owned(),
     }];
-    parts.extend(list(props, "attachments").iter().map(|it| attachment_text(it.clone(), notes)));
+    parts.extend(
+        list(props, "attachments")
+            .iter()
+            .map(|attachment| attachment_text(attachment.clone(), notes)),
+    );
     parts.push(text(props, "card").to_owned());
     if kind.starts_with("custom_") || !list(props, "app_bindings").is_empty() {
         notes.push("plugin's post imported as its text only");

@@ -12,9 +12,11 @@ const WINDOW_BYTES: usize = if cfg!(test) { 4 << 10 } else { 48 << 20 };
 const MESSAGE_OVERHEAD_BYTES: usize = size_of::<Message>() + 400;
 
 fn bytes_in_memory(message: &Message) -> usize {
-    let users = message.reactions.iter().flat_map(|it| &it.users).chain(&message.mentions);
+    let users =
+        message.reactions.iter().flat_map(|reaction| &reaction.users).chain(&message.mentions);
     let strings = users.chain(&message.reply_to).chain(&message.thread).chain([&message.text]);
-    MESSAGE_OVERHEAD_BYTES + strings.map(|it| size_of::<String>() + it.capacity()).sum::<usize>()
+    MESSAGE_OVERHEAD_BYTES
+        + strings.map(|string| size_of::<String>() + string.capacity()).sum::<usize>()
 }
 
 /// Where a record is.

@@ -155,7 +155,7 @@ impl Source {
         let folders = self.files.keys().filter_map(|name| name.strip_suffix(marker));
         let folders = folders.filter(|folder| folder.is_empty() || folder.ends_with('/'));
         let mut folders: Vec<_> =
-            folders.map(|it| (it.matches('/').count(), it.to_owned())).collect();
+            folders.map(|folder| (folder.matches('/').count(), folder.to_owned())).collect();
         folders.sort();
         let root = match folders.as_slice() {
             [] => return Ok(false),
@@ -202,7 +202,7 @@ impl Source {
     /// Counts the files that the import ignores.
     pub(super) fn note_unused(&self, notes: &mut Tally) {
         notes.merge(&self.unlisted);
-        let unused = self.files.iter().filter(|(_, it)| !it.is_used.load(Ordering::Relaxed));
+        let unused = self.files.iter().filter(|(_, file)| !file.is_used.load(Ordering::Relaxed));
         let paths = Vec::from_iter(unused.map(|(path, _)| path.as_str()));
         notes.add_paths("file left out, because nothing refers to it", &paths);
     }

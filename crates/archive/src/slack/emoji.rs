@@ -42,7 +42,7 @@ pub(super) fn name_of(text: &str) -> Option<String> {
     let emoji = emojis::get(text)?;
     let base = emoji.skin_tones().and_then(|mut all| all.next()).unwrap_or(emoji);
     let is_slacks =
-        |name: &&str| BY_SLACK_NAME.get(name).is_none_or(|it| emojis::get(it) == Some(base));
+        |name: &&str| BY_SLACK_NAME.get(name).is_none_or(|emoji| emojis::get(emoji) == Some(base));
     let name =
         base.shortcodes().find(is_slacks).map_or_else(|| snake_case(base.name()), str::to_owned);
     let tone = SKIN_TONES.iter().position(|tone| text.contains(*tone));

@@ -164,7 +164,8 @@ fn folder_of(path: &str) -> &str {
 /// Whether it is a file of messages. One with a date for its name counts in any folder, so that its
 /// messages are at least counted.
 fn is_day(path: &str, workspaces: &BTreeSet<&str>) -> bool {
-    let Some((folder, name)) = path.strip_suffix(".json").and_then(|it| it.rsplit_once('/')) else {
+    let Some((folder, name)) = path.strip_suffix(".json").and_then(|stem| stem.rsplit_once('/'))
+    else {
         return false;
     };
     let is_in_channel = workspaces.contains(folder_of(folder));

@@ -126,7 +126,7 @@ impl Converter<'_> {
         ];
         if text(attachment, "text").is_empty() {
             let shared = list(attachment, "message_blocks").iter();
-            lines.extend(shared.map(|it| self.field(&it["message"], "blocks")));
+            lines.extend(shared.map(|share| self.field(&share["message"], "blocks")));
         }
         for file in list(attachment, "files") {
             self.notes.insert("file of a forwarded message only linked");
@@ -173,7 +173,7 @@ impl Converter<'_> {
             Value::String(text) => return self.mrkdwn(text),
             Value::Number(_) | Value::Bool(_) => return element.to_string(),
             Value::Null => return String::new(),
-            Value::Array(all) => return join(all.iter().map(|it| self.element(it)), "\n"),
+            Value::Array(all) => return join(all.iter().map(|child| self.element(child)), "\n"),
             Value::Object(_) => {}
         }
         match text(element, "type") {
@@ -199,7 +199,8 @@ impl Converter<'_> {
                     self.notes.insert("image in an app's message only named");
                 }
                 let image = link(text(element, "alt_text"), text(element, "image_url"));
-                let title = Some(self.field(element, "title")).filter(|it| !is_within(it, &image));
+                let title =
+                    Some(self.field(element, "title")).filter(|title| !is_within(title, &image));
                 join(title.into_iter().chain([image]), "\n")
             }
             "video" => {
@@ -223,7 +224,7 @@ impl Converter<'_> {
                         || list(element, "initial_options")
                             .iter()
                             .take(OPTIONS_MAX)
-                            .any(|it| it == option);
+                            .any(|initial| initial == option);
                     format!("{} {}", if is_chosen { '☑' } else { '☐' }, self.element(option))
                 });
                 join(options, "\n")

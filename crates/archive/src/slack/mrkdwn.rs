@@ -266,7 +266,8 @@ pub(super) fn unstyled(text: &str) -> String {
     if marks.count() < 2 {
         return text.to_owned();
     }
-    let piece = |it: &str| if looks_marked(it.trim_end()) { as_code(it) } else { it.to_owned() };
+    let piece =
+        |part: &str| if looks_marked(part.trim_end()) { as_code(part) } else { part.to_owned() };
     text.split_inclusive(char::is_whitespace).map(piece).collect()
 }
 
@@ -286,9 +287,11 @@ impl Emphasis {
             '\n' => return self.open = [None; 2],
             _ => return,
         };
-        let is_outside =
-            |side: Option<char>| !side.is_some_and(|it| it.is_alphanumeric() || it == '/');
-        let is_inside = |side: Option<char>| side.is_some_and(|it| !it.is_whitespace());
+        let is_outside = |side: Option<char>| {
+            !side.is_some_and(|character| character.is_alphanumeric() || character == '/')
+        };
+        let is_inside =
+            |side: Option<char>| side.is_some_and(|character| !character.is_whitespace());
         if before == Some(c) || after == Some(c) {
             return;
         }

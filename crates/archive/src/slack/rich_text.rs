@@ -21,7 +21,7 @@ fn styles_of(span: &Value) -> impl Iterator<Item = &'static str> {
 /// Whether a span has a style that starts or ends inside a word.
 fn is_inside_word(spans: &[Value], at: usize) -> bool {
     let words = |at: usize| {
-        spans.get(at).filter(|it| it["type"] == "text").map_or("", |it| text(it, "text"))
+        spans.get(at).filter(|span| span["type"] == "text").map_or("", |span| text(span, "text"))
     };
     let touch = |left, right| {
         words(left).ends_with(char::is_alphanumeric)

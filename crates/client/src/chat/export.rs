@@ -51,11 +51,14 @@ impl Chat {
         for chunk in accounts.chunks(PROFILES_MAX) {
             let (request, wanted) = (GetProfiles::new(chunk.to_vec(), Vec::new()), chunk.to_vec());
             let matches = move |list: &ProfileList| {
-                list.profiles.iter().any(|it| wanted.contains(&it.account))
+                list.profiles.iter().any(|profile| wanted.contains(&profile.account))
             };
             let lists = self.query_matching(request, matches).await?;
             latest.extend(
-                lists.into_iter().flat_map(|list| list.profiles).map(|it| (it.account, it)),
+                lists
+                    .into_iter()
+                    .flat_map(|list| list.profiles)
+                    .map(|profile| (profile.account, profile)),
             );
         }
         Ok(accounts.iter().filter_map(|account| latest.remove(account)).collect())

@@ -73,7 +73,7 @@ impl Chat {
         for pause_ms in CONFIRMATION_PAUSES_MS {
             tokio::time::sleep(Duration::from_millis(pause_ms)).await;
             let answer: Option<Cancellation> = self.query_updates(request.clone()).await?.pop();
-            if answer.is_some_and(|it| it.is_confirmed) {
+            if answer.is_some_and(|answer| answer.is_confirmed) {
                 return Ok(true);
             }
         }

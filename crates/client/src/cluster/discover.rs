@@ -21,8 +21,12 @@ impl Cluster {
     pub async fn discover(&self) -> Self {
         let mut learned = LearnedServers::load(self);
         let mut queries = JoinSet::new();
-        for addr in
-            self.servers.iter().chain(learned.additional()).map(|it| &it.addr).chain(&self.seeds)
+        for addr in self
+            .servers
+            .iter()
+            .chain(learned.additional())
+            .map(|server| &server.addr)
+            .chain(&self.seeds)
         {
             let (cluster, addr) = (self.clone(), addr.clone());
             queries.spawn(async move {
@@ -40,7 +44,7 @@ impl Cluster {
         let newest = answers.iter().rev().max_by_key(|(roster, _)| roster.version);
         // A fixed list is already in `client.toml`.
         let Some((newest, reached)) =
-            newest.filter(|(it, _)| it.version.is_some() || self.servers.is_empty())
+            newest.filter(|(list, _)| list.version.is_some() || self.servers.is_empty())
         else {
             return self.clone();
         };
@@ -56,7 +60,7 @@ impl Cluster {
         let servers = newest.servers.iter().map(|server| {
             let answer = answers
                 .iter()
-                .find(|(it, addr)| it.sender == server.name && is_of_one_server(addr));
+                .find(|(answer, addr)| answer.sender == server.name && is_of_one_server(addr));
             ServerAddr {
                 name: server.name.clone(),
                 addr: answer.map_or(&server.addr, |(_, addr)| addr).clone(),

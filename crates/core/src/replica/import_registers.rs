@@ -84,9 +84,10 @@ impl Replica {
     /// What importing this would do, after `pending` more pins in its room, or emoji, than are on disk.
     pub fn preview_import_state(&self, state: &ImportedState, pending: usize) -> StateOutcome {
         let (rooms, FeatureKey { feature, room, about }) = (&self.chat.rooms, state.register());
-        let is_taken = |name| emoji_named(rooms, name).is_ok_and(|it| it.creator != OPERATOR);
-        let in_effect = || rooms.features(feature, room).filter(|it| !it.1.is_empty()).count();
-        let defaults = || default_rooms(rooms).map_or(0, |it| it.rooms.len());
+        let is_taken = |name| emoji_named(rooms, name).is_ok_and(|emoji| emoji.creator != OPERATOR);
+        let in_effect =
+            || rooms.features(feature, room).filter(|register| !register.1.is_empty()).count();
+        let defaults = || default_rooms(rooms).map_or(0, |defaults| defaults.rooms.len());
         let pins = || usize::from(pin_count(rooms, room).lines);
         match state {
             ImportedState::Emoji(name, _) if is_taken(name) => StateOutcome::InUse,

@@ -21,10 +21,9 @@ impl Replica {
 
     /// Since when each absent server of another site has been away, for the next run's [`Self::link_records`].
     pub fn absences(&mut self) -> BTreeMap<Slot, u64> {
-        let away = self
-            .members()
-            .others()
-            .filter_map(|it| Some((it.name.clone(), self.node.away_since_ms(&it.name)?)));
+        let away = self.members().others().filter_map(|server| {
+            Some((server.name.clone(), self.node.away_since_ms(&server.name)?))
+        });
         self.node.link_records.away_since_ms = away.collect();
         self.node.link_records.away_since_ms.clone()
     }

@@ -18,7 +18,8 @@ impl<H: Host> Connection<H> {
         match line.param(0).to_ascii_uppercase().as_str() {
             "LS" => {
                 registration.is_negotiating = true;
-                let has_values = line.param(1).parse().is_ok_and(|it: u32| it >= VALUES_SINCE);
+                let has_values =
+                    line.param(1).parse().is_ok_and(|version: u32| version >= VALUES_SINCE);
                 if has_values {
                     registration.takes_long_lists = true;
                     client.caps.set(Cap::Notify, true);

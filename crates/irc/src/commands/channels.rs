@@ -156,7 +156,8 @@ impl<H: Host> Connection<H> {
         let modes = self.room_modes(channel).await?;
         let found =
             self.find_users(FindUsers::InRoom(self.client.room_reference(channel)?)).await?;
-        let members = found.iter().filter_map(|it| Some((&it.user, it.rooms.first()?.1)));
+        let members =
+            found.iter().filter_map(|member| Some((&member.user, member.rooms.first()?.1)));
         let is_hidden = modes.modes.contains(&RoomMode::Hidden(true));
         self.client.show_names(&names::channel(&modes.name), is_hidden, members);
         Ok(())

@@ -20,9 +20,13 @@ impl<H: Host> Connection<H> {
             let Item::Rooms(list) = item else { continue };
             for room in &list.rooms {
                 let channel = names::channel(&room.name);
-                let is_named =
-                    patterns.is_empty() || patterns.iter().any(|it| mask::matches(it, &channel));
-                if is_named && conditions.iter().all(|it| holds(it, &channel, room.participants)) {
+                let is_named = patterns.is_empty()
+                    || patterns.iter().any(|pattern| mask::matches(pattern, &channel));
+                if is_named
+                    && conditions
+                        .iter()
+                        .all(|condition| holds(condition, &channel, room.participants))
+                {
                     self.client.reply(
                         RPL_LIST,
                         &[&channel, &room.participants.to_string()],

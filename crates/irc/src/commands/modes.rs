@@ -126,9 +126,11 @@ impl<H: Host> Connection<H> {
         };
         let request = SetRoomMode { room: self.client.room_reference(channel)?, mode };
         self.change(&request).await.map(drop).map_err(|error| match error {
-            Error::Rejected(it) if it.why == Why::Invalid => invalid(&it.reason),
-            Error::Rejected(it) if it.why == Why::Full => {
-                Error::numeric(ERR_BANLISTFULL, &[channel, &name], it.reason)
+            Error::Rejected(rejection) if rejection.why == Why::Invalid => {
+                invalid(&rejection.reason)
+            }
+            Error::Rejected(rejection) if rejection.why == Why::Full => {
+                Error::numeric(ERR_BANLISTFULL, &[channel, &name], rejection.reason)
             }
             error => error.about(channel, param),
         })
@@ -198,9 +200,11 @@ fn letter(mode: &RoomMode) -> (bool, char, Option<String>) {
         RoomMode::Limit(limit) => (limit.is_some(), 'l', limit.map(|limit| limit.to_string())),
         RoomMode::Moderator(name, on) => (*on, 'o', Some(names::nick(name))),
         RoomMode::Voice(name, on) => (*on, 'v', Some(names::nick(name))),
-        RoomMode::Mask(list, mask, on) => {
-            (*on, LISTS.iter().find(|it| it.0 == *list).map_or('b', |it| it.1), Some(mask.clone()))
-        }
+        RoomMode::Mask(list, mask, on) => (
+            *on,
+            LISTS.iter().find(|known| known.0 == *list).map_or('b', |known| known.1),
+            Some(mask.clone()),
+        ),
     }
 }
 

@@ -145,7 +145,7 @@ impl<H: Host> Connection<H> {
     /// welcome are held until [`Self::release_deliveries`].
     pub(super) async fn attach(&mut self, credentials: Option<&Credentials>) -> Outcome<Welcome> {
         self.open_session().await?;
-        let device = credentials.map(|it| it.device.clone()).unwrap_or_default();
+        let device = credentials.map(|credentials| credentials.device.clone()).unwrap_or_default();
         let (profile, fetches_history) =
             (self.client.profile.clone(), self.client.fetches_history());
 
@@ -155,7 +155,7 @@ impl<H: Host> Connection<H> {
         self.session.held = Some(std::collections::VecDeque::new());
         let attach = Attach {
             minor: CLIENT_MINOR,
-            token: credentials.map(|it| it.token.clone()).unwrap_or_default(),
+            token: credentials.map(|credentials| credentials.token.clone()).unwrap_or_default(),
             nick: credentials.is_none().then(|| self.client.name.clone()),
             cursor: Vector::new(),
             rooms: Vec::new(),

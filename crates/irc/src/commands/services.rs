@@ -67,7 +67,7 @@ impl<H: Host> Connection<H> {
         Ok(match (command, words) {
             // Other networks take an email address after the password.
             ("REGISTER", [password] | [password, _])
-                if words[1..].iter().all(|it| it.contains('@')) =>
+                if words[1..].iter().all(|word| word.contains('@')) =>
             {
                 self.create_account(&nick, password).await?;
                 format!(
@@ -138,7 +138,7 @@ impl<H: Host> Connection<H> {
             _ => {
                 let DeviceList { devices } = self.request(&ListDevices {}).await?.update()?;
                 let listed = Vec::from_iter(
-                    devices.iter().filter_map(|it| it.name.strip_prefix(DEVICE_PREFIX)),
+                    devices.iter().filter_map(|device| device.name.strip_prefix(DEVICE_PREFIX)),
                 );
                 format!("Certificates: {}\n{}", listed.len(), listed.join("\n"))
             }
@@ -148,8 +148,9 @@ impl<H: Host> Connection<H> {
     async fn handle_chanserv(&mut self, command: &str, words: &[&str]) -> Outcome<String> {
         Ok(match (command, words) {
             ("OP" | "DEOP", [channel] | [channel, _]) => {
-                let nick =
-                    words.get(1).map_or_else(|| self.client.name.clone(), |it| names::unescape(it));
+                let nick = words
+                    .get(1)
+                    .map_or_else(|| self.client.name.clone(), |word| names::unescape(word));
                 let mode = RoomMode::Moderator(nick, command == "OP");
                 self.change(&SetRoomMode { room: self.client.room_reference(channel)?, mode })
                     .await?;
@@ -158,9 +159,11 @@ impl<H: Host> Connection<H> {
             ("INFO", [channel]) => {
                 let modes = self.room_modes(channel).await?;
                 let members = self.find_users(FindUsers::InRoom(modes.name.clone())).await?;
+                let moderators = members
+                    .iter()
+                    .filter(|member| member.rooms.iter().any(|room| room.1.moderator));
                 let moderators =
-                    members.iter().filter(|it| it.rooms.iter().any(|room| room.1.moderator));
-                let moderators = Vec::from_iter(moderators.map(|it| names::nick(&it.user.nick)));
+                    Vec::from_iter(moderators.map(|moderator| names::nick(&moderator.user.nick)));
                 let (channel, created) = (names::channel(&modes.name), timestamp(modes.created_ms));
                 format!("{channel} was created at {created}.\nModerators: {}", moderators.join(" "))
             }

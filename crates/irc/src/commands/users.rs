@@ -58,8 +58,8 @@ impl<H: Host> Connection<H> {
         let profile =
             Profile { real_name: line.param(0).to_owned(), ..self.client.profile.clone() };
         self.change(&SetProfile(profile)).await.map(drop).map_err(|error| match error {
-            Error::Rejected(it) if it.why == Why::Invalid => {
-                Error::fail(&["INVALID_REALNAME"], it.reason)
+            Error::Rejected(rejection) if rejection.why == Why::Invalid => {
+                Error::fail(&["INVALID_REALNAME"], rejection.reason)
             }
             error => error,
         })
@@ -113,7 +113,10 @@ impl<H: Host> Connection<H> {
     pub(super) async fn ison(&mut self, line: &Line) -> Outcome {
         let nicks = Vec::from_iter(line.params.iter().flat_map(|param| param.split_whitespace()));
         let found = self.find_nicks(&nicks).await?;
-        let online = found.iter().filter(|it| it.user.online).map(|it| names::nick(&it.user.nick));
+        let online = found
+            .iter()
+            .filter(|found| found.user.online)
+            .map(|found| names::nick(&found.user.nick));
         self.client.reply(RPL_ISON, &[], Vec::from_iter(online).join(" "));
         Ok(())
     }
@@ -148,7 +151,7 @@ impl<H: Host> Connection<H> {
             .params
             .last()
             .and_then(|nicks| nicks.split(',').next())
-            .filter(|it| !it.is_empty());
+            .filter(|nick| !nick.is_empty());
         let requested = requested.ok_or_else(no_nickname)?;
         let found = self.find_nick(requested).await?;
         let is_external = match &found {
@@ -163,9 +166,9 @@ impl<H: Host> Connection<H> {
         };
         let (nick, settings) = (names::nick(&user.nick), client.settings.clone());
         client.show_user(RPL_WHOISUSER, &user);
-        let channels = rooms
-            .iter()
-            .map(|(room, it)| format!("{}{}", client.prefix(*it), names::channel(room)));
+        let channels = rooms.iter().map(|(room, membership)| {
+            format!("{}{}", client.prefix(*membership), names::channel(room))
+        });
         let channels = Vec::from_iter(channels);
         client.reply_list(&client.numeric(RPL_WHOISCHANNELS).param(&nick), ' ', channels);
         client.reply(RPL_WHOISSERVER, &[&nick, &settings.server_name], &settings.network);

@@ -21,8 +21,10 @@ const HIDDEN_ADDRESS: &str = "255.255.255.255";
 impl<H: Host> Connection<H> {
     pub(super) async fn who(&mut self, line: &Line) -> Outcome {
         let mask = line.param(0);
-        let (flags, fields) =
-            line.param(1).split_once('%').map_or((line.param(1), None), |it| (it.0, Some(it.1)));
+        let (flags, fields) = line
+            .param(1)
+            .split_once('%')
+            .map_or((line.param(1), None), |parts| (parts.0, Some(parts.1)));
         let found = match self.client.room_reference(mask) {
             // It asks for IRC operators, and there are none.
             _ if flags.contains('o') => Vec::new(),

@@ -63,7 +63,8 @@ impl Line {
         let mut params = Vec::new();
         while !rest.is_empty() {
             let param;
-            (param, rest) = rest.strip_prefix(':').map_or_else(|| first_word(rest), |it| (it, ""));
+            (param, rest) =
+                rest.strip_prefix(':').map_or_else(|| first_word(rest), |trailing| (trailing, ""));
             params.push(param.to_owned());
         }
         let tags = parse_tags(tags).collect();
@@ -99,7 +100,8 @@ pub(crate) fn parse_tags(tags: &str) -> impl Iterator<Item = (String, String)> {
 
 fn parse_tag(tag: &str) -> (String, String) {
     let (key, escaped) = tag.split_once('=').unwrap_or((tag, ""));
-    let unescape = |letter| TAG_ESCAPES.iter().find(|it| it.1 == letter).map_or(letter, |it| it.0);
+    let unescape =
+        |letter| TAG_ESCAPES.iter().find(|pair| pair.1 == letter).map_or(letter, |pair| pair.0);
     let (mut value, mut chars) = (String::new(), escaped.chars());
     while let Some(c) = chars.next() {
         value.extend(if c == '\\' { chars.next().map(unescape) } else { Some(c) });

@@ -20,7 +20,7 @@ use crate::names;
 impl<H: Host> Connection<H> {
     pub(crate) async fn tagmsg(&mut self, line: &Line) -> Outcome {
         self.drain_outbox().await?;
-        for target in targets(line)?.into_iter().filter(|it| names::service(it).is_none()) {
+        for target in targets(line)?.into_iter().filter(|target| names::service(target).is_none()) {
             let outcome = self.send_tags(line, target).await;
             self.client.report("TAGMSG", outcome.map_err(|error| cannot_send(error, target)))?;
         }

@@ -120,7 +120,9 @@ impl<H: Host> Connection<H> {
         }
         let (start, batch) = self.client.open_batch(&["chathistory", name]);
         let is_within = |key: Key| within.start < key && key < within.end;
-        for post in pages.iter().flat_map(Page::posts).filter(|it| it.key.is_some_and(is_within)) {
+        for post in
+            pages.iter().flat_map(Page::posts).filter(|post| post.key.is_some_and(is_within))
+        {
             if let Some(target) = self.target_of(post).filter(|_| !self.messages.inbox.hides(post))
             {
                 post.write(&mut self.client, &target, batch.as_deref(), false);

@@ -98,7 +98,7 @@ impl Post {
         };
         let (manner, details) = (event.besides().manner, event.details());
         let (manner, text) =
-            manner.unmarked(&text).map_or((Manner::Said, &*text), |it| (manner, it));
+            manner.unmarked(&text).map_or((Manner::Said, &*text), |unmarked| (manner, unmarked));
         let mut tags = client_tags(&details.tags);
         // The original only counts if it says what other clients show, which an edit ends.
         let original = parse_tags(&details.tags).find(|(key, _)| key == ORIGINAL_TAG);

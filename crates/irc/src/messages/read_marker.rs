@@ -54,8 +54,11 @@ impl<H: Host> Connection<H> {
         let name =
             name.ok_or_else(|| Error::fail(&["NEED_MORE_PARAMS"], "Give a channel or a nick"))?;
         let invalid = || Error::fail(&["INVALID_PARAMS", name], "Give the time as timestamp=TIME");
-        let time =
-            line.params.get(1).map(|it| parse_timestamp(it).ok_or_else(invalid)).transpose()?;
+        let time = line
+            .params
+            .get(1)
+            .map(|param| parse_timestamp(param).ok_or_else(invalid))
+            .transpose()?;
         if self.client.read_markers.0.is_none() {
             self.load_read_markers().await?;
         }
@@ -72,7 +75,8 @@ impl<H: Host> Connection<H> {
             if self.client.login.is_some() {
                 // Unread counts and push notifications go by messages, not by time.
                 let page = self.page_before(&of, position_at(ms + 1), MARKED_MESSAGES).await?;
-                let shown = page.posts().iter().filter_map(|it| Some((of.room, it.key?))).collect();
+                let shown =
+                    page.posts().iter().filter_map(|post| Some((of.room, post.key?))).collect();
                 self.call_change(|request| Mark { request, shown }).await?;
             }
         }
@@ -102,7 +106,7 @@ impl Client {
 
     pub(super) fn on_read_time_changed(&mut self, changed: &ReadTimeChanged, delivery: &Delivery) {
         let peer =
-            changed.peer.and_then(|peer| delivery.user(peer)).map(|it| names::nick(&it.nick));
+            changed.peer.and_then(|peer| delivery.user(peer)).map(|user| names::nick(&user.nick));
         if self.read_markers.advance(changed.room, changed.time_ms)
             && self.has(Cap::ReadMarker)
             && let Some(target) = self.rooms.get(&changed.room).or(peer.as_ref())

@@ -103,14 +103,21 @@ impl<H: Host> Connection<H> {
                 inbox.reason = Some(Box::new((post.author.account, *message, text.clone())));
             }
             Content::Deletion(message, _) => {
-                let reason =
-                    inbox.reason.take_if(|it| (it.0, it.1) == (post.author.account, *message));
-                let line =
-                    post.deletion_line(client, &target, reason.as_ref().map_or("", |it| &it.2));
-                line.inspect(|it| if is_echo { client.out.reply(it) } else { client.out.send(it) });
+                let reason = inbox
+                    .reason
+                    .take_if(|pending| (pending.0, pending.1) == (post.author.account, *message));
+                let line = post.deletion_line(
+                    client,
+                    &target,
+                    reason.as_ref().map_or("", |pending| &pending.2),
+                );
+                line.inspect(
+                    |line| if is_echo { client.out.reply(line) } else { client.out.send(line) },
+                );
             }
             content => {
-                let is_to_self = post.recipient.as_ref().is_some_and(|it| it.0 == client.account);
+                let is_to_self =
+                    post.recipient.as_ref().is_some_and(|recipient| recipient.0 == client.account);
                 // The user's other clients would answer a CTCP request that is not meant for them.
                 let is_hidden = is_own && (is_echo || matches!(content, Content::Ctcp { .. }));
                 if is_echo && client.has(Cap::EchoMessage) {

@@ -249,7 +249,8 @@ mod tests {
     #[test]
     fn long_line_is_split_after_a_space() {
         let text = format!("{} {}\n\nend\rs", "a".repeat(60), "b".repeat(10));
-        let parts = Vec::from_iter(split(&text, 64).iter().map(|it| (it.text.len(), it.continues)));
+        let parts =
+            Vec::from_iter(split(&text, 64).iter().map(|part| (part.text.len(), part.continues)));
         assert_eq!(parts, [(61, false), (10, true), (0, false), (3, false), (1, true)]);
     }
 

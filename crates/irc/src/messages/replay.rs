@@ -63,8 +63,10 @@ impl Replay {
         self.is_exact = false;
         let Some(event) = post.key.map(Key::event) else { return !self.is_finished };
         self.handled.raise(event.log, event.seq);
-        let was_fetched =
-            self.fetched.as_ref().is_some_and(|it| it.0 == post.room && it.1.covers(event));
+        let was_fetched = self
+            .fetched
+            .as_ref()
+            .is_some_and(|fetched| fetched.0 == post.room && fetched.1.covers(event));
         // Filling a gap will show it, in order.
         !(self.is_finished || was_fetched || self.gaps.contains_key(&post.room))
     }
@@ -83,7 +85,10 @@ impl Replay {
 
     pub(super) fn add_gap(&mut self, gap: Gap) {
         let mut seen = self.handled.clone();
-        self.fetched.iter().filter(|it| it.0 == gap.room).for_each(|it| seen.join(&it.1));
+        self.fetched
+            .iter()
+            .filter(|fetched| fetched.0 == gap.room)
+            .for_each(|fetched| seen.join(&fetched.1));
         let (known, _) = self.gaps.entry(gap.room).or_insert((gap, seen));
         known.since = known.since.min(gap.since);
     }

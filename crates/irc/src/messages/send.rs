@@ -113,8 +113,10 @@ impl<H: Host> Connection<H> {
             }
             return Ok(());
         }
-        let ctcp = draft.text.strip_prefix(CTCP).map(|it| it.strip_suffix(CTCP).unwrap_or(it));
-        let action = ctcp.and_then(|it| it.strip_prefix("ACTION ")).filter(|_| !draft.is_notice);
+        let ctcp =
+            draft.text.strip_prefix(CTCP).map(|rest| rest.strip_suffix(CTCP).unwrap_or(rest));
+        let action =
+            ctcp.and_then(|ctcp| ctcp.strip_prefix("ACTION ")).filter(|_| !draft.is_notice);
         let (manner, original) = match (action, ctcp) {
             (Some(action), _) => (Manner::Done, action),
             (None, Some("")) => return Err(no_text()),

@@ -144,7 +144,7 @@ impl Dialer {
             known.name.clone().map(|name| ServerAddr { name, addr: known.addr.clone() })
         };
         let mut servers: Vec<_> =
-            self.known.iter().filter(|it| !it.is_remote).filter_map(named).collect();
+            self.known.iter().filter(|known| !known.is_remote).filter_map(named).collect();
         servers.sort();
         servers
     }
@@ -180,26 +180,29 @@ impl Dialer {
     pub(super) fn extend(&mut self, conn: Conn, until: Time) {
         self.known
             .iter_mut()
-            .filter_map(|it| it.background_dial.as_mut())
-            .filter(|it| it.0 == conn)
-            .for_each(|it| it.1 = until);
+            .filter_map(|known| known.background_dial.as_mut())
+            .filter(|dial| dial.0 == conn)
+            .for_each(|dial| dial.1 = until);
     }
 
     /// Adds the servers of other sites, which are dialled after those of this one.
     pub(super) fn set_remote(&mut self, servers: &[ServerAddr]) {
         servers.iter().for_each(|server| self.add(Some(&server.name), &server.addr, u64::MAX));
         for known in &mut self.known {
-            known.is_remote = servers.iter().any(|it| Some(&it.name) == known.name.as_ref());
+            known.is_remote =
+                servers.iter().any(|server| Some(&server.name) == known.name.as_ref());
         }
     }
 
     /// The addresses that may lead to another site than that of `current`.
     pub(super) fn remote_addresses(&self, current: &str) -> Vec<String> {
-        let has_remote = self.known.iter().any(|it| it.is_remote);
+        let has_remote = self.known.iter().any(|known| known.is_remote);
         self.known
             .iter()
-            .filter(|it| it.addr != current && (it.is_remote || it.name.is_none() || !has_remote))
-            .map(|it| it.addr.clone())
+            .filter(|known| {
+                known.addr != current && (known.is_remote || known.name.is_none() || !has_remote)
+            })
+            .map(|known| known.addr.clone())
             .collect()
     }
 
@@ -336,7 +339,7 @@ impl Dialer {
                 (known.step, known.attach) = (self.timing.backoff_min, self.timing.attach);
             }
         }
-        for known in self.known.iter_mut().filter(|it| it.is_shared && it.addr == addr) {
+        for known in self.known.iter_mut().filter(|known| known.is_shared && known.addr == addr) {
             known.step = known.step.min(self.timing.backoff_min * 2);
         }
         self.back_off(now, addr, rng);
@@ -377,7 +380,8 @@ impl Dialer {
         }
         self.failures = 0;
         for known in &mut self.known {
-            known.is_remote &= servers.iter().all(|it| Some(&it.name) != known.name.as_ref());
+            known.is_remote &=
+                servers.iter().all(|server| Some(&server.name) != known.name.as_ref());
             known.failure = 0;
             if known.rank != 0 {
                 known.rank = rendezvous(account, known).max(1);

@@ -257,8 +257,12 @@ impl PendingRequests {
 
     /// The application's pending change with this ID.
     pub(super) fn change(&self, id: Mid) -> Option<&OutgoingRequest> {
-        let mut all = self.open.values().filter(|it| it.ticket.is_some()).map(|it| &it.outgoing);
-        all.find(|it| matches!(it, OutgoingRequest::Change(_, mid) | OutgoingRequest::Feature { mid, .. } if *mid == id))
+        let mut all = self
+            .open
+            .values()
+            .filter(|pending| pending.ticket.is_some())
+            .map(|pending| &pending.outgoing);
+        all.find(|request| matches!(request, OutgoingRequest::Change(_, mid) | OutgoingRequest::Feature { mid, .. } if *mid == id))
     }
 
     /// Whether no request is pending.
@@ -272,7 +276,10 @@ impl PendingRequests {
 
     /// Gives every request at least until then.
     pub(super) fn extend_deadlines(&mut self, until: Time) {
-        self.open.values_mut().flat_map(|it| &mut it.deadline).for_each(|at| *at = until.max(*at));
+        self.open
+            .values_mut()
+            .flat_map(|pending| &mut pending.deadline)
+            .for_each(|at| *at = until.max(*at));
     }
 
     pub(super) fn retry_at(&self) -> Option<Time> {

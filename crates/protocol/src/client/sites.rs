@@ -83,7 +83,8 @@ impl Client {
         if session.detach.is_some() || !self.restrictions.needed_elsewhere().is_empty() {
             return self.cancel_probes();
         }
-        let Some((_, addr)) = self.sites.probes.extract_if(.., |it| it.0 == conn).next() else {
+        let Some((_, addr)) = self.sites.probes.extract_if(.., |probe| probe.0 == conn).next()
+        else {
             return;
         };
         self.switch_to(now, conn, addr);

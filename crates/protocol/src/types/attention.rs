@@ -72,7 +72,7 @@ impl MessageDetails {
     /// Whether this user has reacted with [`ACKNOWLEDGEMENT`].
     pub fn is_acknowledged_by(&self, account: AccountId) -> bool {
         let mut reactions = self.annotations.iter().flat_map(|state| &state.reactions);
-        reactions.any(|it| it.emoji == ACKNOWLEDGEMENT && it.includes(account))
+        reactions.any(|reaction| reaction.emoji == ACKNOWLEDGEMENT && reaction.includes(account))
     }
 }
 

@@ -109,9 +109,12 @@ impl Attachment {
             || !self.media_type.bytes().all(is_token)
         {
             Err("the file's media type is malformed")
-        } else if self.dimensions.is_some_and(|it| it.width == 0 || it.height == 0) {
+        } else if self
+            .dimensions
+            .is_some_and(|dimensions| dimensions.width == 0 || dimensions.height == 0)
+        {
             Err("the file's width and height must not be 0")
-        } else if self.thumbnail.is_some_and(|it| it.size as usize > PIECE_BYTES) {
+        } else if self.thumbnail.is_some_and(|thumbnail| thumbnail.size as usize > PIECE_BYTES) {
             Err("the thumbnail is larger than 512 KiB")
         } else {
             Ok(())
@@ -252,7 +255,7 @@ mod tests {
             assert_eq!((file.pieces(), lengths.sum::<u64>()), (pieces, size));
             assert!(file.part_len(Part::Hashes).unwrap() <= PIECE_BYTES);
             assert_eq!(
-                [Part::Piece(pieces), Part::Thumbnail].map(|it| file.part_len(it)),
+                [Part::Piece(pieces), Part::Thumbnail].map(|part| file.part_len(part)),
                 [None; 2]
             );
         }

@@ -51,7 +51,7 @@ impl FileTicket {
 
     /// Verifies the signature. Returns `None` if this cluster did not issue the ticket.
     pub fn open(sealed: &str, key: &TokenKey) -> Option<Self> {
-        let bytes = hex::decode(Some(sealed).filter(|it| it.len() <= TICKET_BYTES_MAX)?)?;
+        let bytes = hex::decode(Some(sealed).filter(|sealed| sealed.len() <= TICKET_BYTES_MAX)?)?;
         let (body, mac) = bytes.split_last_chunk::<16>()?;
         // Hashes are compared in constant time.
         let is_signed = blake3::hash(mac) == blake3::hash(&key.sign(PURPOSE, body).to_be_bytes());

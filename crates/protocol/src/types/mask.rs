@@ -16,7 +16,7 @@ pub fn host(account: AccountId) -> String {
 
 /// Whether a text matches a pattern in which `*` is any text and `?` is any character. Case is ignored.
 pub fn matches(pattern: &str, text: &str) -> bool {
-    let [pattern, text] = [pattern, text].map(|it| Vec::from_iter(fold(it).chars()));
+    let [pattern, text] = [pattern, text].map(|original| Vec::from_iter(fold(original).chars()));
     let (mut p, mut t, mut star) = (0, 0, None);
     while t < text.len() {
         match (pattern.get(p), star) {

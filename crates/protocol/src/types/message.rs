@@ -465,7 +465,8 @@ impl Event {
             besides.manner = Manner::of(&new_text).0;
             // They may repeat the old text.
             details.tags.clear();
-            let edit = details.annotations.as_ref().and_then(|it| it.edit.as_ref());
+            let edit =
+                details.annotations.as_ref().and_then(|annotations| annotations.edit.as_ref());
             (details.mentioned, details.buttons) =
                 edit.map(|edit| (edit.mentioned.clone(), edit.buttons.clone())).unwrap_or_default();
             details

@@ -104,7 +104,7 @@ impl Subscription {
     /// whole queue at 100 others.
     pub fn is_at_google(&self) -> bool {
         Endpoint::parse(&self.endpoint, &[])
-            .is_ok_and(|it| GOOGLE_SERVICES.contains(&it.authority.host.as_str()))
+            .is_ok_and(|parsed| GOOGLE_SERVICES.contains(&parsed.authority.host.as_str()))
     }
 
     /// Whether the keys have the form that RFC 8291 requires.
@@ -244,7 +244,8 @@ impl Authority {
             None => (text, HTTPS_PORT),
         };
         let is_label = |label: &str| {
-            !label.is_empty() && label.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'-')
+            !label.is_empty()
+                && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
         };
         host.split('.').all(is_label).then(|| Self { host: host.to_ascii_lowercase(), port })
     }

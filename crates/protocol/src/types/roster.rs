@@ -220,7 +220,8 @@ impl ClusterView {
 
     /// Where clients reach a member: its own address, unless it has another one for them.
     pub fn client_address<'a>(&'a self, member: &'a Member) -> &'a str {
-        let own = self.addresses.get(&client_key(member.disk)).filter(|it| !it.addr.is_empty());
+        let own =
+            self.addresses.get(&client_key(member.disk)).filter(|entry| !entry.addr.is_empty());
         own.map_or_else(|| self.address(member), |address| &address.addr)
     }
 

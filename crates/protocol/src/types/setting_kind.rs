@@ -42,21 +42,21 @@ impl Kind {
         let is_encoded = matches!(self, Self::Secret | Self::Certificates);
         let bytes_max = if is_encoded { ENCODED_BYTES_MAX } else { VALUE_BYTES_MAX };
         let text = Some(if is_encoded { text.trim() } else { unquote(text) })
-            .filter(|it| it.len() <= bytes_max && !it.contains(char::is_control))?;
+            .filter(|text| text.len() <= bytes_max && !text.contains(char::is_control))?;
         match self {
             Self::Switch => parse_switch(text).map(switch_text),
             Self::Number(min, max) => text
                 .parse()
                 .ok()
-                .filter(|it| (min..=max).contains(it))
-                .map(|it: u64| it.to_string()),
-            Self::Size(max) => parse_size(text).filter(|it| *it <= max).map(size_text),
+                .filter(|number| (min..=max).contains(number))
+                .map(|number: u64| number.to_string()),
+            Self::Size(max) => parse_size(text).filter(|bytes| *bytes <= max).map(size_text),
             Self::Contact => contact_url(text),
             Self::Hosts => {
-                let hosts = text.split([',', ' ']).filter(|it| !it.is_empty());
+                let hosts = text.split([',', ' ']).filter(|host| !host.is_empty());
                 Some(
                     hosts
-                        .map(|it| Some(Authority::parse(it)?.to_string()))
+                        .map(|host| Some(Authority::parse(host)?.to_string()))
                         .collect::<Option<Vec<_>>>()?
                         .join(","),
                 )
@@ -112,7 +112,7 @@ pub fn parse_number(key: &str, text: &str) -> Option<u64> {
         _ => None,
     };
     let text = unquote(text).to_ascii_lowercase();
-    let digits = text.trim_end_matches(|it: char| it.is_ascii_alphabetic());
+    let digits = text.trim_end_matches(|character: char| character.is_ascii_alphabetic());
     let number: u64 = digits.trim_end().parse().ok()?;
     let Some(unit) = text.strip_prefix(digits).filter(|unit| !unit.is_empty()) else {
         return Some(number);
@@ -142,14 +142,14 @@ pub fn size_text(bytes: u64) -> String {
         [format_size(bytes), format!("{} GiB", bytes >> 30), format!("{} MiB", bytes >> 20)];
     texts
         .into_iter()
-        .find(|it| parse_size(it) == Some(bytes))
+        .find(|text| parse_size(text) == Some(bytes))
         .unwrap_or_else(|| format!("{bytes} B"))
 }
 
 /// Parses a size such as `100 MB` or `1.5 GiB` into bytes.
 pub fn parse_size(text: &str) -> Option<u64> {
     let text = text.trim().to_ascii_lowercase();
-    let number = text.trim_end_matches(|it: char| it.is_ascii_alphabetic());
+    let number = text.trim_end_matches(|character: char| character.is_ascii_alphabetic());
     let unit: u128 = match text.strip_prefix(number)? {
         "" | "b" => 1,
         "k" | "kb" => 1000,

@@ -175,11 +175,14 @@ impl Setting {
     /// # Errors
     /// There is none.
     pub fn named(key: &str) -> Result<Self, String> {
-        ALL.iter().copied().find(|it| it.key == key).ok_or_else(|| {
-            let keys = || ALL.iter().map(|it| it.key);
-            let in_section = keys().find(|it| it.split_once('.').is_some_and(|(_, it)| it == key));
+        ALL.iter().copied().find(|setting| setting.key == key).ok_or_else(|| {
+            let keys = || ALL.iter().map(|setting| setting.key);
+            let in_section = keys().find(|full_key| {
+                full_key.split_once('.').is_some_and(|(_, last_part)| last_part == key)
+            });
             let advice = in_section.or_else(|| nearest(key, keys()));
-            let advice = advice.map(|it| format!("did you mean {it}? ")).unwrap_or_default();
+            let advice =
+                advice.map(|suggestion| format!("did you mean {suggestion}? ")).unwrap_or_default();
             format!(
                 "{key:?} is not a cluster setting; {advice}`chatty-server config list` shows them"
             )
@@ -238,7 +241,7 @@ impl Setting {
         }
         let number = parse_number(self.key, text).filter(|_| matches!(self.kind, Number(..)));
         self.kind
-            .normalize(&number.map_or_else(|| text.to_owned(), |it| it.to_string()))
+            .normalize(&number.map_or_else(|| text.to_owned(), |number| number.to_string()))
             .ok_or_else(|| {
                 format!("{}: {text:?} is not valid; use {}", self.key, self.kind.expected())
             })

@@ -153,7 +153,8 @@ pub const FOREIGN_TOKEN: &str =
 impl Token {
     /// Whether it was issued while its account had neither a password nor a provider.
     pub fn is_of_guest(&self) -> bool {
-        self.given.is_none_or(|it| it.password == Mid::default() && !self.account.is_of_provider())
+        self.given
+            .is_none_or(|login| login.password == Mid::default() && !self.account.is_of_provider())
     }
 
     /// Encodes the token and appends its MAC.

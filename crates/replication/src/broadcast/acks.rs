@@ -246,9 +246,9 @@ impl Broadcast {
     pub fn not_everywhere(&self) -> Vector {
         let lacking = |is_remote: bool| {
             self.durable.iter().filter(move |(log, upto)| {
-                let mut names = self.members.all.iter().map(|it| &it.name);
-                names.any(|it| {
-                    self.members.is_remote(it) == is_remote && self.on_disk_of(it, *log) < *upto
+                let mut names = self.members.all.iter().map(|server| &server.name);
+                names.any(|name| {
+                    self.members.is_remote(name) == is_remote && self.on_disk_of(name, *log) < *upto
                 })
             })
         };
@@ -277,9 +277,9 @@ impl Broadcast {
         let announced = self
             .links
             .values()
-            .filter(|it| it.has_announced && self.members.relies_on(&it.peer.slot));
+            .filter(|link| link.has_announced && self.members.relies_on(&link.peer.slot));
         announced.count()
-            >= self.members.others().filter(|it| self.members.relies_on(&it.name)).count()
+            >= self.members.others().filter(|server| self.members.relies_on(&server.name)).count()
     }
 
     /// Everything that live peers claim to hold, except forked logs, which are not fetched.

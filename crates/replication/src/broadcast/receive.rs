@@ -43,7 +43,7 @@ impl Broadcast {
     /// Handles requested events.
     pub(super) fn on_range(&mut self, now: Now, link: LinkId, frame: Range) -> Result<(), String> {
         let Range { log, base, events, chain, done } = frame;
-        self.links.entry(link).and_modify(|it| it.set_busy(now.time));
+        self.links.entry(link).and_modify(|link| link.set_busy(now.time));
         let answer = match (done, events.is_empty()) {
             (_, true) => RangeStatus::Empty,
             (true, false) => RangeStatus::Done,

@@ -233,8 +233,9 @@ impl Broadcast {
 
     /// Gives a slow link that is delivering a log the time for its next frame.
     pub(super) fn postpone_repair(&mut self, now: Now, link: LinkId, log: Log) {
-        let time = self.links.get(&link).map(|it| it.frame_time() / 2).filter(|it| !it.is_zero());
-        let announced = self.logs.get_mut(&log).and_then(|it| it.repair.announced.as_mut());
+        let time =
+            self.links.get(&link).map(|link| link.frame_time() / 2).filter(|time| !time.is_zero());
+        let announced = self.logs.get_mut(&log).and_then(|state| state.repair.announced.as_mut());
         if let (Some(time), Some((due, _))) = (time, announced) {
             *due = now.time + time;
         }
@@ -246,7 +247,7 @@ impl Broadcast {
             link.frame_time().is_zero() && !link.suspect && link.has(log) > self.held_of(log)
         };
         pending.is_slow
-            && self.links.get(&pending.link).is_some_and(|it| now.time < it.busy_until)
+            && self.links.get(&pending.link).is_some_and(|link| now.time < link.busy_until)
             && !self.links.values().any(is_quick_source)
     }
 
@@ -268,8 +269,8 @@ impl Broadcast {
         let coming = self
             .logs
             .get(&log)
-            .and_then(|it| it.repair.pending)
-            .filter(|it| self.is_response_coming(now, log, *it));
+            .and_then(|state| state.repair.pending)
+            .filter(|pending| self.is_response_coming(now, log, *pending));
         let Some(state) = self.logs.get_mut(&log) else { return };
         if let Some(pending) = coming {
             state.repair.pending = Some(PendingWant { until: now.time + RECHECK, ..pending });
@@ -309,7 +310,7 @@ impl Broadcast {
         } else {
             // Only a link that fails to answer is replaced by a spare.
             let has_failed =
-                last.is_some_and(|it| it.is_slow || it.backoff >= self.timing.want_retry_max);
+                last.is_some_and(|last| last.is_slow || last.backoff >= self.timing.want_retry_max);
             able.retain(|id| has_failed || !is_spare(id));
         }
         able.sort_by_key(|id| self.rank(*id, log));

@@ -35,7 +35,7 @@ impl Broadcast {
     pub(crate) fn moved_links(&self) -> Vec<LinkId> {
         self.links
             .iter()
-            .filter(|(_, it)| it.kind != self.members.link_kind(&it.peer.slot))
+            .filter(|(_, link)| link.kind != self.members.link_kind(&link.peer.slot))
             .map(|(id, _)| *id)
             .collect()
     }
@@ -46,13 +46,16 @@ impl Broadcast {
         if self.members.site(me).is_none() {
             return;
         }
-        let is_first =
-            self.links.values().all(|it| it.is_remote() || it.suspect || it.peer.slot > *me);
-        let uplinks = || self.links.iter().filter(|(_, it)| it.kind == LinkKind::Uplink);
-        let best = uplinks()
-            .min_by_key(|(_, it)| (it.suspect, self.members.site(&it.peer.slot), !it.is_carrier));
+        let is_first = self
+            .links
+            .values()
+            .all(|link| link.is_remote() || link.suspect || link.peer.slot > *me);
+        let uplinks = || self.links.iter().filter(|(_, link)| link.kind == LinkKind::Uplink);
+        let best = uplinks().min_by_key(|(_, link)| {
+            (link.suspect, self.members.site(&link.peer.slot), !link.is_carrier)
+        });
         let best = best.map(|(id, _)| *id).filter(|_| is_first);
-        let changed = uplinks().filter(|(id, it)| it.is_carrier != (Some(**id) == best));
+        let changed = uplinks().filter(|(id, link)| link.is_carrier != (Some(**id) == best));
         for link in Vec::from_iter(changed.map(|(id, _)| *id)) {
             self.send_control(link, Frame::Carrier(Some(link) == best));
             self.set_carrier(now, link, Some(link) == best);
@@ -60,7 +63,7 @@ impl Broadcast {
     }
 
     pub(super) fn set_carrier(&mut self, now: Time, id: LinkId, is_carrier: bool) {
-        if let Some(link) = self.links.get_mut(&id).filter(|it| it.is_remote()) {
+        if let Some(link) = self.links.get_mut(&id).filter(|link| link.is_remote()) {
             link.is_carrier = is_carrier;
             self.files.set_remote(id, is_carrier);
             self.on_ping(now, id);
@@ -69,8 +72,10 @@ impl Broadcast {
 
     /// Sends pending announcements to another site along with a ping or its answer.
     pub(crate) fn on_ping(&mut self, now: Time, link: LinkId) {
-        if let Some(link) =
-            self.links.get_mut(&link).filter(|it| it.is_remote() && !it.unannounced.is_empty())
+        if let Some(link) = self
+            .links
+            .get_mut(&link)
+            .filter(|link| link.is_remote() && !link.unannounced.is_empty())
         {
             link.announce_at = Some(now);
         }

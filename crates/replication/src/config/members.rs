@@ -69,7 +69,7 @@ impl Members {
                 .roster
                 .members
                 .iter()
-                .filter_map(|it| Some((it.name.clone(), view.site_name(it.disk)?)))
+                .filter_map(|member| Some((member.name.clone(), view.site_name(member.disk)?)))
                 .collect(),
         }
     }

@@ -194,23 +194,25 @@ impl Drift {
         majority: usize,
     ) -> Option<u64> {
         let own_sample = is_voter.then_some(Sample { readings: own, error_ms: 0, at });
-        let all = Vec::from_iter(self.samples.values().map(|it| it.aged(at)).chain(own_sample));
+        let all =
+            Vec::from_iter(self.samples.values().map(|sample| sample.aged(at)).chain(own_sample));
         self.has_reference = all.len() >= if is_voter { majority } else { 1 };
         if !self.has_reference {
             return None;
         }
         let nth = |nth: usize, of: fn(Readings) -> u64| {
-            let mut values =
-                Vec::from_iter(all.iter().map(|it| it.nearest(of(it.readings), own.time_ms)));
+            let mut values = Vec::from_iter(
+                all.iter().map(|sample| sample.nearest(of(sample.readings), own.time_ms)),
+            );
             *values.select_nth_unstable(nth).1
         };
         // Of two servers, the one with the older disk must not set the other back.
-        let median =
-            nth((all.len() - 1) / 2, |it| it.time_ms).max(nth(all.len() / 2, |it| it.agreed_ms));
+        let median = nth((all.len() - 1) / 2, |readings| readings.time_ms)
+            .max(nth(all.len() / 2, |readings| readings.agreed_ms));
         let is_agreed = |ms: &u64| {
             all.iter()
-                .filter(|it| {
-                    it.readings.host_ms.abs_diff(*ms).saturating_add(it.error_ms / 2)
+                .filter(|sample| {
+                    sample.readings.host_ms.abs_diff(*ms).saturating_add(sample.error_ms / 2)
                         <= AGREEMENT_MS
                 })
                 .count()
@@ -218,7 +220,7 @@ impl Drift {
         };
         let hosts_ms = [own.host_ms]
             .into_iter()
-            .chain(all.iter().map(|it| it.readings.host_ms))
+            .chain(all.iter().map(|sample| sample.readings.host_ms))
             .find(is_agreed);
         let differs = |ms: u64| ms.abs_diff(own.time_ms) > DEAD_BAND_MS;
         let corrected_ms = own.host_ms.saturating_add_signed(self.offset_ms);

@@ -206,7 +206,8 @@ impl FileLedger {
     pub fn used_bytes(&self, account: Option<AccountId>) -> u64 {
         let stored =
             account.map_or(self.total_bytes, |account| self.usage_in(account, |_| true).bytes);
-        let reserved = self.reserved.values().filter(|(of, _)| account.is_none_or(|it| it == *of));
+        let reserved =
+            self.reserved.values().filter(|(of, _)| account.is_none_or(|account| account == *of));
         reserved.map(|(_, bytes)| *bytes).fold(stored, u64::saturating_add)
     }
 
@@ -397,7 +398,7 @@ impl FileLedger {
         let missing = self.missing.iter().rev().take_while(move |_| has_source);
         missing
             .filter_map(move |key| self.wanted_by_key(now, *key))
-            .filter(|it| !it.is_remote || !self.is_on_demand)
+            .filter(|wanted| !wanted.is_remote || !self.is_on_demand)
     }
 
     fn wanted_by_key(&self, now: Time, key: FileKey) -> Option<WantedFile> {

@@ -176,12 +176,12 @@ impl Health {
 
     /// How long a response on a link may take if no packet is lost.
     pub(crate) fn response_time(&self, link: LinkId) -> Duration {
-        self.links.get(&link).map_or(Duration::ZERO, |it| it.round_trip.response_time())
+        self.links.get(&link).map_or(Duration::ZERO, |peer| peer.round_trip.response_time())
     }
 
     /// When something last arrived on a link.
     pub(crate) fn heard_at(&self, link: LinkId) -> Option<Time> {
-        self.links.get(&link).map(|it| it.heard)
+        self.links.get(&link).map(|peer| peer.heard)
     }
 
     /// Handles the kernel's hint that nothing listens at the other end: pings immediately with a

@@ -79,7 +79,7 @@ impl ImportLog {
     pub fn reserved_bytes(&self, node: &Node, of: Option<AccountId>) -> u64 {
         let durable = node.broadcast.durable().upto(self.log);
         let pending = self.files.iter().filter(|(seq, ..)| *seq > durable);
-        let counted = pending.filter(|(_, author, _)| of.is_none_or(|it| it == *author));
+        let counted = pending.filter(|(_, author, _)| of.is_none_or(|wanted| wanted == *author));
         counted.map(|(.., bytes)| bytes).sum()
     }
 

@@ -147,7 +147,7 @@ impl Node {
         let mut broadcast = Broadcast::new(&config, loaded, rng.bits(), now);
         let membership = Membership::new(&config.me, loaded, &mut broadcast, now.time);
         let max_skew_ms = config.timing.max_skew_ms;
-        let drift = drift::Drift::new(loaded.time.map_or(0, |it| it.offset_ms), now);
+        let drift = drift::Drift::new(loaded.time.map_or(0, |time| time.offset_ms), now);
         let now = drift.correct(now);
         let time = ClusterTime::new(loaded, broadcast.members.voters().count(), max_skew_ms, now);
         let mut clock = Clock::load(loaded.last_stamps(), max_skew_ms, time.now(now.time));
@@ -461,7 +461,7 @@ impl Node {
     pub fn is_fully_synced(&self) -> bool {
         self.all_peers_announced()
             && self.broadcast.has_all_claimed()
-            && self.members().others().all(|it| self.members().links_with(&it.name))
+            && self.members().others().all(|server| self.members().links_with(&server.name))
     }
 
     /// What this server can do now. It may still have [withdrawn](Self::reported_state) from serving clients.

@@ -154,7 +154,9 @@ impl Node {
             minor: self.broadcast.last_minor_version(&server.name),
             is_link_expected: self.members().links_with(&server.name),
             away_since_ms: self.away_since_ms(&server.name).filter(|_| {
-                [&server.name, &self.members().me].iter().any(|it| self.members().may_be_away(it))
+                [&server.name, &self.members().me]
+                    .iter()
+                    .any(|name| self.members().may_be_away(name))
             }),
             traffic: self.link_records.traffic.get(&server.name).copied().unwrap_or_default(),
             to_send: self.broadcast.missing_on(&server.name, self.broadcast.durable()),

@@ -52,8 +52,8 @@ impl SettingValues {
     pub fn of(limits: &Limits, retention: Retention) -> Self {
         let defaults = ALL
             .iter()
-            .filter(|it| !it.default.is_empty())
-            .map(|it| (it.key, it.default.to_owned()));
+            .filter(|setting| !setting.default.is_empty())
+            .map(|setting| (setting.key, setting.default.to_owned()));
         let mut values = Self(Arc::new(defaults.collect()));
         values.set_limits(limits);
         values.set_number(RETENTION_DAYS, retention.age_ms / DAY_MS);
@@ -65,7 +65,7 @@ impl SettingValues {
     pub fn set(&mut self, setting: Setting, value: Option<String>) {
         let values = Arc::make_mut(&mut self.0);
         values.remove(setting.key);
-        values.extend(value.map(|it| (setting.key, it)));
+        values.extend(value.map(|value| (setting.key, value)));
     }
 
     fn set_number(&mut self, setting: Setting, number: u64) {

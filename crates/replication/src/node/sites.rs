@@ -66,12 +66,12 @@ impl Node {
     pub fn site_clock_leads(&self) -> Vec<(Slot, u64)> {
         let (members, now) = (self.members(), self.last_tick());
         let lead = |name: &Slot| {
-            let clock_ms = self.health.clocks(now, |it| it == name).pop()?;
+            let clock_ms = self.health.clocks(now, |peer| peer == name).pop()?;
             Some((name.clone(), clock_ms.saturating_sub(now.wall_ms)))
         };
-        let names = members.others().map(|it| &it.name);
+        let names = members.others().map(|server| &server.name);
         names
-            .filter(|it| members.is_remote(it) && members.may_be_away(it))
+            .filter(|name| members.is_remote(name) && members.may_be_away(name))
             .filter_map(lead)
             .collect()
     }
@@ -97,7 +97,7 @@ impl Node {
         match self
             .members()
             .stages()
-            .find(|(it, stage)| *stage != Stage::Joining && is_old(&it.name))
+            .find(|(server, stage)| *stage != Stage::Joining && is_old(&server.name))
         {
             Some((old, _)) if !self.members().has_sites() => Err(format!(
                 "sites need version 0.3.0 on all servers; upgrade and start {}",

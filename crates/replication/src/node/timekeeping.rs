@@ -17,10 +17,10 @@ use crate::io::Severity;
 /// Whether there are other servers, and all that were seen can correct their clocks.
 pub(super) fn allows_drift(broadcast: &Broadcast) -> bool {
     let members = broadcast.members();
-    let others = members.stages().filter(|(it, _)| it.name != members.me);
-    let minors = others.filter_map(|(it, stage)| {
+    let others = members.stages().filter(|(server, _)| server.name != members.me);
+    let minors = others.filter_map(|(server, stage)| {
         broadcast
-            .last_minor_version(&it.name)
+            .last_minor_version(&server.name)
             .filter(|minor| stage != Stage::Joining || *minor >= SITES_FROM)
     });
     members.has_sites() || minors.min().is_some_and(|minor| minor >= SITES_FROM)
@@ -118,7 +118,7 @@ impl Node {
             time_ms: now_ms,
             agreed_ms: self.time.reached_ms(time),
         };
-        let is_voter = members.voters().any(|it| *it == members.me);
+        let is_voter = members.voters().any(|voter| *voter == members.me);
         if let Some(wall_ms) = self.drift.adjust(time, own, is_voter, members.majority()) {
             self.time.correct(Now { time, wall_ms });
         }

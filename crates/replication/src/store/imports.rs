@@ -88,7 +88,7 @@ impl StoredImport {
         let details = entry.event.details();
         let edit = reader.annotations(message)?.and_then(|state| state.edit);
         let text =
-            edit.as_ref().map_or_else(|| details.caption(original), |it| &it.text).to_owned();
+            edit.as_ref().map_or_else(|| details.caption(original), |edit| &edit.text).to_owned();
         let record = view.annotations(message)?.unwrap_or_default();
         let is_edited_by_user = record.edit.is_some_and(|(_, key)| !key.origin.is_import());
         Ok(Some(Self { text, details, edit, is_edited_by_user, reactions: record.reactions }))

@@ -42,9 +42,9 @@ impl<'a> Redactor<'a> {
         if self.queued.contains(&event.id(log)) && event.flag().is_some() {
             return Ok(Arc::new(event.void()));
         }
-        let annotation = event
-            .annotation()
-            .filter(|(.., it)| !matches!(it.kind, AnnotationKind::Tombstone { .. }));
+        let annotation = event.annotation().filter(|(.., annotation)| {
+            !matches!(annotation.kind, AnnotationKind::Tombstone { .. })
+        });
         let Some(message) = annotation.map(|(message, ..)| message).or(event.identity()) else {
             return Ok(event);
         };

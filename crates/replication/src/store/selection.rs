@@ -104,8 +104,9 @@ pub(super) fn select_merged<V: View>(
             from = page.first().map_or(from, |first| from.max(first.key()));
         }
         more |= is_cut;
-        entries
-            .extend(page.into_iter().filter(|it| it.identity().is_some() || it.event.is_update()));
+        entries.extend(
+            page.into_iter().filter(|entry| entry.identity().is_some() || entry.event.is_update()),
+        );
     }
     entries.retain(|entry| (from..=to).contains(&entry.key()));
     entries.sort_by_key(Line::key);

@@ -106,7 +106,9 @@ impl Timeline {
         cutoff_ms: u64,
     ) -> Result<bool, V::Error> {
         let details = self.hides_threads.then(|| entry.event.details());
-        let Some(reply) = details.filter(|it| it.attention.is_thread_only).and_then(|it| it.reply)
+        let Some(reply) = details
+            .filter(|details| details.attention.is_thread_only)
+            .and_then(|details| details.reply)
         else {
             return Ok(true);
         };

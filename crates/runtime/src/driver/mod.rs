@@ -427,9 +427,11 @@ impl Driver {
                     }
                     Input::SessionDown(id) => drop(self.sessions.remove(id)),
                     Input::Frame(link, CoreFrame::Pong(pong)) => self.on_pong(*link, *pong),
-                    Input::Frame(link, CoreFrame::TimePong(it)) => self.on_pong(*link, it.pong),
-                    Input::Frame(link, CoreFrame::OffsetPong(it)) => {
-                        self.on_pong(*link, it.time.pong)
+                    Input::Frame(link, CoreFrame::TimePong(timed)) => {
+                        self.on_pong(*link, timed.pong)
+                    }
+                    Input::Frame(link, CoreFrame::OffsetPong(timed)) => {
+                        self.on_pong(*link, timed.time.pong)
                     }
                     _ => {}
                 }

@@ -130,8 +130,9 @@ impl Fetcher {
                 let of = |message: &Identity| Some((*message, ledger.wanted(now.time, message)?));
                 let current: BTreeMap<_, _> =
                     known.iter().chain(&requested).filter_map(of).collect();
-                let new =
-                    ledger.all_wanted(now.time).filter(|it| !current.contains_key(&it.message));
+                let new = ledger
+                    .all_wanted(now.time)
+                    .filter(|wanted| !current.contains_key(&wanted.message));
                 let next: Vec<WantedFile> = new.take(FETCHES_MAX).collect();
                 (current, next, ledger.is_on_demand())
             })
@@ -141,7 +142,7 @@ impl Fetcher {
         self.attempts.retain(|message, attempt| match (&attempt.state, current.get(message)) {
             (AttemptState::Running(task), wanted) => {
                 let is_better_elsewhere =
-                    wanted.is_some_and(|it| !it.sources.contains(&attempt.source));
+                    wanted.is_some_and(|wanted| !wanted.sources.contains(&attempt.source));
                 let is_useful = linked.contains_key(&attempt.source) && !is_better_elsewhere;
                 if !is_useful {
                     task.abort();
@@ -154,7 +155,7 @@ impl Fetcher {
         for message in demanded {
             // If no server has all of a file, each may still have the part that a reader needs.
             let members = self.files.0.services.cluster.borrow().members.clone();
-            let sources = linked.keys().filter(|it| !members.is_remote(it)).cloned().collect();
+            let sources = linked.keys().filter(|name| !members.is_remote(name)).cloned().collect();
             let anywhere = WantedFile { message, sources, is_whole: false, is_remote: false };
             self.start(current.get(&message).unwrap_or(&anywhere), &linked, DEMANDED_FETCHES_MAX);
         }
@@ -175,7 +176,7 @@ impl Fetcher {
     }
 
     fn running(&self) -> impl Iterator<Item = &Attempt> {
-        self.attempts.values().filter(|it| matches!(it.state, AttemptState::Running(_)))
+        self.attempts.values().filter(|attempt| matches!(attempt.state, AttemptState::Running(_)))
     }
 
     fn uploads_followed(&self) -> usize {
@@ -190,16 +191,21 @@ impl Fetcher {
             return;
         }
         let failures = last.map_or(0, |last| last.failures);
-        let tried = last.and_then(|last| wanted.sources.iter().position(|it| *it == last.source));
+        let tried =
+            last.and_then(|last| wanted.sources.iter().position(|source| *source == last.source));
         let sources = wanted.sources.iter().cycle().take(2 * wanted.sources.len());
         let first = tried.map_or(self.started % wanted.sources.len().max(1), |tried| tried + 1);
-        let Some((source, address)) = sources.skip(first).find_map(|it| linked.get_key_value(it))
+        let Some((source, address)) =
+            sources.skip(first).find_map(|source| linked.get_key_value(source))
         else {
             return;
         };
         self.started += 1;
-        let is_open = |it: &SharedConnection| it.get().is_none_or(|it| it.close_reason().is_none());
-        self.connections.retain(|at, it| is_open(it) && linked.values().any(|link| link == at));
+        let is_open = |shared: &SharedConnection| {
+            shared.get().is_none_or(|connection| connection.close_reason().is_none())
+        };
+        self.connections
+            .retain(|at, connection| is_open(connection) && linked.values().any(|link| link == at));
         let connection = self.connections.entry(*address).or_default().clone();
         let (files, endpoint, address) = (self.files.clone(), self.endpoint.clone(), *address);
         let is_on_demand = wanted.is_remote && self.is_on_demand;

@@ -133,7 +133,8 @@ impl StoredFile {
     fn examine(&self, state: &mut State, attachment: &Arc<Attachment>) -> io::Result<()> {
         let (file, completeness) = self.context.folder.open(&self.message)?.unzip();
         let hashes = file.as_ref().and_then(|file| read_part(file, attachment, Part::Hashes).ok());
-        state.hashes = hashes.and_then(|it| PieceHashes::verified(attachment, &it)).map(Arc::new);
+        state.hashes =
+            hashes.and_then(|bytes| PieceHashes::verified(attachment, &bytes)).map(Arc::new);
         (state.file, state.is_whole) =
             (file.map(Arc::new), completeness == Some(Completeness::Whole));
         let is_trusted = state.is_whole && state.hashes.is_some();
@@ -181,7 +182,7 @@ impl StoredFile {
         let known = lock(&self.state).hashes.clone();
         let hashes = match &known {
             Some(hashes) => {
-                Some(Arc::clone(hashes)).filter(|it| it.matches(attachment, part, bytes))
+                Some(Arc::clone(hashes)).filter(|hashes| hashes.matches(attachment, part, bytes))
             }
             None if part == Part::Hashes => PieceHashes::verified(attachment, bytes).map(Arc::new),
             None => return Err(WriteError::NoHashes),
@@ -268,7 +269,9 @@ impl StoredFile {
 
     fn clear(&self, state: &mut State) -> io::Result<()> {
         (state.file, state.hashes, state.is_whole) = (None, None, false);
-        self.missing.send_replace(state.attachment.iter().flat_map(|it| it.parts()).collect());
+        self.missing.send_replace(
+            state.attachment.iter().flat_map(|attachment| attachment.parts()).collect(),
+        );
         (self.context.report)(self.message, false);
         self.context.folder.remove(&self.message)
     }
@@ -278,7 +281,8 @@ impl StoredFile {
 fn find_missing(state: &State, attachment: &Attachment) -> BTreeSet<Part> {
     let is_there = |part: &Part| {
         let (Some(file), Some(hashes)) = (&state.file, &state.hashes) else { return false };
-        read_part(file, attachment, *part).is_ok_and(|it| hashes.matches(attachment, *part, &it))
+        read_part(file, attachment, *part)
+            .is_ok_and(|bytes| hashes.matches(attachment, *part, &bytes))
     };
     attachment.parts().filter(|part| !is_there(part)).collect()
 }

@@ -127,7 +127,12 @@ impl Transfer {
 
     async fn is_elsewhere(&self) -> bool {
         let message = self.ticket.message;
-        self.files.0.services.inbox.request(move |it, _| it.files().is_elsewhere(&message)).await
+        self.files
+            .0
+            .services
+            .inbox
+            .request(move |replica, _| replica.files().is_elsewhere(&message))
+            .await
             == Some(true)
     }
 
@@ -227,7 +232,8 @@ impl Transfer {
             let is_settled = status.state == FileState::Replicated || !status.missing.is_empty();
             if is_settled
                 || started.elapsed() >= POLL_WAIT
-                || self.files.0.services.inbox.request(|it, _| it.has_quorum()).await == Some(false)
+                || self.files.0.services.inbox.request(|replica, _| replica.has_quorum()).await
+                    == Some(false)
             {
                 return Ok(status);
             }

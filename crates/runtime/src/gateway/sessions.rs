@@ -138,7 +138,7 @@ impl Sessions {
 
     /// Describes a native client connecting from this address.
     pub fn native_source(&self, from: Option<IpAddr>) -> ClientSource {
-        ClientSource { guests: self.guest_policy(|it| it.native), from }
+        ClientSource { guests: self.guest_policy(|rules| rules.native), from }
     }
 
     /// Whether a listener admits guests now.

@@ -60,8 +60,9 @@ pub async fn dial_all(endpoint: Endpoint, greeter: Greeter, hints: Announcements
     let mut running: BTreeMap<ServerAddr, AbortHandle> = BTreeMap::new();
     loop {
         let members = cluster.borrow_and_update().members.clone();
-        let others =
-            Vec::from_iter(members.others().filter(|it| members.relies_on(&it.name)).cloned());
+        let others = Vec::from_iter(
+            members.others().filter(|server| members.relies_on(&server.name)).cloned(),
+        );
         running.extract_if(.., |to, _| !others.contains(to)).for_each(|(_, task)| task.abort());
         while tasks.try_join_next().is_some() {}
         for to in others {
@@ -199,7 +200,8 @@ impl Dialler {
     fn is_spare(&self) -> bool {
         let (linked, members) =
             (self.greeter.gates.linked(), self.greeter.cluster.borrow().members.clone());
-        self.is_remote() && linked.keys().any(|it| members.site(it) == members.site(&self.to.name))
+        self.is_remote()
+            && linked.keys().any(|name| members.site(name) == members.site(&self.to.name))
     }
 
     /// The public name, if this dialler tries it in case all addresses have changed.
@@ -208,7 +210,7 @@ impl Dialler {
         let members = &cluster.members;
         let first = members
             .others()
-            .find(|it| members.is_remote(&it.name) && members.relies_on(&it.name))?;
+            .find(|server| members.is_remote(&server.name) && members.relies_on(&server.name))?;
         let (name, (_, port)) = (
             cluster.roster.as_ref()?.view.roster.public_name.as_ref()?,
             first.addr.rsplit_once(':')?,
@@ -224,7 +226,7 @@ impl Dialler {
         let members = self.greeter.cluster.borrow().members.clone();
         for server in &members.all {
             let known = resolve(&server.addr, None, None).await.unwrap_or_default();
-            addresses.retain(|it| !known.contains(it));
+            addresses.retain(|address| !known.contains(address));
         }
         let (connection, identity) = self.dial_first(&addresses).await.ok()?;
         self.greeter.introduce(connection, identity, self.greeter.me.server).await.ok()
@@ -287,8 +289,8 @@ impl Dialler {
         let members = self.greeter.cluster.borrow().members.clone();
         if self.is_remote() {
             // Its own address may be valid only inside its container network.
-            let outer = members.for_clients().iter().find(|it| it.name == self.to.name)?;
-            let outer = Some(outer).filter(|it| it.addr != self.to.addr)?;
+            let outer = members.for_clients().iter().find(|server| server.name == self.to.name)?;
+            let outer = Some(outer).filter(|outer| outer.addr != self.to.addr)?;
             return self.reach_by_name(&outer.addr, known).await.ok();
         }
         // A cache may still hold a name's previous address, while a neighbour already has a link from the new one.
@@ -296,9 +298,9 @@ impl Dialler {
         let neighbours = self.hints.read::<BTreeMap<Slot, SocketAddr>>(Topic::PeerAddresses);
         let seen = neighbours
             .into_iter()
-            .filter(|it| is_name && !members.is_remote(&it.name))
-            .filter_map(|it| it.document?.remove(&self.to.name).map(canonical))
-            .filter(|it| !it.ip().is_loopback());
+            .filter(|neighbour| is_name && !members.is_remote(&neighbour.name))
+            .filter_map(|neighbour| neighbour.document?.remove(&self.to.name).map(canonical))
+            .filter(|address| !address.ip().is_loopback());
         self.reach(&in_order(seen.collect(), known, None)).await.ok()
     }
 
@@ -323,7 +325,7 @@ impl Dialler {
         for address in addresses {
             self.endpoint.expect_peer(self.to.name.as_str(), *address);
             let is_patient = self.is_slow()
-                || self.failing_since.is_some_and(|it| it.elapsed() > SLOW_BACKOFF_MAX);
+                || self.failing_since.is_some_and(|since| since.elapsed() > SLOW_BACKOFF_MAX);
             match self
                 .endpoint
                 .dial_link(*address, if is_patient { SLOW_LIMIT } else { LIMIT }, self.is_slow())

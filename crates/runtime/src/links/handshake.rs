@@ -173,7 +173,8 @@ impl Greeter {
                 let retention = common.as_ref().map(|common| common.retention).unwrap_or_default();
                 let settings = Settings { retention, admits_guests };
                 let fixed = || Greeting::Fixed(common.map(|common| common.voters));
-                let greeting = roster.map_or_else(fixed, |it| Greeting::Roster(it, roster_holders));
+                let greeting =
+                    roster.map_or_else(fixed, |roster| Greeting::Roster(roster, roster_holders));
                 let peer = Peer { slot, generation, server, origin, standing: disk_health, minor };
                 Ok(PendingLink {
                     peer,

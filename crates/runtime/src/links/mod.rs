@@ -190,8 +190,8 @@ impl Links {
         for link in self.live.values_mut() {
             let header_bytes = if canonical(link.info.address).is_ipv4() { 28 } else { 48 };
             let stats = link.connection.stats();
-            let [sent_bytes, received_bytes] =
-                [stats.udp_tx, stats.udp_rx].map(|it| it.bytes + it.datagrams * header_bytes);
+            let [sent_bytes, received_bytes] = [stats.udp_tx, stats.udp_rx]
+                .map(|direction| direction.bytes + direction.datagrams * header_bytes);
             let before =
                 std::mem::replace(&mut link.counted, Traffic { sent_bytes, received_bytes });
             let total = totals.entry(link.peer.slot.clone()).or_default();
@@ -247,7 +247,8 @@ fn may_link(cluster: &ClusterState, me: &Identity, other: &Identity) -> Result<(
     if other.server == me.server || other.slot == me.slot {
         return Err(format!("{} is this server itself, or an older disk of it", other.slot));
     }
-    if cluster.roster.is_none() && !cluster.members.others().any(|it| it.name == other.slot) {
+    if cluster.roster.is_none() && !cluster.members.others().any(|server| server.name == other.slot)
+    {
         return Err(format!("{} is not in the configuration of {}", other.slot, me.slot));
     }
     Ok(())

@@ -43,13 +43,18 @@ pub fn restore(
 }
 
 fn limits(replica: &Replica) -> Limits {
-    let all = replica.peer_settings().iter().map(|(server, it)| (server.clone(), it.retention));
+    let all = replica
+        .peer_settings()
+        .iter()
+        .map(|(server, settings)| (server.clone(), settings.retention));
     all.filter(|(_, retention)| !retention.is_for_ever()).collect()
 }
 
 /// The retention that follows from the files of all these servers. `own` is that of `me`.
 pub fn in_effect(data: &Path, me: &Slot, own: Retention, servers: &[ServerAddr]) -> Retention {
     let limits: Limits = StateFile::open(data, FILE).1.unwrap_or_default();
-    let others = servers.iter().filter(|it| it.name != *me);
-    others.map(|it| limits.get(&it.name).copied().unwrap_or_default()).fold(own, most_lenient)
+    let others = servers.iter().filter(|server| server.name != *me);
+    others
+        .map(|server| limits.get(&server.name).copied().unwrap_or_default())
+        .fold(own, most_lenient)
 }

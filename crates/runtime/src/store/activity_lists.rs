@@ -29,8 +29,9 @@ pub(super) fn changes(
     (account, message): (AccountId, &Identity),
     records: [Option<&ActivityRecord>; 2],
 ) -> Vec<RowChange> {
-    let [before, after] =
-        records.map(|it| it.map(|it| it.listings(account, message.room)).unwrap_or_default());
+    let [before, after] = records.map(|record| {
+        record.map(|record| record.listings(account, message.room)).unwrap_or_default()
+    });
     let change = |listing: &(ActivityList, Key)| {
         let value = after.contains(listing).then(|| identity_key(message).to_vec());
         (row_key(listing.0, listing.1), value)

@@ -46,11 +46,12 @@ impl Tables {
         if self.is_worker_busy() {
             return Ok(());
         }
-        let is_large = |it: &&Keyspace| it.tree.active_memtable().size() > CALM_MEMTABLE_BYTES;
+        let is_large =
+            |keyspace: &&Keyspace| keyspace.tree.active_memtable().size() > CALM_MEMTABLE_BYTES;
         self.keyspaces()
             .into_iter()
             .filter(is_large)
-            .try_for_each(|it| it.rotate_memtable().map(drop))
+            .try_for_each(|keyspace| keyspace.rotate_memtable().map(drop))
     }
 
     fn is_worker_busy(&self) -> bool {

@@ -104,8 +104,9 @@ impl<'a> Writes<'a> {
                 let key = activity_rows::record_key(*account, message);
                 let link = activity_rows::link_key(message, *account);
                 let stored = self.tables.activity.get(&key).map_err(store_error)?;
-                let stored = stored.map(|it| activity_rows::read_record(&key, &it)).transpose()?;
-                let records = [stored.as_ref().map(|(.., it)| it), record.as_ref()];
+                let stored =
+                    stored.map(|bytes| activity_rows::read_record(&key, &bytes)).transpose()?;
+                let records = [stored.as_ref().map(|(.., record)| record), record.as_ref()];
                 self.meta.extend(activity_lists::changes((*account, message), records));
                 if let Some(record) = record {
                     self.once.insert(Table::Activity, key, to_bytes(record));

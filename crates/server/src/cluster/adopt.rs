@@ -92,7 +92,7 @@ pub(crate) fn hand_over(dir: &Path, options: &Adopt) -> Outcome<Vec<Slot>> {
         adopter.save()?;
         print_err(format!("{name}: adopted"));
     }
-    let left_out = founders.members.iter().filter(|it| adopter.adoption.awaits(it.disk));
+    let left_out = founders.members.iter().filter(|member| adopter.adoption.awaits(member.disk));
     Ok(left_out.map(|member| member.name.clone()).collect())
 }
 
@@ -124,7 +124,7 @@ impl Adopter {
         is_new: bool,
     ) -> Outcome<Vec<(Member, AuthorityKey)>> {
         let mut seen = Vec::new();
-        for member in founders.members.iter().filter(|it| !without.contains(&it.name)) {
+        for member in founders.members.iter().filter(|member| !without.contains(&member.name)) {
             if self.adoption.view.roster.member(member.disk).is_some() {
                 seen.push((member, self.inspect(member)));
             }
@@ -145,15 +145,15 @@ impl Adopter {
             });
             match checked {
                 Err(error) => problems.push(format!("{name}: {error}")),
-                Ok(it) if it.inspection.roster.is_some() => {}
+                Ok(answer) if answer.inspection.roster.is_some() => {}
                 Ok(_) if !self.adoption.awaits(member.disk) => problems.push(format!(
                     "{name}: it has lost its data since it was adopted. Stop it, and run \
                      `chatty-server join --replace {name}` there"
                 )),
-                Ok(it) if !it.has_expired => {
+                Ok(answer) if !answer.has_expired => {
                     pending.push((member.clone(), AuthorityKey::Plain(self.authority.key_pem())));
                 }
-                Ok(it) if it.inspection.confirmation == Some(code.digest()) => {
+                Ok(answer) if answer.inspection.confirmation == Some(code.digest()) => {
                     let key = Confirmation::seal(&self.authority).ok_or("encrypting failed")?;
                     pending.push((member.clone(), key));
                 }

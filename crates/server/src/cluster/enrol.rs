@@ -48,7 +48,7 @@ impl Previous {
         let listed = roster
             .as_ref()
             .zip(owner)
-            .and_then(|(it, (_, disk))| Placement::in_view(&it.view, disk));
+            .and_then(|(stored, (_, disk))| Placement::in_view(&stored.view, disk));
         Ok(Self { placement: listed.or_else(|| Placement::read(&data)), owner, roster })
     }
 }
@@ -83,7 +83,7 @@ impl Pending {
 pub(super) fn pending_disk(home: &Home) -> Outcome<Option<ServerId>> {
     let pending =
         Pending::file(home).exists().then(|| Pending::load_or_create(home)).transpose()?;
-    Ok(pending.map(|it| enrolment::disk_of(&it.proof)))
+    Ok(pending.map(|pending| enrolment::disk_of(&pending.proof)))
 }
 
 /// Asks the cluster, whose view is `theirs`, for a place, and writes the server's files. Returns the new server's proof.
@@ -95,7 +95,7 @@ pub(super) fn enrol(
 ) -> Outcome<Secret> {
     let old_config = OldConfig::read(home);
     if let Some(old) =
-        old_config.as_ref().map(|it| &it.config).filter(|old| old.data != home.data())
+        old_config.as_ref().map(|old| &old.config).filter(|old| old.data != home.data())
     {
         let (from, to) = (old.data.display(), home.data());
         return Err(format!("move {from} to {}, and set data = \"data\"", to.display()).into());
@@ -110,11 +110,12 @@ pub(super) fn enrol(
     let site = match (join.site.is_given(), own) {
         (true, _) => join.site.site(),
         (false, Some(member)) => theirs.site(member.disk),
-        (false, None) => {
-            placement.as_ref().and_then(|it| it.site.clone()).or(former.own_site.clone())
-        }
+        (false, None) => placement
+            .as_ref()
+            .and_then(|placement| placement.site.clone())
+            .or(former.own_site.clone()),
     };
-    let old_address = placement.and_then(|it| it.address.parse::<Address>().ok());
+    let old_address = placement.and_then(|placement| placement.address.parse::<Address>().ok());
     let (host, port) = match (&join.address, old_address.clone().filter(Address::may_be_here)) {
         (Some(address), _) => {
             address.check_free().map(|()| (Some(address.host.clone()), address.port))?
@@ -147,7 +148,8 @@ pub(super) fn enrol(
         port,
         previous_name: config::name_in(&home.config_file()),
         previous_data: owner,
-        generation_min: left.map_or(0, |it| it.roster.generation.saturating_add(GENERATION_MARGIN)),
+        generation_min: left
+            .map_or(0, |left| left.roster.generation.saturating_add(GENERATION_MARGIN)),
     };
     let request = match site {
         Some(site) => Request::JoinSite { site, request },

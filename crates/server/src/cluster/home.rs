@@ -50,7 +50,7 @@ impl Home {
         let usual = Self::choose(None).ok().filter(|home| home.dir == dir);
         let home = usual.map_or_else(|| Self::choose(Some(dir)), Ok)?;
         let is_ours = home.is_service
-            || fs::metadata(dir).is_ok_and(|it| it.uid() == Uid::effective().as_raw());
+            || fs::metadata(dir).is_ok_and(|metadata| metadata.uid() == Uid::effective().as_raw());
         Ok((is_ours && home.config_file() == file).then_some(home))
     }
 

@@ -45,14 +45,16 @@ impl OldConfig {
             .or_else(|| parse_alone(home, &name, &"localhost".parse().ok()?, &text).ok())?;
         let keys = [&config.key, &config.certificate, &config.authority, &config.token_key];
         Some(Self {
-            is_of_member: !has_list && keys.iter().all(|it| it.parent() == Some(&config.data)),
+            is_of_member: !has_list && keys.iter().all(|key| key.parent() == Some(&config.data)),
             config,
         })
     }
 
     /// How its web app was reached, unless by the defaults.
     pub(super) fn hosting(&self) -> Option<Settings> {
-        Settings::of(&self.config).ok().filter(|it| it.web_port.is_some() || !it.own_web.is_empty())
+        Settings::of(&self.config)
+            .ok()
+            .filter(|settings| settings.web_port.is_some() || !settings.own_web.is_empty())
     }
 
     /// Whether nothing in it has to change for a server at this address.

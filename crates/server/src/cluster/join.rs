@@ -200,7 +200,8 @@ fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Out
     }
     drop(pause);
     let (proof, config) = (enrolled?, service::start(home)?);
-    let has_site = Previous::read(home)?.placement.is_some_and(|it| it.site.is_some());
+    let has_site =
+        Previous::read(home)?.placement.is_some_and(|placement| placement.site.is_some());
     if !has_site
         && let Err(CallError::Refused(reason)) = call_any(link, &Request::DialBack { proof })
     {
@@ -231,7 +232,7 @@ fn is_listed(join: &Join, previous: &Previous, theirs: &ClusterView) -> bool {
         return false;
     };
     join.replace.is_none()
-        && join.address.as_ref().is_none_or(|it| it.to_string() == theirs.address(member))
+        && join.address.as_ref().is_none_or(|address| address.to_string() == theirs.address(member))
         && (!join.site.is_given() || join.site.site() == theirs.site(disk))
         && own.id.era.counter <= theirs.roster.id.era.counter
         && !own.contradicts(&theirs.roster)
@@ -243,7 +244,7 @@ fn reconnect(home: &Home, theirs: &ClusterView) -> Outcome<Config> {
     let stored = || -> Outcome<_> {
         Ok(roster_file::read(&config.data)?.ok_or("its server list is missing")?)
     };
-    let is_current = stored().map(|it| it.merged(theirs) == it)?;
+    let is_current = stored().map(|own| own.merged(theirs) == own)?;
     if is_current && control::links(&config).is_ok_and(|links| is_linked(&config, &links, theirs)) {
         return Ok(config);
     }
@@ -255,7 +256,7 @@ fn reconnect(home: &Home, theirs: &ClusterView) -> Outcome<Config> {
 }
 
 fn is_linked(config: &Config, links: &LinkSummary, theirs: &ClusterView) -> bool {
-    let mut others = theirs.roster.voters.iter().filter(|it| **it != config.name).peekable();
+    let mut others = theirs.roster.voters.iter().filter(|voter| **voter != config.name).peekable();
     others.peek().is_none() || others.any(|voter| links.linked.contains(voter))
 }
 
@@ -302,14 +303,14 @@ fn confirm_leaving(
             .then_some(member.disk)
     };
     let running: Vec<ServerId> = std::thread::scope(|scope| {
-        let voters = own.members.iter().filter(|it| own.voters.contains(&it.name));
+        let voters = own.members.iter().filter(|member| own.voters.contains(&member.name));
         let calls = Vec::from_iter(voters.map(|member| scope.spawn(|| answers(member))));
         calls.into_iter().filter_map(|call| call.join().ok().flatten()).collect()
     });
     if !own.has_majority(&own.voters, |disk| running.contains(&disk)) {
         return Ok(());
     }
-    let names = Vec::from_iter(own.members.iter().map(|it| it.name.as_str())).join(", ");
+    let names = Vec::from_iter(own.members.iter().map(|member| member.name.as_str())).join(", ");
     let warning = format!(
         "{} is in a cluster that still has a majority ({names}). It leaves that one for the link's, and brings its messages.",
         config.name

@@ -49,7 +49,8 @@ pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
     if must_be_ready {
         control::ready(&config)?;
     }
-    let servers = Vec::from_iter(config.servers.iter().map(|it| it.name.as_str())).join(", ");
+    let servers =
+        Vec::from_iter(config.servers.iter().map(|server| server.name.as_str())).join(", ");
     let (address, file, url) = (config.address(), file.display(), members::url(&config)?);
     let versions = control::links(&config).map(|links| links.versions).unwrap_or_default();
     let versions = match versions.is_empty() {
@@ -77,12 +78,13 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
     let config = check::check(file)?.0;
     let home = Home::of(file)?.ok_or(NOT_OURS)?;
     let name = &config.name;
-    let members = roster_file::read(&config.data)?.map(|it| Members::of(name.clone(), &it.view));
+    let members =
+        roster_file::read(&config.data)?.map(|stored| Members::of(name.clone(), &stored.view));
     // A site without a vote endangers no majority, and its link may be down without its knowing yet.
     let site = members.clone().filter(|members| members.may_be_away(name));
     let links = || {
         let mut links = control::links(&config)?;
-        links.missing.retain(|it| site.as_ref().is_none_or(|site| !site.is_remote(it)));
+        links.missing.retain(|missing| site.as_ref().is_none_or(|site| !site.is_remote(missing)));
         Ok::<_, ControlError>(links)
     };
     let (missing_before, was_away) = match links() {
@@ -118,7 +120,7 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
         if links.versions.get(name).is_none_or(|version| version != own_version) {
             return Err(format!("{name} has restarted, but not with version {own_version}; replace the program that its service or container runs").into());
         }
-        links.missing.retain(|it| !missing_before.contains(it));
+        links.missing.retain(|missing| !missing_before.contains(missing));
         if links.missing.is_empty()
             && links.is_ready
             && (!links.is_away || began.elapsed() > main_site_limit)

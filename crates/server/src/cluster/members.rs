@@ -37,9 +37,9 @@ pub(crate) fn url(config: &Config) -> Outcome<String> {
 /// Says what browsers need in order to fail over to a new server.
 pub(super) fn print_web_advice(config: &Config) -> Outcome {
     let (name, Address { host, .. }) = (&config.name, config.address().parse()?);
-    let view = roster_file::read(&config.data)?.map(|it| it.view);
-    let public = view.as_ref().and_then(|it| it.roster.public_name.clone());
-    if let Some(site) = view.and_then(|it| it.site_name(it.roster.named(name)?.disk)) {
+    let view = roster_file::read(&config.data)?.map(|stored| stored.view);
+    let public = view.as_ref().and_then(|view| view.roster.public_name.clone());
+    if let Some(site) = view.and_then(|view| view.site_name(view.roster.named(name)?.disk)) {
         let origin = match config.web.listen.first().filter(|_| config.web.https.is_some()) {
             Some(listener) if listener.port() != super::install::HTTPS_PORT => {
                 format!("https://{host}:{}", listener.port())
@@ -101,8 +101,10 @@ pub(crate) fn remove(running: &[Config], name: &Slot) -> Outcome {
     let leaver = running.iter().find(|config| config.name == *name);
     let executor = running.iter().find(|config| config.name != *name).or(leaver);
     let executor = executor.ok_or("no server is running here")?;
-    let listed = executor.servers.iter().find(|it| it.name == *name).filter(|_| leaver.is_none());
-    let remote = listed.and_then(|it| it.addr.parse::<Address>().ok()).filter(Address::answers);
+    let listed =
+        executor.servers.iter().find(|server| server.name == *name).filter(|_| leaver.is_none());
+    let remote =
+        listed.and_then(|server| server.addr.parse::<Address>().ok()).filter(Address::answers);
     let has_old_keys = FormerServers::read(&executor.data).with_old_keys.contains_key(name);
     let done = match execute(executor, RosterCommand::Remove { name: name.clone() }) {
         // A server that removes itself may exit before it replies.
@@ -151,11 +153,16 @@ pub(super) fn has_left(config: &Config) -> bool {
 /// Corrects a server's address on all `running` servers of this machine.
 pub(crate) fn set_address(running: &[Config], name: &Slot, address: &Address) -> Outcome {
     let found = address.resolve()?;
-    let is_same =
-        |other: Address| other.resolve().is_ok_and(|it| it.iter().any(|it| found.contains(it)));
+    let is_same = |other: Address| {
+        other
+            .resolve()
+            .is_ok_and(|addresses| addresses.iter().any(|address| found.contains(address)))
+    };
     let mut others =
-        running.iter().flat_map(|config| &config.servers).filter(|it| it.name != *name);
-    if let Some(other) = others.find(|it| it.addr.parse().is_ok_and(is_same)).map(|it| &it.name) {
+        running.iter().flat_map(|config| &config.servers).filter(|server| server.name != *name);
+    if let Some(other) =
+        others.find(|server| server.addr.parse().is_ok_and(is_same)).map(|server| &server.name)
+    {
         return Err(format!(
             "{address} is the address of {other}; if {other} has moved, set its address first"
         )

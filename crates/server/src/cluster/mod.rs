@@ -62,7 +62,9 @@ impl FromStr for Address {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let text = unquote(text).to_ascii_lowercase();
         let bare = text.parse::<Ipv6Addr>().map_or_else(|_| text.clone(), |ip| format!("[{ip}]"));
-        let full = [format!("{bare}:{DEFAULT_PORT}"), text].into_iter().find(|it| is_address(it));
+        let full = [format!("{bare}:{DEFAULT_PORT}"), text]
+            .into_iter()
+            .find(|candidate| is_address(candidate));
         let address = full.and_then(|full| {
             let (host, port) = full.rsplit_once(':')?;
             Some(Self { host: host.to_owned(), port: port.parse().ok()? })

@@ -89,7 +89,7 @@ impl ProxyOptions {
     ) -> Option<Settings> {
         let loopback = |text: &String| text.parse().ok().filter(IpAddr::is_loopback);
         let local = loopback(self.proxy.first()?)
-            .filter(|_| self.proxy.iter().all(|it| loopback(it).is_some()));
+            .filter(|_| self.proxy.iter().all(|address| loopback(address).is_some()));
         let listen =
             SocketAddr::new(local.unwrap_or_else(any_ip), web_port.unwrap_or(address.port));
         let origin = self
@@ -101,7 +101,8 @@ impl ProxyOptions {
             ("trusted_proxies".into(), self.proxy.clone().into()),
         ];
         let origins = [("address", origin), ("direct_address", self.direct_address.clone())];
-        let origins = origins.into_iter().filter_map(|(key, it)| Some((key.into(), it?.into())));
+        let origins =
+            origins.into_iter().filter_map(|(key, origin)| Some((key.into(), origin?.into())));
         let own_web = keys.into_iter().chain(origins).collect();
         Some(Settings { own_web, ..Settings::default() })
     }
@@ -111,7 +112,7 @@ impl ClusterOptions {
     /// The options that say how the web app is reached on this machine, if any is given.
     pub(super) fn hosting(&self) -> Option<Self> {
         Some(Self { public: None, guests: None, ..self.clone() })
-            .filter(|it| *it != Self::default())
+            .filter(|options| *options != Self::default())
     }
 
     /// Applies `--guests`.
@@ -167,7 +168,7 @@ impl ClusterOptions {
         ];
         settings
             .web
-            .extend(keys.into_iter().filter_map(|(key, it)| Some((key.into(), it?.into()))));
+            .extend(keys.into_iter().filter_map(|(key, value)| Some((key.into(), value?.into()))));
         settings.acme_authority = self.acme_authority.as_deref().map(files::read).transpose()?;
         Ok(settings)
     }

@@ -83,7 +83,7 @@ pub(crate) fn without_lost(config: &Config, recover: &Recover) -> Outcome {
     let names = match &recover.lost {
         Some(names) => names.clone(),
         None if io::stdin().is_terminal() => {
-            let all: Vec<&str> = config.servers.iter().map(|it| it.name.as_str()).collect();
+            let all: Vec<&str> = config.servers.iter().map(|server| server.name.as_str()).collect();
             prompt(&format!(
                 "The cluster's servers are {}, and this is {}.\nMessages that only the lost ones \
                  have will be missing. Run this command on one surviving server only.\nType the \
@@ -117,7 +117,8 @@ pub(crate) fn from_folder(configs: &[PathBuf], recover: &Recover) -> Outcome {
     replace_keys(&config, cluster, recover, None, || Ok(()))?;
     drop(pause);
     // As in DIR/servers/s1/server.toml.
-    if let Some(dir) = config.file.ancestors().nth(3).filter(|it| Layout::of(it).client().exists())
+    if let Some(dir) =
+        config.file.ancestors().nth(3).filter(|dir| Layout::of(dir).client().exists())
     {
         print_err(format!(
             "warning: {} still describes the old cluster. Give clients the new URL with --cluster, \
@@ -168,8 +169,8 @@ pub(super) fn replace_keys(
             config.file.display()
         ));
     }
-    let keys = restored.and_then(|(it, _)| it.keys.as_ref());
-    let old = restored.and_then(|(it, disk)| Some((it.view.as_ref()?, disk)));
+    let keys = restored.and_then(|(setup, _)| setup.keys.as_ref());
+    let old = restored.and_then(|(setup, disk)| Some((setup.view.as_ref()?, disk)));
     let proof = Some(Secret::new(random::hex_key()?)).filter(|_| recover.site);
     let (authority, token_key) = match keys {
         Some(keys) => (

@@ -49,9 +49,9 @@ impl Resumption {
         let (site, disk) = (self.view.site(self.lost_disk), me.disk);
         let mut roster = Roster { next_voters: None, ..Roster::clone(&self.view.roster) };
         roster.id.number = 0;
-        roster
-            .members
-            .retain(|it| !self.view.may_be_away(it.disk) || self.view.site(it.disk) != site);
+        roster.members.retain(|member| {
+            !self.view.may_be_away(member.disk) || self.view.site(member.disk) != site
+        });
         roster.members.push(me);
         let mut view = ClusterView { roster: Arc::new(roster), ..self.view };
         view.set_site(disk, site.as_ref(), 0);
@@ -71,7 +71,8 @@ impl Refounding {
             .as_ref()
             .map_or_else(Era::default, |old| old.id.era.restored(unix_ms(SystemTime::now()), id));
         let generation = era.first_generation();
-        let disk = resumes.as_ref().map_or(ServerId::new(random::bits128()?), |it| it.new_disk);
+        let disk =
+            resumes.as_ref().map_or(ServerId::new(random::bits128()?), |resumed| resumed.new_disk);
         let cluster = authority.cluster();
         let identity = Identity { cluster, slot: name.clone(), generation, server: disk };
         let credentials = authority.issue_server(&identity, NO_EXPIRY)?;
@@ -81,7 +82,7 @@ impl Refounding {
             roster.id.era = era;
             roster.link_epoch = old.link_epoch.saturating_add(1).max(era.counter);
         }
-        let view = resumes.map_or_else(|| ClusterView::of(roster), |it| it.view_with(me));
+        let view = resumes.map_or_else(|| ClusterView::of(roster), |resumed| resumed.view_with(me));
         as_owner_of(data, || {
             files::create_folder(data, Readable::ByOwner)?;
             let folder = DataDir::reassign(data, &identity)?;

@@ -105,10 +105,11 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
 
 /// Checks that the cluster can start again under its own keys, and says what that means.
 fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> Outcome<String> {
-    let (setup, keys) = summary.setup.as_ref().and_then(|it| Some((it, it.keys.as_ref()?))).ok_or(
-        "this backup was taken without --with-keys; add --new-keys, after which \
+    let (setup, keys) =
+        summary.setup.as_ref().and_then(|setup| Some((setup, setup.keys.as_ref()?))).ok_or(
+            "this backup was taken without --with-keys; add --new-keys, after which \
          everyone has to log in again",
-    )?;
+        )?;
     let taken = utc_minute(summary.taken_ms);
     if unix_ms(SystemTime::now()) < summary.taken_ms {
         return Err(format!("the backup is from {taken}, which this machine's clock has not reached; correct the clock").into());
@@ -125,10 +126,9 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
     }
     let site_of = |name: &Slot| setup.site_of(setup.view.as_ref()?.roster.named(name)?.disk);
     // A site goes on beside the main site, and is not restored with it.
-    let rivals = setup
-        .servers
-        .iter()
-        .filter(|it| site_of(&it.name) == site || !is_for_site && site_of(&it.name).is_none());
+    let rivals = setup.servers.iter().filter(|server| {
+        site_of(&server.name) == site || !is_for_site && site_of(&server.name).is_none()
+    });
     for server in rivals.filter(|_| !is_repeated) {
         if !matches!(
             enrolment::call(&server.addr, authority, &Request::Inspect, |_| {}),
@@ -156,7 +156,7 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
     }));
     let former =
         setup.view.iter().map(|view| recover::former_servers(view, summary.source.server, None));
-    effect.extend(former.flat_map(|it| it.at_sites).map(|(name, (site, _))| {
+    effect.extend(former.flat_map(|former| former.at_sites).map(|(name, (site, _))| {
         format!("\n{name} at the site {site} goes on by itself. When it is reachable, run `chatty-server join` on it.")
     }));
     Ok(effect)
@@ -233,7 +233,7 @@ impl NewServer {
             .clone()
             .or(options.public)
             .or_else(|| setup?.view.as_ref()?.roster.public_name.clone());
-        let mut settings = setup.map(|it| it.settings.clone()).unwrap_or_default();
+        let mut settings = setup.map(|setup| setup.settings.clone()).unwrap_or_default();
         let source = setup.and_then(|setup| {
             setup.servers.iter().find(|server| server.name == summary.source.slot)
         });

@@ -58,7 +58,7 @@ pub(super) fn prepare(home: &Home) -> Outcome {
 
 /// The configuration of the server in this folder, if it is running.
 pub(super) fn running(home: &Home) -> Option<Config> {
-    config::load(&home.config_file()).ok().filter(|it| control::listen_address(it).is_ok())
+    config::load(&home.config_file()).ok().filter(|config| control::listen_address(config).is_ok())
 }
 
 /// Gives a server that was just removed some time to release its data folder.

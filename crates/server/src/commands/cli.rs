@@ -443,9 +443,10 @@ fn named(text: &str) -> Result<(String, String), String> {
 
 /// Exits after a usage error.
 fn parse() -> Cli {
-    let wants_help = std::env::args_os().any(|it| it == "--help" || it == "-h");
+    let wants_help = std::env::args_os().any(|argument| argument == "--help" || argument == "-h");
     let name = std::env::args_os().nth(1);
-    let name = name.filter(|name| ["serve", "create", "scale-down"].iter().any(|it| name == it));
+    let name =
+        name.filter(|name| ["serve", "create", "scale-down"].iter().any(|known| name == known));
     let command = name.and_then(|name| Cli::command().find_subcommand(name).cloned());
     let Some(command) = command.filter(|_| !wants_help) else { return Cli::parse() };
     let parsed = arguments::from_environment(&command).and_then(|flags| {
@@ -706,9 +707,11 @@ mod tests {
         let about = program.get_long_about().unwrap();
         let names =
             super::help::GROUPS.iter().flat_map(|(_, commands)| *commands).map(|(name, _)| *name);
-        let all = program.get_subcommands().map(clap::Command::get_name).filter(|it| *it != "help");
+        let all =
+            program.get_subcommands().map(clap::Command::get_name).filter(|name| *name != "help");
         assert_eq!(BTreeSet::from_iter(names.clone()), all.collect(), "each command is in a group");
-        let commands = command_line::commands(names.map(|it| program.find_subcommand(it).unwrap()));
+        let commands =
+            command_line::commands(names.map(|name| program.find_subcommand(name).unwrap()));
         assert_current("server-commands.md", "commands", format!("{about}\n\n{commands}"));
     }
 }

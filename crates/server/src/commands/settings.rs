@@ -91,11 +91,13 @@ fn change(target: Target, mut value: Option<String>) -> Outcome {
         return Err(format!("{}: use {command}", setting.key).into());
     }
     let unitless = value.as_ref().filter(|_| matches!(setting.kind, Kind::Size(_)));
-    if let Some(warning) = unitless.and_then(|it| size_warning(setting.key, it)) {
+    if let Some(warning) = unitless.and_then(|value| size_warning(setting.key, value)) {
         print_err(format!("warning: {warning}"));
     }
-    let change =
-        SettingChange { key: target.key, value: value.map(|it| setting.parse(&it)).transpose()? };
+    let change = SettingChange {
+        key: target.key,
+        value: value.map(|value| setting.parse(&value)).transpose()?,
+    };
     let config = target.server.first()?;
     let warning = control::settings(&config, SettingsCommand::Preview(change.clone()))?;
     if !warning.is_empty() && !target.yes {

@@ -100,7 +100,7 @@ impl SetupOptions {
         ];
         values.retain(|(_, value)| value.is_some());
         let list = |items: Vec<String>| {
-            let escaped = Vec::from_iter(items.iter().map(|it| it.replace(',', "\\,")));
+            let escaped = Vec::from_iter(items.iter().map(|item| item.replace(',', "\\,")));
             (!escaped.is_empty()).then(|| escaped.join(","))
         };
         let admission = [
@@ -125,7 +125,7 @@ pub(super) fn read_file<T>(
     read: fn(&Path) -> Outcome<T>,
 ) -> Outcome<Option<T>> {
     Ok(file
-        .map(|it| read(&it).map_err(|error| format!("{}: {error}", it.display())))
+        .map(|path| read(&path).map_err(|error| format!("{}: {error}", path.display())))
         .transpose()?)
 }
 

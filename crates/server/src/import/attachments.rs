@@ -56,7 +56,8 @@ impl CheckedFile {
         });
         if thumbnail.as_deref().and_then(Thumbnail::of).is_none()
             && attachment.media_type.starts_with("image/")
-            && let Ok(image) = archive.read_file(path, |it| read_up_to(it, SOURCE_BYTES_MAX + 1))
+            && let Ok(image) =
+                archive.read_file(path, |reader| read_up_to(reader, SOURCE_BYTES_MAX + 1))
         {
             let preview = images::preview(image);
             attachment.dimensions = preview.dimensions.or(attachment.dimensions);

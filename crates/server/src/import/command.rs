@@ -126,7 +126,7 @@ fn open(
         },
         source_name: args.source.clone(),
         temporary_folder: Some(config.data.clone()).filter(|folder| folder.is_dir()),
-        download_cache: downloader.as_ref().map(|it| it.folder.clone()),
+        download_cache: downloader.as_ref().map(|downloader| downloader.folder.clone()),
     };
     let read = || {
         bar.set_message("Reading the export");
@@ -264,8 +264,9 @@ impl<'a> ImportRun<'a> {
         }
         let mut response = self.server.call(&Request::Room(new.clone()))?;
         // An earlier import has made it public, and that decision stays.
-        let is_skipped =
-            |it: &Response| matches!(it, Response::Room { outcome: RoomOutcome::Skipped(_), .. });
+        let is_skipped = |response: &Response| {
+            matches!(response, Response::Room { outcome: RoomOutcome::Skipped(_), .. })
+        };
         if is_closed && self.closed_teams.is_none() && is_skipped(&response) {
             new.kind = ImportedRoomKind::Public;
             response = self.server.call(&Request::Room(new.clone()))?;
@@ -291,7 +292,7 @@ impl<'a> ImportRun<'a> {
         }
         self.rooms
             .capacities
-            .extend(capacity.map(|it| (RoomId::imported(self.source, &room.id), it)));
+            .extend(capacity.map(|capacity| (RoomId::imported(self.source, &room.id), capacity)));
         self.summary.rooms.push((room, outcome));
         Ok(())
     }

@@ -65,8 +65,10 @@ impl<'a> Converter<'a> {
         message.edited_ms = record.edited.map(|time| time.0);
         message.mentions = record.mentions.iter().take(MENTIONS_MAX).map(account).collect();
         let recipients = record.urgent_for.iter().filter_map(|user| catalog.users.get(user));
-        message.urgent_for =
-            recipients.take(MENTIONS_MAX).map(|it| (account(&it.id), it.name.clone())).collect();
+        message.urgent_for = recipients
+            .take(MENTIONS_MAX)
+            .map(|recipient| (account(&recipient.id), recipient.name.clone()))
+            .collect();
 
         message.former_author =
             self.archive.former_author(record).map(|id| AccountId::imported(source, id));
@@ -77,7 +79,9 @@ impl<'a> Converter<'a> {
             users.map(|user| (account(&user.id), user.name.clone(), reaction.emoji.clone()))
         });
         message.reactions = reactions.take(REACTIONS_MAX).collect();
-        if message.reactions.len() < record.reactions.iter().map(|it| it.users.len()).sum() {
+        if message.reactions.len()
+            < record.reactions.iter().map(|reaction| reaction.users.len()).sum()
+        {
             losses
                 .push("a message has more reactions than chatty allows, so the last are left out");
         }

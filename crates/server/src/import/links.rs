@@ -118,7 +118,9 @@ impl Links {
             let Some(Identity { room, account, mid }) = self.target(key) else {
                 continue;
             };
-            let Some(before) = text.get(copied..range.start).filter(|it| !it.ends_with('[')) else {
+            let Some(before) =
+                text.get(copied..range.start).filter(|before| !before.ends_with('['))
+            else {
                 continue;
             };
             let target = format!("#message/{room}/{account}/{mid}");

@@ -49,7 +49,9 @@ impl StateSender<'_, '_> {
             let favourites =
                 users.map(|user| ImportedState::Favourite(AccountId::imported(source, user), id));
             let label = if room.name.is_empty() { &room.id } else { &room.name };
-            all.extend(flags.into_iter().flatten().chain(favourites).map(|it| (it, label.clone())));
+            all.extend(
+                flags.into_iter().flatten().chain(favourites).map(|state| (state, label.clone())),
+            );
         }
         all.chunks(CHANGES_PER_REQUEST).try_for_each(|some| self.send(some))
     }
@@ -75,7 +77,9 @@ impl StateSender<'_, '_> {
             for emoji in some {
                 let label = format!(":{}:", emoji.name);
                 match image_of(archive, emoji) {
-                    Ok(it) => readable.push((ImportedState::Emoji(emoji.name.clone(), it), label)),
+                    Ok(image) => {
+                        readable.push((ImportedState::Emoji(emoji.name.clone(), image), label))
+                    }
                     Err(cause) => {
                         self.summary
                             .notes

@@ -73,7 +73,8 @@ impl<'a> Summary<'a> {
             ImportOutcome::Present => self.present += 1,
             outcome => return self.skipped.add(skip_reason(outcome), || example(outcome)),
         }
-        if let Some((_, outcome)) = report.file.as_ref().filter(|(_, it)| !it.is_stored()) {
+        if let Some((_, outcome)) = report.file.as_ref().filter(|(_, outcome)| !outcome.is_stored())
+        {
             let reason = match outcome {
                 ImportOutcome::FileRefused(_) => "it exceeds a storage limit",
                 _ => skip_reason(outcome),

@@ -47,7 +47,7 @@ impl<'a> Threads<'a> {
                 server,
                 hash(&record.room, record.part_of.as_ref().unwrap_or(&record.id)),
             )?;
-            if stored.is_some_and(|it| it.author == former) {
+            if stored.is_some_and(|stored| stored.author == former) {
                 message.identity.account = former;
                 message.part_of.iter_mut().for_each(|first| first.account = former);
             }
@@ -115,8 +115,8 @@ impl<'a> Threads<'a> {
         }
         let (stored, bits) =
             (self.stored.as_deref().unwrap_or_default(), hash_bits(Mid::at(0, key)));
-        let found = stored.get(stored.partition_point(|it| hash_bits(it.mid) < bits));
-        Ok(found.filter(|it| hash_bits(it.mid) == bits).copied())
+        let found = stored.get(stored.partition_point(|other| hash_bits(other.mid) < bits));
+        Ok(found.filter(|found| hash_bits(found.mid) == bits).copied())
     }
 
     fn load(&self, server: &mut Connection<'_>) -> io::Result<Vec<MessageRef>> {
@@ -129,11 +129,11 @@ impl<'a> Threads<'a> {
             else {
                 return Err(unexpected());
             };
-            let messages = messages.into_iter().filter(|it| rooms.contains(&it.room));
+            let messages = messages.into_iter().filter(|message| rooms.contains(&message.room));
             stored.extend(messages.map(MessageRef::from));
             after = next;
             if after.is_none() {
-                stored.sort_unstable_by_key(|it| (hash_bits(it.mid), *it));
+                stored.sort_unstable_by_key(|message| (hash_bits(message.mid), *message));
                 return Ok(stored);
             }
         }

@@ -33,7 +33,8 @@ use crate::cluster::{Outcome, join, members};
 pub(crate) fn add(dir: Option<&Path>) -> Outcome {
     let mut cluster = adopted(dir)?;
     let view = refresh(&mut cluster, |_| {})?;
-    let unfinished = cluster.servers.iter().find(|it| view.roster.named(&it.name).is_none());
+    let unfinished =
+        cluster.servers.iter().find(|server| view.roster.named(&server.name).is_none());
     let server = unfinished.cloned().map_or_else(|| next_server(&cluster), Ok)?;
     let home = cluster.layout.server(&server.name).dir;
     as_owner_of(&home, || files::create_folder(&home, Readable::ByOwner))?;
@@ -100,7 +101,8 @@ fn adopted(dir: Option<&Path>) -> Outcome<Cluster> {
     if running.iter().any(|config| matches!(roster_file::read(&config.data), Ok(None))) {
         let founders = Adoption::plan(&cluster.layout, None)?.view.servers();
         let without = founders.into_iter().map(|server| server.name);
-        let without = without.filter(|name| running.iter().all(|it| it.name != *name)).collect();
+        let without =
+            without.filter(|name| running.iter().all(|server| server.name != *name)).collect();
         adopt::hand_over(cluster.layout.dir(), &Adopt { without, ..Adopt::default() })?;
     }
     Ok(cluster)
@@ -117,7 +119,8 @@ fn refresh(cluster: &mut Cluster, edit: impl FnOnce(&mut Vec<ServerAddr>)) -> Ou
         let (mut adoption, key) = (saved.clone(), init::load_authority(&layout)?.roster_key());
         for entry in fs::read_dir(layout.servers()).into_iter().flatten().flatten() {
             let data = ServerLayout { dir: entry.path() }.configured_data();
-            if let Some(stored) = roster_file::read(&data).ok().flatten().filter(|it| it.key == key)
+            if let Some(stored) =
+                roster_file::read(&data).ok().flatten().filter(|stored| stored.key == key)
             {
                 adoption.learn(&stored.view);
             }
@@ -128,8 +131,8 @@ fn refresh(cluster: &mut Cluster, edit: impl FnOnce(&mut Vec<ServerAddr>)) -> Ou
         *cluster = init::open(dir)?;
         let mut listed = cluster.servers.clone();
         edit(&mut listed);
-        listed.retain(|it| {
-            adoption.view.roster.named(&it.name).is_some() || is_empty(&layout, &it.name)
+        listed.retain(|server| {
+            adoption.view.roster.named(&server.name).is_some() || is_empty(&layout, &server.name)
         });
         for member in adoption.view.servers() {
             match listed.iter_mut().find(|server| server.name == member.name) {
@@ -151,12 +154,14 @@ pub(super) fn is_empty(layout: &Layout, name: &Slot) -> bool {
 /// The first unused name from s1 on whose port is free. As in a new cluster, the port of sN is that
 /// of s1 plus N - 1.
 fn next_server(cluster: &Cluster) -> Outcome<ServerAddr> {
-    let first = init::first_address(&cluster.layout)?.and_then(|it| it.parse::<SocketAddr>().ok());
+    let first = init::first_address(&cluster.layout)?
+        .and_then(|address| address.parse::<SocketAddr>().ok());
     let first = first.ok_or("add servers to this cluster with `invite` and `join`")?;
     let mut candidates = (first.port()..=u16::MAX).zip(1..).filter_map(|(port, n): (u16, u32)| {
         let (name, addr) = (Slot::new(format!("s{n}")).ok()?, SocketAddr::new(first.ip(), port));
         let server = ServerAddr { name, addr: addr.to_string() };
-        let is_listed = |it: &ServerAddr| it.name == server.name || it.addr == server.addr;
+        let is_listed =
+            |listed: &ServerAddr| listed.name == server.name || listed.addr == server.addr;
         let is_used = cluster.servers.iter().any(is_listed)
             || cluster.layout.server(&server.name).dir.exists()
             || location::is_taken(addr);
@@ -168,7 +173,9 @@ fn next_server(cluster: &Cluster) -> Outcome<ServerAddr> {
 /// The running servers, once they are linked to each other. There is at least one.
 fn linked(cluster: &Cluster) -> Outcome<Vec<Config>> {
     let file = |server: &ServerAddr| cluster.layout.server(&server.name).config();
-    let runs = |server: &ServerAddr| Process::of(&file(server)).is_some_and(|it| !it.is_paused());
+    let runs = |server: &ServerAddr| {
+        Process::of(&file(server)).is_some_and(|process| !process.is_paused())
+    };
     let running = cluster.with_only(runs);
     if running.servers.is_empty() {
         return Err("this needs a majority of the servers, but none is running; start them".into());
@@ -201,11 +208,13 @@ pub(super) fn join_empty(cluster: &mut Cluster, server: &ServerAddr) -> Outcome 
         };
         refounding.write(&home.config(), &home.configured_data(), || Ok(()))?;
         drop(lock);
-        start(&cluster.with_only(|it| it == server), "it is ready", status::all_ready)?;
+        start(&cluster.with_only(|other| other == server), "it is ready", status::all_ready)?;
     } else {
         let running = linked(cluster)?;
         let executor = running.first().ok_or("no server is running")?;
-        if !roster.has_majority(&roster.voters, |disk| wiped.iter().all(|it| it.disk != disk)) {
+        if !roster
+            .has_majority(&roster.voters, |disk| wiped.iter().all(|member| member.disk != disk))
+        {
             let lost = wiped.iter().map(|member| member.name.clone()).collect();
             control::roster(executor, RosterCommand::Recover { lost }, |line| print_err(line))?;
         }

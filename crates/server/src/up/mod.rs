@@ -216,7 +216,7 @@ pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
     let file = Layout::of(&dir).client();
     match fs::metadata(&file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            if let Some(home) = folders.iter().find(|it| it.join("server.toml").exists()) {
+            if let Some(home) = folders.iter().find(|folder| folder.join("server.toml").exists()) {
                 return Ok(print_out(format!(
                     "`down` only stops what `up` started; to stop this server, run `chatty-server stop --dir {}`",
                     home.display()

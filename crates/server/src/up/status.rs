@@ -42,7 +42,9 @@ pub(super) fn all_respond(seen: &[Option<ServerStatus>]) -> bool {
 /// Whether all servers are ready and linked to each other.
 pub(super) fn all_ready(seen: &[Option<ServerStatus>]) -> bool {
     // There are more links if servers outside the cluster's folder have joined.
-    let is_whole = |it: ServerStatus| it.state == ServerState::Ready && it.linked + 1 >= seen.len();
+    let is_whole = |status: ServerStatus| {
+        status.state == ServerState::Ready && status.linked + 1 >= seen.len()
+    };
     seen.iter().all(|server| server.is_some_and(is_whole))
 }
 

@@ -27,9 +27,11 @@ pub struct FoundBackup {
 /// The backups in a folder, newest first.
 pub fn backups_in(folder: &Path) -> Vec<FoundBackup> {
     let files = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
-    let complete = files.filter(|it| it.is_file() && it.extension().is_none_or(|it| it != "part"));
+    let complete = files.filter(|path| {
+        path.is_file() && path.extension().is_none_or(|extension| extension != "part")
+    });
     let mut found = Vec::from_iter(complete.filter_map(read_head));
-    found.sort_by_key(|it| std::cmp::Reverse(it.taken_ms));
+    found.sort_by_key(|backup| std::cmp::Reverse(backup.taken_ms));
     found
 }
 

@@ -81,7 +81,7 @@ pub struct Summary {
 impl Summary {
     #[doc(hidden)]
     pub fn has_keys(&self) -> bool {
-        self.setup.as_ref().is_some_and(|it| it.keys.is_some())
+        self.setup.as_ref().is_some_and(|setup| setup.keys.is_some())
     }
 
     /// What it holds, as in `12 events of 3 logs and 2 files`.

@@ -91,7 +91,7 @@ impl Setup {
     }
 
     pub(crate) fn of(config: &Config, with_keys: bool) -> Result<Self, BackupError> {
-        let view = roster_file::read(&config.data)?.map(|it| it.view);
+        let view = roster_file::read(&config.data)?.map(|stored| stored.view);
         let servers = view.as_ref().map_or_else(|| config.servers.clone(), ClusterView::servers);
         let mut settings =
             Settings::of(config).map_err(|error| BackupError::Unfinished(error.to_string()))?;
@@ -104,8 +104,8 @@ impl Setup {
             settings.retention.extend(
                 i64::try_from(limit)
                     .ok()
-                    .filter(|it| *it > 0)
-                    .map(|it| (key.to_owned(), it.into())),
+                    .filter(|limit| *limit > 0)
+                    .map(|limit| (key.to_owned(), limit.into())),
             );
         }
         Ok(Self {

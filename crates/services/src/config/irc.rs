@@ -40,7 +40,8 @@ pub(super) fn irc(
     };
     let mut listen = Vec::new();
     for (text, at) in addresses {
-        let Some(address) = text.parse::<SocketAddr>().ok().filter(|it| it.port() != 0) else {
+        let Some(address) = text.parse::<SocketAddr>().ok().filter(|address| address.port() != 0)
+        else {
             return Err(at.error(format!("{text:?} is not address:port, as in \"[::]:6697\"")));
         };
         if !address.ip().is_loopback() && web.https.is_none() && web.certificate.is_none() {
@@ -102,7 +103,9 @@ mod tests {
              authority = ''\ntoken_key = ''\nservers = [{{ name = 's1', addr = '127.0.0.1:7400' }}]\n\
              [web]\n{web}\n[irc]\n{irc}"
         );
-        config::parse(Path::new("f"), &text).map(|it| it.irc).map_err(|error| error.to_string())
+        config::parse(Path::new("f"), &text)
+            .map(|parsed| parsed.irc)
+            .map_err(|error| error.to_string())
     }
 
     #[test]

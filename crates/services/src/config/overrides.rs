@@ -17,7 +17,7 @@ pub struct FileKeys(Table);
 
 impl FileKeys {
     pub fn read(config: &Config) -> Self {
-        Self(files::read(&config.file).ok().and_then(|it| it.parse().ok()).unwrap_or_default())
+        Self(files::read(&config.file).ok().and_then(|text| text.parse().ok()).unwrap_or_default())
     }
 
     fn get(&self, key: &str) -> Option<&Value> {
@@ -33,18 +33,20 @@ impl FileKeys {
 
     /// Describes each size that seems to lack its unit.
     pub fn suspicious_sizes(&self) -> Vec<String> {
-        let sizes = ALL.iter().filter(|it| matches!(it.kind, Kind::Size(_)));
-        sizes.filter_map(|it| size_warning(it.key, &self.get(it.key)?.to_string())).collect()
+        let sizes = ALL.iter().filter(|setting| matches!(setting.kind, Kind::Size(_)));
+        sizes
+            .filter_map(|setting| size_warning(setting.key, &self.get(setting.key)?.to_string()))
+            .collect()
     }
 
     /// Describes each line that has no effect because of a stored value.
     pub fn overridden(&self, stored: &SettingValues) -> Vec<String> {
         let is_open = |key: &&str| {
-            self.get(key).is_some_and(|it| parse_switch(&it.to_string()) == Some(true))
+            self.get(key).is_some_and(|value| parse_switch(&value.to_string()) == Some(true))
         };
         let listeners =
             ["web.guests", "irc.guests"].into_iter().filter(is_open).map(|key| (key, GUESTS));
-        let lines = ALL.iter().map(|it| (it.key, *it)).chain(listeners);
+        let lines = ALL.iter().map(|setting| (setting.key, *setting)).chain(listeners);
         lines
             .filter_map(|(key, setting)| {
                 Some(format!(
@@ -68,7 +70,7 @@ impl Config {
         GuestRules {
             native: GuestRule { configured: self.guests, is_closed: false },
             web: rule("web.guests", self.web.guests),
-            irc: rule("irc.guests", self.irc.as_ref().map(|it| it.guests).unwrap_or_default()),
+            irc: rule("irc.guests", self.irc.as_ref().map(|irc| irc.guests).unwrap_or_default()),
         }
     }
 
@@ -101,8 +103,8 @@ impl Push {
         Self {
             is_enabled: stored.switch(PUSH_ENABLED).unwrap_or(self.is_enabled),
             contact: stored.get(PUSH_CONTACT).map(Into::into).or(self.contact),
-            extra_hosts: stored.get(PUSH_EXTRA_HOSTS).map_or(self.extra_hosts, |it| {
-                it.split(',').filter_map(Authority::parse).collect()
+            extra_hosts: stored.get(PUSH_EXTRA_HOSTS).map_or(self.extra_hosts, |hosts| {
+                hosts.split(',').filter_map(Authority::parse).collect()
             }),
             includes_text: stored.switch(PUSH_INCLUDE_TEXT).unwrap_or(self.includes_text),
         }

@@ -235,7 +235,8 @@ impl<'a> Section<'a> {
         let wrong = unknown.min_by_key(|key| key.span().start).map(|key| {
             let (source, line) = (self.source, self.source.line(key.span().start));
             let advice = nearest(key.get_ref(), keys.iter().copied());
-            let advice = advice.map(|it| format!("did you mean {it}? ")).unwrap_or_default();
+            let advice =
+                advice.map(|suggestion| format!("did you mean {suggestion}? ")).unwrap_or_default();
             let what = match self.name {
                 "" => format!("unknown key; {advice}the top-level keys are"),
                 name => format!("unknown key; {advice}[{name}] has"),

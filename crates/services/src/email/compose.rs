@@ -91,7 +91,8 @@ pub(super) fn message(email: &Email, from: &Address) -> Result<Message, SmtpErro
             builder = builder
                 .raw_header(header("List-Unsubscribe", one_click))
                 .raw_header(header("List-Unsubscribe-Post", "List-Unsubscribe=One-Click".into()));
-            let mut blocks = Vec::from_iter(messages.iter().map(|it| missed(texts, web, it)));
+            let mut blocks =
+                Vec::from_iter(messages.iter().map(|message| missed(texts, web, message)));
             let more = texts.get("mail-missed-more", &[("count", &unlisted.to_string())]);
             blocks.extend((*unlisted > 0).then_some(Block::Paragraph(more)));
             blocks.extend([
@@ -128,7 +129,11 @@ mod tests {
         let message = finish(builder.unwrap(), Texts::of("en"), hostile, &blocks).unwrap();
         assert!(message.formatted().is_ascii());
         assert!(
-            !message.headers().to_string().lines().any(|it| it.is_empty() || it.starts_with("Bcc"))
+            !message
+                .headers()
+                .to_string()
+                .lines()
+                .any(|line| line.is_empty() || line.starts_with("Bcc"))
         );
         assert_eq!(message.envelope().to().len(), 1);
         assert!(!page::to_html("en", hostile, &blocks).contains("<img"));

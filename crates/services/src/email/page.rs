@@ -56,7 +56,7 @@ impl Block {
             Self::Footer(text, link) => {
                 let content = link
                     .as_ref()
-                    .map_or_else(|| escape(text), |it| anchor(text, it, "color:inherit"));
+                    .map_or_else(|| escape(text), |url| anchor(text, url, "color:inherit"));
                 format!(r#"<p style="font-size:13px;color:#5f6672">{content}</p>"#)
             }
         }

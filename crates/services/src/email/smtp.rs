@@ -218,20 +218,20 @@ impl Smtp {
                 ));
             }
             (Some(user), stored) => {
-                let password = stored.and_then(|it| EMAIL_PASSWORD.decrypt(key, it));
+                let password = stored.and_then(|encrypted| EMAIL_PASSWORD.decrypt(key, encrypted));
                 let password = password.ok_or(Settings(
                     "the password is missing, or is from before the cluster's new keys",
                 ))?;
                 Some(Credentials::new(user.into(), password.reveal().into()))
             }
         };
-        let from = values.get(EMAIL_FROM).and_then(|it| it.parse().ok());
+        let from = values.get(EMAIL_FROM).and_then(|address| address.parse().ok());
         let roots = values.get(EMAIL_CA).into_iter().flat_map(|all| all.split(','));
         Ok(Self {
             server,
             security,
             login,
-            extra_roots: roots.filter_map(|it| STANDARD.decode(it).ok()).collect(),
+            extra_roots: roots.filter_map(|root| STANDARD.decode(root).ok()).collect(),
             from: from.ok_or(Settings("the sender is not an email address"))?,
         })
     }

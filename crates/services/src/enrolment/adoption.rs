@@ -124,7 +124,7 @@ pub(super) async fn inspect(config: &Config, inbox: &InboxSender) -> Result<Stri
     let cluster = data_dir::owner(&config.data).ok().flatten().map(|(cluster, _)| cluster);
     let inspection = inbox.request(move |replica, _| {
         let holders = replica.broadcast().holders();
-        let generations = holders.map(|it| (it.slot.clone(), it.generation)).collect();
+        let generations = holders.map(|holder| (holder.slot.clone(), holder.generation)).collect();
         let roster = replica.membership().announced().cloned();
         Inspection { roster, servers, generations, confirmation, cluster }
     });
@@ -146,7 +146,7 @@ pub(super) async fn adopt(
         let pem = match key {
             AuthorityKey::Plain(pem) => Some(pem),
             AuthorityKey::Sealed(bytes) => {
-                Confirmation::load(&config).and_then(|it| it.open(bytes))
+                Confirmation::load(&config).and_then(|confirmation| confirmation.open(bytes))
             }
         };
         let pem = pem.ok_or("the confirmation code is missing or wrong")?;
@@ -187,7 +187,7 @@ pub fn store_authority(
     let own = credentials::load(config)?;
     let me = &own.identity;
     let member = view.roster.member(me.server);
-    if !member.is_some_and(|it| it.name == me.slot && it.generation == me.generation) {
+    if !member.is_some_and(|member| member.name == me.slot && member.generation == me.generation) {
         return Err(format!("this identity of {} is not in the server list", me.slot).into());
     }
     let certificate = authority.renew_server(me, &own.credentials.cert_pem, NO_EXPIRY)?;

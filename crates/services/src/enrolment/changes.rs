@@ -47,7 +47,9 @@ pub(crate) async fn await_link(
     limit: Duration,
 ) -> bool {
     let reached = async {
-        while inbox.request(move |it, _| it.membership().is_linked(disk)).await != Some(is_linked) {
+        while inbox.request(move |replica, _| replica.membership().is_linked(disk)).await
+            != Some(is_linked)
+        {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
@@ -84,9 +86,11 @@ pub(crate) async fn apply(
 /// Records a change in the audit log.
 fn audit(replica: &mut Replica, now: Now, change: &RosterChange) {
     let name = |disk: &ServerId| {
-        let member =
-            replica.membership().saved().and_then(|it| it.view.roster.member_with_key(*disk));
-        member.map(|it| it.name.to_string()).unwrap_or_default()
+        let member = replica
+            .membership()
+            .saved()
+            .and_then(|stored| stored.view.roster.member_with_key(*disk));
+        member.map(|member| member.name.to_string()).unwrap_or_default()
     };
     let (action, detail) = match change {
         RosterChange::Add(candidate) => (AuditAction::ServerAdded, name(&candidate.disk)),
@@ -116,7 +120,7 @@ pub(crate) async fn follow(
         let mut progress = inbox.request(step.clone()).await.ok_or(STOPPING)?;
         if let Progress::Working(what) = &mut progress {
             let problems = inbox.request(|replica, _| replica.problems()).await.unwrap_or_default();
-            if let Some(problem) = problems.iter().find(|it| is_about_space(it)) {
+            if let Some(problem) = problems.iter().find(|problem| is_about_space(problem)) {
                 *what = format!("{what}. {} {}", problem.summary, problem.action);
             }
         }

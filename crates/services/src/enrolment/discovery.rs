@@ -116,15 +116,17 @@ pub type Answers = BTreeMap<String, Result<PeerState, String>>;
 pub fn members(answers: &Answers) -> Vec<&MemberState> {
     answers
         .values()
-        .filter_map(|it| if let Ok(PeerState::Member(member)) = it { Some(member) } else { None })
+        .filter_map(
+            |answer| if let Ok(PeerState::Member(member)) = answer { Some(member) } else { None },
+        )
         .collect()
 }
 
 /// The member with the latest roster.
 pub fn newest_member(answers: &Answers) -> Option<&MemberState> {
-    members(answers).into_iter().max_by_key(|it| {
-        let roster = &it.view.roster;
-        (roster.id.era.counter, roster.id.number, roster.is_voter(it.disk))
+    members(answers).into_iter().max_by_key(|member| {
+        let roster = &member.view.roster;
+        (roster.id.era.counter, roster.id.number, roster.is_voter(member.disk))
     })
 }
 
@@ -172,8 +174,11 @@ impl Peers {
         let mut answers = self.ask_each(self.list.iter().map(String::as_str), &caller).await;
         let further =
             newest_member(&answers).into_iter().flat_map(|MemberState { view, .. }| {
-                let voters = view.roster.members.iter().filter(|it| view.roster.is_voter(it.disk));
-                voters.map(|it| view.address(it)).filter(|it| !answers.contains_key(*it))
+                let voters =
+                    view.roster.members.iter().filter(|member| view.roster.is_voter(member.disk));
+                voters
+                    .map(|voter| view.address(voter))
+                    .filter(|address| !answers.contains_key(*address))
             });
         let mut further = self.ask_each(BTreeSet::from_iter(further), &caller).await;
         answers.append(&mut further);
@@ -188,7 +193,7 @@ impl Peers {
     ) -> Answers {
         let caller = &Caller { list: self.list.clone(), ..caller.clone() };
         let mut calls = Vec::new();
-        for address in addresses.into_iter().filter(|it| *it != self.address) {
+        for address in addresses.into_iter().filter(|address| *address != self.address) {
             calls.push(async move {
                 let answer = self.ask(address, caller.clone()).await;
                 (address.to_owned(), answer.map_err(|error| error.to_string()))

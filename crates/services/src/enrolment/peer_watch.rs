@@ -63,9 +63,12 @@ impl PeerWatch {
     pub(super) async fn time_absences(&self) {
         let unlinked = || {
             self.inbox.request(|replica, _| {
-                let members = replica.membership().roster().into_iter().flat_map(|it| &it.members);
+                let members =
+                    replica.membership().roster().into_iter().flat_map(|roster| &roster.members);
                 Vec::from_iter(
-                    members.map(|it| it.disk).filter(|disk| !replica.membership().is_linked(*disk)),
+                    members
+                        .map(|member| member.disk)
+                        .filter(|disk| !replica.membership().is_linked(*disk)),
                 )
             })
         };
@@ -98,14 +101,14 @@ impl PeerWatch {
                 view.roster
                     .members
                     .iter()
-                    .filter(|it| {
-                        !missing.contains_key(&it.disk)
-                            || view.site_name(it.disk) != view.site_name(self.disk)
+                    .filter(|member| {
+                        !missing.contains_key(&member.disk)
+                            || view.site_name(member.disk) != view.site_name(self.disk)
                     })
-                    .map(|it| view.address(it).to_owned()),
+                    .map(|member| view.address(member).to_owned()),
             );
             let mut strangers = BTreeSet::new();
-            let unlinked = self.peers.list.iter().filter(|it| !linked.contains(it));
+            let unlinked = self.peers.list.iter().filter(|peer| !linked.contains(peer));
             let unlinked = Vec::from_iter(unlinked.map(String::as_str));
             for (address, answer) in self.peers.ask_each(unlinked, &Caller::default()).await {
                 let Ok(PeerState::Member(peer)) = answer else { continue };

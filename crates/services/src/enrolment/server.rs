@@ -131,7 +131,7 @@ impl Enrolments {
         problem: watch::Sender<Option<PeerProblem>>,
     ) {
         let authority = match self.authority() {
-            Ok(it) => it.fingerprint().to_string(),
+            Ok(stored) => stored.fingerprint().to_string(),
             Err(reason) => return tracing::warn!("no server can join: {reason}"),
         };
         let watch = self.peers.get_or_init(|| PeerWatch {
@@ -166,7 +166,8 @@ impl Enrolments {
         caller: &mut SendStream,
     ) -> Result<String, String> {
         let stored = stored_roster(&self.inbox).await?;
-        let ticket = request.ticket.bytes().and_then(|it| JoinTicket::open(&stored.key, &it));
+        let ticket =
+            request.ticket.bytes().and_then(|sealed| JoinTicket::open(&stored.key, &sealed));
         let mut ticket = ticket.ok_or("this join link is incomplete or damaged; copy it again")?;
         let authority = self.authority()?;
         let (disk, roster) = (disk_of(&request.proof), &stored.view.roster);
@@ -180,20 +181,23 @@ impl Enrolments {
             _ => {}
         }
         if let Some(name) =
-            request.name.clone().filter(|it| request.must_exist && roster.named(it).is_none())
+            request.name.clone().filter(|name| request.must_exist && roster.named(name).is_none())
         {
             let reason = format!(
                 "there is no server {name} to replace; check its name, or leave out --replace to add one"
             );
-            let is_former = self
-                .inbox
-                .request(move |it, _| it.broadcast().holders().any(|old| old.slot == name));
+            let is_former = self.inbox.request(move |replica, _| {
+                replica.broadcast().holders().any(|old| old.slot == name)
+            });
             if is_former.await != Some(true) {
                 return Err(reason);
             }
         }
         if site.is_some() {
-            self.inbox.request(|it, _| it.check_sites_supported()).await.ok_or(STOPPING)??;
+            self.inbox
+                .request(|replica, _| replica.check_sites_supported())
+                .await
+                .ok_or(STOPPING)??;
         }
         let seen = SocketAddr::new(from.ip().to_canonical(), request.port);
         let old =
@@ -221,7 +225,9 @@ impl Enrolments {
         }
         let generation = request.generation_min;
         self.inbox
-            .request(move |it, _| it.membership_mut().reserve_generation(disk, generation))
+            .request(move |replica, _| {
+                replica.membership_mut().reserve_generation(disk, generation)
+            })
             .await;
         let candidate = Candidate { name, disk, addr, ticket };
         apply(&self.inbox, RosterChange::Add(candidate), caller).await?;
@@ -350,7 +356,7 @@ where
 
 /// Whether host:port resolves to this address.
 async fn leads_to(addr: &str, to: SocketAddr) -> bool {
-    tokio::net::lookup_host(addr).await.is_ok_and(|mut found| found.any(|it| it == to))
+    tokio::net::lookup_host(addr).await.is_ok_and(|mut found| found.any(|address| address == to))
 }
 
 fn encode(outcome: &JoinOutcome) -> Result<String, String> {

@@ -90,14 +90,14 @@ impl Settings {
     pub fn proxies(&self) -> Vec<String> {
         let value = self.own_web.get("trusted_proxies");
         let list = value.and_then(toml::Value::as_array).into_iter().flatten();
-        Vec::from_iter(list.chain(value).filter_map(|it| Some(it.as_str()?.to_owned())))
+        Vec::from_iter(list.chain(value).filter_map(|item| Some(item.as_str()?.to_owned())))
     }
 
     /// Reads them from a server's configuration file.
     pub fn of(config: &Config) -> Result<Self, Box<dyn Error + Send + Sync>> {
         let text = files::read(&config.file)?;
         let mut top: Table = config::from_toml(&config.file, &text)?;
-        let mut section = |name| top.remove(name).and_then(|it| it.try_into::<Table>().ok());
+        let mut section = |name| top.remove(name).and_then(|value| value.try_into::<Table>().ok());
         let [mut web, limits, retention, push] =
             ["web", "limits", "retention", "push"].map(|name| section(name).unwrap_or_default());
         let authority = web.get("acme_authority").and_then(toml::Value::as_str);
@@ -115,7 +115,7 @@ impl Settings {
                     .web
                     .address
                     .as_deref()
-                    .and_then(|it| it.rsplit_once(':'))
+                    .and_then(|address| address.rsplit_once(':'))
                     .is_some_and(|(_, port)| port.parse::<u16>().is_err()),
             acme_authority: authority.transpose()?,
             irc: IrcSettings::of(config),

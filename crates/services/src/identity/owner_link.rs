@@ -30,7 +30,7 @@ pub fn url(servers: &[ServerAddr], authority: Fingerprint) -> String {
 /// The URL that a server gives out leads only to its own site.
 pub fn cluster_url(view: &ClusterView, me: &Slot, authority: Fingerprint) -> String {
     let members = Members::of(me.clone(), view);
-    let mut addresses: Vec<String> = members.serving().map(|it| it.addr.clone()).collect();
+    let mut addresses: Vec<String> = members.serving().map(|server| server.addr.clone()).collect();
     let port = addresses.first().and_then(|address| address.rsplit_once(':'));
     if let (Some(name), Some((_, port))) = (&view.roster.public_name, port)
         && members.site(me).is_none()

@@ -277,7 +277,7 @@ impl Session<'_> {
         let next = page.last().map(|(last, _)| *last);
         let messages = page.into_iter().map(|(message, _)| message);
         Ok(Response::Stored {
-            messages: messages.filter(|it| it.account.is_imported()).collect(),
+            messages: messages.filter(|message| message.account.is_imported()).collect(),
             next,
         })
     }
@@ -292,7 +292,8 @@ impl Session<'_> {
                         is_in_use(view, room)?.then_some(StateOutcome::InUse)
                     }
                     ImportedState::Pin(message) => {
-                        let is_gone = look_up(view, &message)?.is_some_and(|it| !it.is_stored());
+                        let is_gone =
+                            look_up(view, &message)?.is_some_and(|found| !found.is_stored());
                         is_gone.then_some(StateOutcome::Present)
                     }
                     _ => None,
@@ -331,7 +332,10 @@ impl Session<'_> {
     }
 
     async fn messages(&mut self, messages: Vec<ImportedMessage>) -> io::Result<Response> {
-        if !self.has_threads && !self.is_dry_run() && messages.iter().any(|it| it.is_thread_only) {
+        if !self.has_threads
+            && !self.is_dry_run()
+            && messages.iter().any(|message| message.is_thread_only)
+        {
             self.retry(|replica, now, _| Ok(replica.begin_importing_threads(now)?)).await?;
             self.sync().await?;
             self.has_threads = true;
@@ -339,7 +343,10 @@ impl Session<'_> {
         let (store, is_repair) = (self.service.store.clone(), self.is_repair);
         let plans = spawn_blocking(move || {
             store.with_view(|view| {
-                messages.into_iter().map(|it| MessagePlan::new(view, it, is_repair)).collect()
+                messages
+                    .into_iter()
+                    .map(|message| MessagePlan::new(view, message, is_repair))
+                    .collect()
             })
         });
         let plans: Vec<MessagePlan> = plans.await?.map_err(io::Error::other)?;

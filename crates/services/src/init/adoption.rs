@@ -82,7 +82,8 @@ impl Adoption {
 #[doc(hidden)]
 pub fn current_certificate(layout: &Layout, member: &Member) -> Option<String> {
     let copies = [layout.server(&member.name).cert(), layout.issued(&member.name)];
-    let is_current = |pem: &String| identity_of(pem).is_ok_and(|(it, _)| it.server == member.disk);
+    let is_current =
+        |pem: &String| identity_of(pem).is_ok_and(|(identity, _)| identity.server == member.disk);
     copies.iter().filter_map(|file| files::read(file).ok()).find(is_current)
 }
 

@@ -517,10 +517,10 @@ impl Search<'_> {
     /// Reports the settings in which this server is not with the majority of the linked ones.
     fn settings(&mut self, own: Settings) {
         let (me, peers) = (self.me, self.server.peers.iter().filter_map(|peer| peer.settings));
-        let retention = peers.clone().filter(|it| it.retention != own.retention).count();
+        let retention = peers.clone().filter(|peer| peer.retention != own.retention).count();
         let guests = peers
             .clone()
-            .filter(|it| it.admits_guests.is_some() && it.admits_guests != own.admits_guests)
+            .filter(|peer| peer.admits_guests.is_some() && peer.admits_guests != own.admits_guests)
             .count();
         let half = peers.count() / 2;
         let what = match (retention > half, guests > half) {
@@ -539,7 +539,7 @@ impl Search<'_> {
         let older = server.peers.iter().filter(|peer| {
             peer.is_link_expected
                 && peer.stage != Stage::Joining
-                && peer.minor.is_some_and(|it| it < SERVER_MINOR)
+                && peer.minor.is_some_and(|minor| minor < SERVER_MINOR)
         });
         for name in server.is_outdated.then_some(me).into_iter().chain(older.map(|peer| &peer.name))
         {

@@ -25,7 +25,7 @@ impl Memory {
     pub(super) fn rivals(&mut self, server: &Observation, met: Vec<Rival>) -> Vec<Rival> {
         let Some(roster) = &server.roster else { return Vec::new() };
         for Rival { name, address, .. } in
-            met.iter().filter(|it| !self.rivals.contains_key(&it.name))
+            met.iter().filter(|rival| !self.rivals.contains_key(&rival.name))
         {
             tracing::error!(
                 "{name} at {address} is in a separate cluster of this chat; see `chatty health`"
@@ -36,9 +36,9 @@ impl Memory {
         let entry = |rival: Rival| (rival.name.clone(), (rival, server.uptime, generation));
         self.rivals.extend(met.into_iter().map(entry));
         self.rivals.retain(|_, (rival, met_at, generation)| {
-            let has_joined = roster.members.iter().any(|it| {
-                it.generation > *generation
-                    && (it.name == rival.name || it.first_address == rival.address)
+            let has_joined = roster.members.iter().any(|member| {
+                member.generation > *generation
+                    && (member.name == rival.name || member.first_address == rival.address)
             });
             match server.may_be_away {
                 // A site may not meet it again for weeks.

@@ -99,7 +99,8 @@ impl Metrics {
         self.gauges("state", &help, "state", states);
         let help = "Whether neither this server nor a linked one reports a problem";
         self.gauge("healthy", help, scrape.is_healthy.into());
-        let count = |code: &str| problems.iter().filter(|it| it.code == code).count() as f64;
+        let count =
+            |code: &str| problems.iter().filter(|problem| problem.code == code).count() as f64;
         let counts = |is_warning| {
             Code::ALL
                 .iter()
@@ -126,7 +127,7 @@ impl Metrics {
             server
                 .peers
                 .iter()
-                .filter(|it| it.is_link_expected)
+                .filter(|peer| peer.is_link_expected)
                 .map(|peer| (peer.name.as_str(), peer))
         };
         let links = peers().map(|(name, peer)| (name, f64::from(peer.link == LinkState::Up)));

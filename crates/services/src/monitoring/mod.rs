@@ -138,16 +138,16 @@ impl Monitor {
             };
             let (disk, former, mut scarce) =
                 tokio::task::spawn_blocking(read).await.unwrap_or_default();
-            let apart = self
-                .inbox
-                .request(|it, _| (it.membership_mut().take_rivals(), it.site_clock_leads()));
+            let apart = self.inbox.request(|replica, _| {
+                (replica.membership_mut().take_rivals(), replica.site_clock_leads())
+            });
             let (rivals, clock_leads) = apart.await.unwrap_or_default();
             let observed = self
                 .inbox
                 .request(|replica, now| (replica.observe(now), replica.settings().stored.clone()));
             let Some((mut server, stored)) = observed.await else { return };
             for peer in &mut server.peers {
-                peer.settings = peer.settings.map(|it| it.overridden_by(&stored));
+                peer.settings = peer.settings.map(|settings| settings.overridden_by(&stored));
             }
             let shared = self.inbox.request(|replica, _| {
                 let mut peers = replica.peer_findings().clone();

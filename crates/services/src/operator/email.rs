@@ -22,9 +22,9 @@ pub(super) async fn execute(
     command: EmailCommand,
     context: &OperatorContext,
 ) -> Result<String, String> {
-    let read = context
-        .inbox
-        .request(|it, _| (it.settings().stored.clone(), it.web_address().map(str::to_owned)));
+    let read = context.inbox.request(|replica, _| {
+        (replica.settings().stored.clone(), replica.web_address().map(str::to_owned))
+    });
     let ((old, web_address), key) = (read.await.ok_or(STOPPING)?, &context.mailer.token_key);
     let (mut new, mut notes) = (SettingValues::default(), Vec::new());
     match command {
@@ -48,9 +48,12 @@ pub(super) async fn execute(
                 web_address.ok_or("emails link to the web app, which no server has")?;
             for SettingChange { key, value } in changes {
                 let setting = Setting::named(&key)?;
-                new.set(setting, value.map(|it| setting.parse(&it)).transpose()?);
+                new.set(setting, value.map(|value| setting.parse(&value)).transpose()?);
             }
-            new.set(EMAIL_PASSWORD, password.map(|it| EMAIL_PASSWORD.encrypt(key, &it)));
+            new.set(
+                EMAIL_PASSWORD,
+                password.map(|password| EMAIL_PASSWORD.encrypt(key, &password)),
+            );
             let unchanged = |error: SmtpError| format!("{error}\nNothing was changed.");
             match Smtp::read(&new, key).map_err(unchanged)?.send(None).await {
                 Ok(()) => {}
@@ -62,9 +65,13 @@ pub(super) async fn execute(
             ));
         }
     }
-    let changed = CONNECTION.into_iter().filter(|it| new.get(*it) != old.get(*it));
+    let changed = CONNECTION.into_iter().filter(|setting| new.get(*setting) != old.get(*setting));
     notes.extend(
-        store(changed.map(|it| (it, new.get(it).map(str::to_owned))).collect(), context).await?,
+        store(
+            changed.map(|setting| (setting, new.get(setting).map(str::to_owned))).collect(),
+            context,
+        )
+        .await?,
     );
     Ok(notes.join("\n"))
 }

@@ -152,7 +152,7 @@ async fn command(link: &mut ControlConnection, context: &OperatorContext) -> std
             let bind_failures = context.web.bind_failures();
             let summary =
                 summary.map(|summary| crate::control::LinkSummary { bind_failures, ..summary });
-            let text = summary.and_then(|it| serde_json::to_string(&it).ok());
+            let text = summary.and_then(|summary| serde_json::to_string(&summary).ok());
             link.reply(&text.map_or_else(|| Reply::Error(STOPPING.into()), Reply::Done)).await
         }
         Command::Import => {

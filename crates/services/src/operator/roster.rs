@@ -53,9 +53,9 @@ pub(super) async fn execute(
             let mut servers = view.servers();
             let members = Members::of(config.name.clone(), view);
             // A machine outside a container network reaches only these.
-            let outer = members.for_clients().iter().filter(|it| !servers.contains(it));
+            let outer = members.for_clients().iter().filter(|server| !servers.contains(server));
             servers.append(&mut outer.cloned().collect());
-            servers.retain(|it| members.relies_on(&it.name));
+            servers.retain(|server| members.relies_on(&server.name));
             servers.sort_by_key(|server| server.name != config.name);
             let addresses = servers.into_iter().map(|server| server.addr).collect();
             context.audit(AuditAction::JoinLinkCreated, "").await;
@@ -85,7 +85,7 @@ pub(super) async fn execute(
             Ok(format!("Clients now reach {name} at {address}."))
         }
         RosterCommand::SetSite { name, site } => {
-            let site_name = site.as_ref().map_or(MAIN_SITE, |it| it.name.as_str()).to_owned();
+            let site_name = site.as_ref().map_or(MAIN_SITE, |site| site.name.as_str()).to_owned();
             apply(inbox, RosterChange::SetSite(member(view, &name)?.disk, site), caller).await?;
             Ok(format!(
                 "{name} is now at the site {site_name}. {}",
@@ -145,8 +145,8 @@ async fn remove(
             summary(view)
         ));
     }
-    let is_known =
-        inbox.request(move |it, _| it.broadcast().holders().any(|old| old.slot == wanted));
+    let is_known = inbox
+        .request(move |replica, _| replica.broadcast().holders().any(|old| old.slot == wanted));
     if is_known.await == Some(true) && view.roster.named(&name).is_none() {
         return Ok(format!("{name} has already been removed. {}", summary(view)));
     }
@@ -174,14 +174,14 @@ async fn recover(
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<String, String> {
     let inbox = &context.inbox;
-    let known =
-        inbox.request(|it, _| it.broadcast().holders().map(|old| old.slot.clone()).collect());
+    let known = inbox
+        .request(|replica, _| replica.broadcast().holders().map(|old| old.slot.clone()).collect());
     let known: Vec<Slot> = known.await.ok_or(STOPPING)?;
     let (counter, named) = (view.roster.id.era.counter, lost.len());
     lost.retain(|name| view.roster.named(name).is_some() || !known.contains(name));
     // If all of them are gone already, this repeats a recovery, which may not have finished.
     let era = if named > 0 && lost.is_empty() { counter.saturating_sub(1) } else { counter };
-    let disks = lost.iter().map(|name| member(view, name).map(|it| it.disk));
+    let disks = lost.iter().map(|name| member(view, name).map(|found| found.disk));
     let change = RosterChange::Recover { era, lost: disks.collect::<Result<_, _>>()? };
     let data = &context.reloader.config().data;
     let applied = apply(inbox, change, caller).await;
@@ -223,9 +223,9 @@ fn readiness(replica: &Replica) -> Progress {
     let broadcast = replica.broadcast();
     let (lag, has_links) = (broadcast.lag_with_imports(), broadcast.links_announced() > 0);
     // The caller goes on with the roster on disk.
-    let is_changing = replica.membership().saved().is_some_and(|it| {
-        it.view.roster.next_voters.is_some()
-            || Some(&it.view.roster) != replica.membership().roster()
+    let is_changing = replica.membership().saved().is_some_and(|stored| {
+        stored.view.roster.next_voters.is_some()
+            || Some(&stored.view.roster) != replica.membership().roster()
     });
     let files = replica.membership().marked_files();
     match (replica.membership().status(), replica.state()) {
@@ -259,14 +259,15 @@ pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
     let mut versions =
         BTreeMap::from_iter(server.peers.iter().map(|peer| (peer.name.clone(), version(peer))));
     versions.insert(server.name.clone(), env!("CARGO_PKG_VERSION").into());
-    let (up, down): (Vec<_>, Vec<_>) = server.peers.iter().partition(|it| it.link == LinkState::Up);
-    let needed = down.into_iter().filter(|it| {
-        it.stage == Stage::Full && (members.counts(&it.name) || !members.is_remote(&it.name))
+    let (up, down): (Vec<_>, Vec<_>) =
+        server.peers.iter().partition(|peer| peer.link == LinkState::Up);
+    let needed = down.into_iter().filter(|peer| {
+        peer.stage == Stage::Full && (members.counts(&peer.name) || !members.is_remote(&peer.name))
     });
     LinkSummary {
         is_ready: server.state != ServerState::CatchingUp,
-        linked: Vec::from_iter(up.into_iter().map(|it| it.name.clone())),
-        missing: Vec::from_iter(needed.map(|it| it.name.clone())),
+        linked: Vec::from_iter(up.into_iter().map(|peer| peer.name.clone())),
+        missing: Vec::from_iter(needed.map(|peer| peer.name.clone())),
         is_away: server.may_be_away && !server.has_quorum,
         is_rolled_back: server.disk_health == Standing::RolledBack,
         has_forks: server.has_forks,
@@ -278,9 +279,9 @@ pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
 
 /// Names the servers, and says how many may fail.
 pub(super) fn summary(view: &ClusterView) -> String {
-    let name = |it: &Member| {
-        view.site_name(it.disk)
-            .map_or_else(|| it.name.to_string(), |site| format!("{} ({site})", it.name))
+    let name = |member: &Member| {
+        view.site_name(member.disk)
+            .map_or_else(|| member.name.to_string(), |site| format!("{} ({site})", member.name))
     };
     let names = Vec::from_iter(view.roster.members.iter().map(name));
     let tolerance = match view.roster.voters.len().saturating_sub(1) / 2 {

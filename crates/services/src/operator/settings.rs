@@ -35,14 +35,17 @@ pub(super) async fn execute(
     // Servers need this one before they have any data, so it is in the roster.
     values.stored.set(
         PUBLIC_NAME,
-        stored_roster(&context.inbox).await.ok().and_then(|it| it.view.roster.public_name.clone()),
+        stored_roster(&context.inbox)
+            .await
+            .ok()
+            .and_then(|stored| stored.view.roster.public_name.clone()),
     );
     let (SettingsCommand::Preview(change) | SettingsCommand::Change(change)) = &command else {
         return list(&values, context);
     };
     let SettingChange { key, value } = change;
     let setting = Setting::named(key)?;
-    let value = value.as_deref().map(|it| setting.parse(it)).transpose()?;
+    let value = value.as_deref().map(|value| setting.parse(value)).transpose()?;
     if let SettingsCommand::Preview(_) = command {
         if setting == SSO_ISSUER
             && values.stored.get(setting).is_some_and(|old| Some(old) != value.as_deref())
@@ -51,15 +54,16 @@ pub(super) async fn execute(
         }
         return preview(setting, value, context).await;
     }
-    let mut notes = vec![
-        match (&value, values.configured.get(setting).filter(|it| !it.is_empty())) {
-            (Some(value), _) => format!("{key} = {value}"),
-            (None, Some(value)) => format!(
-                "{key} is unset, so each server's file or the default applies. Here that is {value}."
-            ),
-            (None, None) => format!("{key} is unset."),
-        },
-    ];
+    let mut notes = vec![match (
+        &value,
+        values.configured.get(setting).filter(|configured| !configured.is_empty()),
+    ) {
+        (Some(value), _) => format!("{key} = {value}"),
+        (None, Some(value)) => format!(
+            "{key} is unset, so each server's file or the default applies. Here that is {value}."
+        ),
+        (None, None) => format!("{key} is unset."),
+    }];
     match (setting, value.as_deref()) {
         (PUBLIC_NAME, _) => {
             notes.extend(rename(value, &values, context, caller).await?);
@@ -149,12 +153,18 @@ pub(super) async fn store(
     });
     let Some(event) = last_event.await.ok_or(STOPPING)?? else { return Ok(None) };
     while began.elapsed() < SPREAD_LIMIT
-        && !inbox.request(move |it, _| it.is_on_linked_disks(event)).await.ok_or(STOPPING)?
+        && !inbox
+            .request(move |replica, _| replica.is_on_linked_disks(event))
+            .await
+            .ok_or(STOPPING)?
     {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-    let levels = inbox.request(move |it, _| {
-        (it.durable().covers(event), it.broadcast().replicated_upto(event.log) >= event.seq)
+    let levels = inbox.request(move |replica, _| {
+        (
+            replica.durable().covers(event),
+            replica.broadcast().replicated_upto(event.log) >= event.seq,
+        )
     });
     match levels.await.ok_or(STOPPING)? {
 (false, _) => Err("this server's disk has not stored the change yet; see `chatty health`".into()),
@@ -189,7 +199,9 @@ async fn rename(
     }
     if let Some(old) = old.filter(|old| name.as_deref() != Some(old)) {
         let drop_it = "`chatty-server config unset previous_name`";
-        if let Some(previous) = previous.filter(|it| *it != old && name.as_deref() != Some(it)) {
+        if let Some(previous) =
+            previous.filter(|previous| *previous != old && name.as_deref() != Some(previous))
+        {
             return Err(format!(
                 "public_name: the previous name {previous} is still in use; drop it first with {drop_it}"
             ));

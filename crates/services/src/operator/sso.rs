@@ -14,8 +14,9 @@ pub(super) async fn execute(
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<String, String> {
     let sso = context.web.single_sign_on();
-    let redirects =
-        String::from_iter(sso.redirects().iter().map(|it| format!("\n  {}", it.as_str())));
+    let redirects = String::from_iter(
+        sso.redirects().iter().map(|redirect| format!("\n  {}", redirect.as_str())),
+    );
     let note =
         Reply::Progress(format!("Redirect addresses to register at the provider:{redirects}"));
     note.send(caller).await.map_err(|error| error.to_string())?;
@@ -28,7 +29,7 @@ pub(super) async fn execute(
     let mut new = old.clone();
     for SettingChange { key, value } in setup.changes {
         let setting = Setting::named(&key)?;
-        new.set(setting, value.map(|it| setting.parse(&it)).transpose()?);
+        new.set(setting, value.map(|value| setting.parse(&value)).transpose()?);
     }
     if new.get(SSO_ISSUER) != old.get(SSO_ISSUER) {
         if old.get(SSO_ISSUER).is_some() && !setup.is_forced {
@@ -45,8 +46,8 @@ pub(super) async fn execute(
         Err(error) if setup.is_forced => format!("warning: {error}"),
         Err(error) => return Err(format!("{error}\nNothing was changed.")),
     }];
-    let changed = ALL.iter().filter(|it| new.get(**it) != old.get(**it));
-    let changes = changed.map(|it| (*it, new.get(*it).map(str::to_owned))).collect();
+    let changed = ALL.iter().filter(|setting| new.get(**setting) != old.get(**setting));
+    let changes = changed.map(|setting| (*setting, new.get(*setting).map(str::to_owned))).collect();
     notes.extend(store(changes, context).await?);
     notes.push("Saved for all servers. Log in to the web app to test it.".into());
     Ok(notes.join("\n"))

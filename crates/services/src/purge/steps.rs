@@ -97,8 +97,8 @@ impl LocalPurge {
     }
 
     async fn replication_limit(&self) -> Result<Duration, String> {
-        self.request(|it, _| {
-            if it.members().has_sites() { SITE_REPLICATION_LIMIT } else { REPLICATION_LIMIT }
+        self.request(|replica, _| {
+            if replica.members().has_sites() { SITE_REPLICATION_LIMIT } else { REPLICATION_LIMIT }
         })
         .await
     }

@@ -39,7 +39,8 @@ pub(crate) fn allowed(
 
 pub(crate) fn is_public(address: IpAddr) -> bool {
     let address = address.to_canonical();
-    let is_in = |network: &str| network.parse().is_ok_and(|it: IpNet| it.contains(&address));
+    let is_in =
+        |network: &str| network.parse().is_ok_and(|network: IpNet| network.contains(&address));
     match address {
         IpAddr::V6(address) if is_in(NAT64) => {
             is_public(IpAddr::V4((address.to_bits() as u32).into()))

@@ -139,7 +139,9 @@ fn default_contact(config: &Config) -> String {
 
 fn has_public_name(url: &str) -> bool {
     let authority = url.strip_prefix("https://").and_then(Authority::parse);
-    authority.is_some_and(|it| it.host.parse::<Ipv4Addr>().is_err() && is_public_host(&it.host))
+    authority.is_some_and(|authority| {
+        authority.host.parse::<Ipv4Addr>().is_err() && is_public_host(&authority.host)
+    })
 }
 
 impl Inner {

@@ -15,7 +15,7 @@ pub fn read(config: &Config) -> SettingValues {
     let mut copy: BTreeMap<String, String> =
         StateFile::open(&config.data, FILE).1.unwrap_or_default();
     let mut values = SettingValues::default();
-    ALL.iter().for_each(|it| values.set(*it, copy.remove(it.key)));
+    ALL.iter().for_each(|setting| values.set(*setting, copy.remove(setting.key)));
     values
 }
 
@@ -23,10 +23,12 @@ pub fn read(config: &Config) -> SettingValues {
 pub(crate) async fn follow(config: Config, mut cluster: ClusterWatch) {
     let (mut file, _) = StateFile::open::<BTreeMap<String, String>>(&config.data, FILE);
     let (keys, mut old) = (FileKeys::read(&config), SettingValues::default());
-    while let Ok(new) =
-        cluster.wait_for(|it| it.settings != old).await.map(|it| it.settings.clone())
+    while let Ok(new) = cluster
+        .wait_for(|current| current.settings != old)
+        .await
+        .map(|current| current.settings.clone())
     {
-        for setting in ALL.iter().filter(|it| new.get(**it) != old.get(**it)) {
+        for setting in ALL.iter().filter(|setting| new.get(**setting) != old.get(**setting)) {
             tracing::info!(
                 "the cluster setting {} is {}",
                 setting.key,
@@ -36,9 +38,11 @@ pub(crate) async fn follow(config: Config, mut cluster: ClusterWatch) {
         let logged = keys.overridden(&old);
         keys.overridden(&new)
             .iter()
-            .filter(|it| !logged.contains(it))
-            .for_each(|it| tracing::warn!("{it}"));
-        let copy = BTreeMap::from_iter(ALL.iter().filter_map(|it| Some((it.key, new.shown(*it)?))));
+            .filter(|warning| !logged.contains(warning))
+            .for_each(|warning| tracing::warn!("{warning}"));
+        let copy = BTreeMap::from_iter(
+            ALL.iter().filter_map(|setting| Some((setting.key, new.shown(*setting)?))),
+        );
         file.save(&copy).await;
         old = new;
     }

@@ -23,8 +23,9 @@ impl CoreShare {
     }
 
     fn new<'a>(cores: usize, addresses: impl IntoIterator<Item = &'a str>) -> Self {
-        let is_local =
-            |address: &&str| address.parse().is_ok_and(|it: SocketAddr| it.ip().is_loopback());
+        let is_local = |address: &&str| {
+            address.parse().is_ok_and(|address: SocketAddr| address.ip().is_loopback())
+        };
         Self { cores, servers: addresses.into_iter().filter(is_local).count().max(1) }
     }
 

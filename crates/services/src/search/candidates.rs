@@ -96,7 +96,7 @@ impl Snapshot {
                 for entry in entries.iter().filter(|entry| query.rooms.contains(&entry.event.room))
                 {
                     if let Some(message) =
-                        messages.written_by(entry)?.filter(|it| query.is_match(it))
+                        messages.written_by(entry)?.filter(|message| query.is_match(message))
                     {
                         candidates.insert(message.key());
                     }

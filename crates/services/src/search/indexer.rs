@@ -138,8 +138,9 @@ impl Indexer {
                     }
                     // If a rebuild fails, release the space of the index that it was to replace.
                     let committed = self.committed();
-                    self.snapshot
-                        .send_modify(|used| drop(used.take_if(|it| it.cursor != committed)));
+                    self.snapshot.send_modify(|used| {
+                        drop(used.take_if(|snapshot| snapshot.cursor != committed))
+                    });
                     self.open = None;
                     sleep(RETRY_DELAY).await;
                 }
@@ -251,7 +252,8 @@ impl Indexer {
         let lines = store::guarded("indexing", || {
             self.store.with_view(|view| {
                 let mut messages = CurrentMessages::new(view);
-                let lines = entries.iter().filter_map(|it| messages.written_by(it).transpose());
+                let lines =
+                    entries.iter().filter_map(|entry| messages.written_by(entry).transpose());
                 lines.collect::<Result<Vec<_>, StoreError>>()
             })
         })?;

@@ -74,7 +74,7 @@ impl SearchIndex {
 
     /// The number of durable events that the index lacks, or `None` if it is turned off.
     pub(crate) fn lag(&self) -> Option<u64> {
-        let indexed = self.snapshot.borrow().as_ref().map(|it| it.cursor.vector());
+        let indexed = self.snapshot.borrow().as_ref().map(|snapshot| snapshot.cursor.vector());
         let durable = self.store.durable();
         self.is_enabled.then(|| durable.borrow().ahead_of(&indexed.unwrap_or_default()))
     }
@@ -95,16 +95,17 @@ impl SearchIndex {
 
     fn search(&self, query: &SearchQuery) -> Result<Found, StoreError> {
         let snapshot = self.snapshot.borrow().clone();
-        let candidates = match snapshot.as_ref().map(|it| it.candidates(&self.store, query)) {
-            None => None,
-            Some(Ok(candidates)) => candidates,
-            Some(Err(IndexError::Store(error))) => return Err(error),
-            Some(Err(error)) => {
-                // If the queue is full, the index is about to be rebuilt anyway.
-                let _ = self.commands.try_send(Command::Rebuild(error));
-                None
-            }
-        };
+        let candidates =
+            match snapshot.as_ref().map(|snapshot| snapshot.candidates(&self.store, query)) {
+                None => None,
+                Some(Ok(candidates)) => candidates,
+                Some(Err(IndexError::Store(error))) => return Err(error),
+                Some(Err(error)) => {
+                    // If the queue is full, the index is about to be rebuilt anyway.
+                    let _ = self.commands.try_send(Command::Rebuild(error));
+                    None
+                }
+            };
         self.store.with_view(|view| match candidates {
             Some(keys) => search::check(view, query, keys.newest_first().map(Ok), CANDIDATES_MAX),
             None => search::scan(view, query),

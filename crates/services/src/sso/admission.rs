@@ -24,7 +24,7 @@ impl Admission {
     /// Keycloak sends paths, such as `/staff`.
     fn is_member(&self, claims: &Claims, group: &str) -> bool {
         let groups = claims.list(&self.groups_claim);
-        groups.iter().any(|it| *it == group || it.strip_prefix('/') == Some(group))
+        groups.iter().any(|own| *own == group || own.strip_prefix('/') == Some(group))
     }
 
     pub(super) fn is_admin(&self, claims: &Claims) -> bool {
@@ -35,7 +35,9 @@ impl Admission {
         let domain = if self.is_google { claims.text("hd") } else { claims.verified_domain() };
         if self.is_open
             || self.groups.iter().any(|group| self.is_member(claims, group))
-            || domain.is_some_and(|own| self.domains.iter().any(|it| it.eq_ignore_ascii_case(own)))
+            || domain.is_some_and(|own| {
+                self.domains.iter().any(|allowed| allowed.eq_ignore_ascii_case(own))
+            })
         {
             return Ok(());
         }
@@ -69,8 +71,8 @@ impl Admission {
                 if self.is_google { "any Google account" } else { "an account at the provider" };
             return format!("everyone who has {accounts}");
         }
-        let groups = self.groups.iter().map(|it| format!("the group {it}"));
-        let domains = self.domains.iter().map(|it| format!("verified addresses at {it}"));
+        let groups = self.groups.iter().map(|group| format!("the group {group}"));
+        let domains = self.domains.iter().map(|domain| format!("verified addresses at {domain}"));
         Vec::from_iter(groups.chain(domains)).join(", ")
     }
 }

@@ -11,12 +11,12 @@ impl Claims {
     pub(super) fn get(&self, name: &str) -> Option<&Value> {
         self.0.iter().find_map(|source| {
             let nested = || name.split('.').try_fold(source, |value, key| value.get(key));
-            source.get(name).or_else(nested).filter(|it| !it.is_null())
+            source.get(name).or_else(nested).filter(|claim| !claim.is_null())
         })
     }
 
     pub(super) fn text(&self, name: &str) -> Option<&str> {
-        self.get(name)?.as_str().filter(|it| !it.is_empty())
+        self.get(name)?.as_str().filter(|text| !text.is_empty())
     }
 
     /// A claim's items. Some providers send a single one as a string, and Zitadel's roles are an object's keys.
@@ -31,8 +31,8 @@ impl Claims {
 
     /// An email address that the same source calls verified.
     fn verified_email(&self) -> Option<&str> {
-        let verified = self.0.iter().filter(|it| it["email_verified"] == true);
-        verified.filter_map(|it| it["email"].as_str()).find(|it| it.contains('@'))
+        let verified = self.0.iter().filter(|source| source["email_verified"] == true);
+        verified.filter_map(|source| source["email"].as_str()).find(|address| address.contains('@'))
     }
 
     pub(super) fn verified_domain(&self) -> Option<&str> {
@@ -45,7 +45,8 @@ impl Claims {
     }
 
     pub(super) fn identity(&self, issuer: &str) -> ProviderIdentity {
-        let texts = |names: &[&str]| Vec::from_iter(names.iter().filter_map(|it| self.text(it)));
+        let texts =
+            |names: &[&str]| Vec::from_iter(names.iter().filter_map(|name| self.text(name)));
         let mut identity = ProviderIdentity::new(issuer, self.text("sub").unwrap_or_default());
         let user_names = texts(&["preferred_username", "nickname", "email"]);
         identity.user_name = user_names.first().copied().unwrap_or_default().into();

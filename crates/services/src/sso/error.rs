@@ -44,7 +44,10 @@ impl ErrorKind {
     }
 
     pub(crate) fn error(self, message: impl AsRef<str>) -> SsoError {
-        let line = message.as_ref().chars().map(|it| if it.is_control() { ' ' } else { it });
+        let line = message
+            .as_ref()
+            .chars()
+            .map(|character| if character.is_control() { ' ' } else { character });
         SsoError { kind: self, message: line.take(MESSAGE_CHARS_MAX).collect() }
     }
 }

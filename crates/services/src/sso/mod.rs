@@ -141,13 +141,13 @@ impl SingleSignOn {
 
     async fn recent_probe(&self) -> Option<Probe> {
         let (mut probes, values) = (self.last_probe.subscribe(), self.values());
-        let is_fresh = probes.borrow().as_ref().is_some_and(|it| it.is_fresh(&values));
+        let is_fresh = probes.borrow().as_ref().is_some_and(|probe| probe.is_fresh(&values));
         if !is_fresh {
             self.demand.notify_waiters();
             _ = tokio::time::timeout(PROBE_WAIT, probes.changed()).await;
         }
         // Earlier settings may admit other people.
-        self.last_probe.borrow().clone().filter(|it| it.values == values)
+        self.last_probe.borrow().clone().filter(|probe| probe.values == values)
     }
 
     async fn provider(&self) -> Result<Arc<Provider>, SsoError> {
@@ -161,7 +161,7 @@ impl SingleSignOn {
         let values = self.values();
         let name = values.get(SSO_ISSUER).map(|_| values.get_or_default(SSO_NAME).to_owned());
         let reachable =
-            name.is_some() && self.recent_probe().await.is_some_and(|it| it.is_reachable());
+            name.is_some() && self.recent_probe().await.is_some_and(|probe| probe.is_reachable());
         ProviderInfo { name, reachable }
     }
 

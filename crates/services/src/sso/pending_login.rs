@@ -48,8 +48,8 @@ impl PendingLogin {
         issuer: &str,
         now: SystemTime,
     ) -> Result<Self, SsoError> {
-        let bytes = sealed.bytes().and_then(|it| key.decrypt(PURPOSE, &it));
-        match bytes.and_then(|it| serde_json::from_slice::<Self>(&it).ok()) {
+        let bytes = sealed.bytes().and_then(|encrypted| key.decrypt(PURPOSE, &encrypted));
+        match bytes.and_then(|json| serde_json::from_slice::<Self>(&json).ok()) {
             Some(login) if now < login.expires && login.issuer == issuer => Ok(login),
             Some(_) => Err(InvalidState.error("this login has expired; start again")),
             None => {
@@ -75,8 +75,9 @@ impl PendingLogin {
         }
         if let Some(error) = field("error") {
             let kind = if error.ends_with("_required") { InteractionRequired } else { Refused };
-            let details =
-                field("error_description").map(|it| format!(": {it}")).unwrap_or_default();
+            let details = field("error_description")
+                .map(|description| format!(": {description}"))
+                .unwrap_or_default();
             return Err(kind.error(format!("the provider refused the login with {error}{details}")));
         }
         field("code")

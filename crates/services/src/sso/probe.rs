@@ -58,7 +58,7 @@ pub(crate) async fn run(sso: Arc<SingleSignOn>, is_failing: watch::Sender<bool>)
         let settings = SsoSettings::read(&values, &sso.key).map(Arc::new);
         tokio::select! {
             () = repeat(&sso, &values, settings, &is_failing) => {}
-            changed = cluster.wait_for(|it| it.settings != values) => if changed.is_err() { return },
+            changed = cluster.wait_for(|state| state.settings != values) => if changed.is_err() { return },
         }
     }
 }
@@ -73,7 +73,7 @@ async fn repeat(
     let mut client: Option<ClientCheck> = None;
     loop {
         let mut provider = async { Provider::discover(settings.clone()?).await }.await;
-        client = client.filter(|it| provider.is_ok() && Instant::now() < it.repeat_at);
+        client = client.filter(|checked| provider.is_ok() && Instant::now() < checked.repeat_at);
         match (&mut provider, &client) {
             (Ok(provider), None) => {
                 let error = provider.check_client(sso.redirects()).await.err();

@@ -104,8 +104,9 @@ impl Provider {
     /// The scopes besides `openid`. Some providers need `groups`, and others refuse a scope that they don't list.
     pub(super) fn scopes(&self) -> Vec<String> {
         let listed = self.metadata.scopes_supported();
-        let lists = |scope: &str| listed.map(|all| all.iter().any(|it| it.as_str() == scope));
-        let standard = ["profile", "email"].into_iter().filter(|it| lists(it) != Some(false));
+        let lists =
+            |scope: &str| listed.map(|all| all.iter().any(|supported| supported.as_str() == scope));
+        let standard = ["profile", "email"].into_iter().filter(|scope| lists(scope) != Some(false));
         let needs_groups = self.settings.admission.uses_groups()
             && lists("groups") == Some(true)
             && !self.refuses_groups_scope;
@@ -133,7 +134,7 @@ impl Provider {
         if is_silent {
             request = request.add_prompt(CoreAuthPrompt::None);
         }
-        if let Some(hint) = hint.filter(|it| !it.is_empty()) {
+        if let Some(hint) = hint.filter(|hint| !hint.is_empty()) {
             request = request.set_login_hint(LoginHint::new(hint));
         }
         request.url().0.into()
@@ -236,7 +237,8 @@ impl Provider {
         let tokens = self.redeem(login, &code).await?;
         let token =
             tokens.id_token().ok_or_else(|| invalid("it is missing; allow the scope openid"))?;
-        let token = token.to_string().parse::<IdToken>().map_err(|it| invalid(&it.to_string()))?;
+        let token =
+            token.to_string().parse::<IdToken>().map_err(|error| invalid(&error.to_string()))?;
         let (keys, client_id) = (self.signing_keys().await?, &self.settings.client_id);
         // A verifier without the client secret accepts only signatures by the published keys.
         let verifier = IdTokenVerifier::new_public_client(
@@ -246,9 +248,13 @@ impl Provider {
         )
         .allow_any_alg()
         .set_other_audience_verifier_fn(|_| true);
-        let claims =
-            token.into_claims(&verifier, &login.nonce).map_err(|it| invalid(&with_causes(&it)))?;
-        if claims.authorized_party().map_or(claims.audiences().len() > 1, |it| it != client_id) {
+        let claims = token
+            .into_claims(&verifier, &login.nonce)
+            .map_err(|error| invalid(&with_causes(&error)))?;
+        if claims
+            .authorized_party()
+            .map_or(claims.audiences().len() > 1, |party| party != client_id)
+        {
             return Err(invalid("this client is in its audience, but is not its authorized party"));
         }
         if claims.subject().is_empty() {

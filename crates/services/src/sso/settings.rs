@@ -31,8 +31,8 @@ pub(super) struct SsoSettings {
 fn split_list(text: &str) -> Vec<String> {
     const INNER_COMMA: &str = "\0";
     let text = text.replace("\\,", INNER_COMMA);
-    let items = text.split(',').map(str::trim).filter(|it| !it.is_empty());
-    items.map(|it| it.replace(INNER_COMMA, ",")).collect()
+    let items = text.split(',').map(str::trim).filter(|item| !item.is_empty());
+    items.map(|item| item.replace(INNER_COMMA, ",")).collect()
 }
 
 impl SsoSettings {
@@ -69,13 +69,13 @@ impl SsoSettings {
             return Err(incomplete("Google sends no groups", "--domain, and without groups"));
         }
         let roots =
-            list(SSO_CA).into_iter().filter_map(|it| Some(STANDARD.decode(it).ok()?.into()));
+            list(SSO_CA).into_iter().filter_map(|root| Some(STANDARD.decode(root).ok()?.into()));
         Ok(Self {
             issuer: issuer.to_owned(),
             client_id: ClientId::new(client_id.to_owned()),
             client_secret: client_secret
                 .transpose()?
-                .map(|it| ClientSecret::new(it.reveal().into())),
+                .map(|secret| ClientSecret::new(secret.reveal().into())),
             extra_scopes: list(SSO_SCOPES),
             admission,
             http: HttpClient(Tls::with_extra_roots(roots.collect())),
@@ -112,7 +112,7 @@ mod tests {
     fn only_a_local_provider_can_use_plain_http() {
         let issuers =
             ["http://localhost:9000", "http://id.example.org", "id.example.org", "javascript:1"];
-        assert_eq!(issuers.map(|it| read(it, 1).is_ok()), [true, false, false, false]);
+        assert_eq!(issuers.map(|issuer| read(issuer, 1).is_ok()), [true, false, false, false]);
     }
 
     #[test]

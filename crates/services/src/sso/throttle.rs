@@ -35,7 +35,7 @@ impl Throttle {
 
     /// Stops counting an attempt that has succeeded.
     pub(super) fn refund(&mut self, from: IpAddr) {
-        self.attempts.entry(network(from)).and_modify(|it| *it = it.saturating_sub(1));
+        self.attempts.entry(network(from)).and_modify(|count| *count = count.saturating_sub(1));
     }
 }
 

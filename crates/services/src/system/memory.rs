@@ -16,7 +16,7 @@ fn budget_under(root: &Path) -> u64 {
     });
     let (groups, mut limits) = (read("proc/self/cgroup".as_ref()), Vec::from_iter(half_machine));
     for (controllers, group) in
-        groups.lines().filter_map(|it| it.split_once(':')?.1.split_once(":/"))
+        groups.lines().filter_map(|line| line.split_once(':')?.1.split_once(":/"))
     {
         let (mount, file) = match controllers {
             "" => ("sys/fs/cgroup", "memory.max"),
@@ -24,7 +24,8 @@ fn budget_under(root: &Path) -> u64 {
             _ => continue,
         };
         // A container sees its own group at the top, whatever its name.
-        let files = Path::new(group).ancestors().map(|it| Path::new(mount).join(it).join(file));
+        let files =
+            Path::new(group).ancestors().map(|ancestor| Path::new(mount).join(ancestor).join(file));
         limits.extend(files.filter_map(|file| read(&file).trim().parse::<u64>().ok()));
     }
     limits.into_iter().min().unwrap_or(u64::MAX)

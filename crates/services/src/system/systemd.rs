@@ -41,8 +41,8 @@ pub(crate) fn notify_ready() {
 /// What must precede a line on standard error: its priority, if that leads to the journal.
 pub(crate) fn priority_prefix(line: &[u8]) -> &'static str {
     static IS_JOURNAL: LazyLock<bool> = LazyLock::new(|| {
-        let stream =
-            nix::sys::stat::fstat(io::stderr()).map(|it| format!("{}:{}", it.st_dev, it.st_ino));
+        let stream = nix::sys::stat::fstat(io::stderr())
+            .map(|stat| format!("{}:{}", stat.st_dev, stat.st_ino));
         stream.is_ok_and(|stream| std::env::var("JOURNAL_STREAM") == Ok(stream))
     });
     if !*IS_JOURNAL {

@@ -83,7 +83,7 @@ pub(super) fn store(state: &mut AccountState, update: &Fact, session: &Session) 
     } else if let Some(CreatedWebhook { room, info, urls, warning, .. }) =
         CreatedWebhook::read(update)
     {
-        let warning = warning.map(|it| translate_reason(session.client(), &it, None));
+        let warning = warning.map(|warning| translate_reason(session.client(), &warning, None));
         state.new_credential =
             Some(NewCredential { room: Some(room), id: info.id, secrets: urls, warning });
     } else if let Some(CreatedApiToken { info, secret, .. }) = CreatedApiToken::read(update) {

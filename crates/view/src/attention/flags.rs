@@ -62,7 +62,8 @@ impl Flags {
     fn hold(&mut self, room: RoomId, change: FlagChange, marked: Option<MarkedUnread>) {
         self.held.retain(|held| held.room != room || !is_same_flag(held.change, change));
         if self.held.len() >= HELD_MAX {
-            let accepted = self.held.iter().position(|it| matches!(it.stage, Stage::Accepted(_)));
+            let accepted =
+                self.held.iter().position(|held| matches!(held.stage, Stage::Accepted(_)));
             self.held.remove(accepted.unwrap_or(0));
         }
         let stage = Stage::Queued;

@@ -92,7 +92,8 @@ impl Items {
     /// Whether an item is unread because the user marked its room or a thread so.
     pub(crate) fn is_marked(&self, room: RoomId, kind: ActivityKind, key: Key) -> bool {
         let is_thread = kind == ActivityKind::Thread;
-        self.marked_unread(room).is_some_and(|it| it.key <= key && (it.count == 0) == is_thread)
+        self.marked_unread(room)
+            .is_some_and(|marked| marked.key <= key && (marked.count == 0) == is_thread)
     }
 
     /// Whether the user has read an item on this device, which the server may not know yet, and not marked it since.
@@ -194,7 +195,9 @@ fn has_effect(change: FlagChange, state: &RoomActivity) -> Option<bool> {
         }
         FlagChange::ThreadRead(root, _) => !unread.any(|item| is_thread(item, root)),
         FlagChange::Save(message, is_saved) => state.saved.contains(&message) == is_saved,
-        FlagChange::MarkUnread(from) => state.marked_unread.is_some_and(|it| it.message == from),
+        FlagChange::MarkUnread(from) => {
+            state.marked_unread.is_some_and(|marked| marked.message == from)
+        }
         FlagChange::ClearUnread => state.marked_unread.is_none(),
         _ => return None,
     })

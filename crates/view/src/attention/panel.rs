@@ -138,7 +138,8 @@ impl Panel {
         for state in update.rooms.iter().filter(|state| state.unread.len() < ITEMS_MAX) {
             for row in self.rows.iter_mut().filter(|row| row.subject.room == state.room) {
                 let item = (row.kind, row.subject.into());
-                row.shown.is_unread &= state.unread.iter().any(|it| (it.kind, it.message) == item);
+                row.shown.is_unread &=
+                    state.unread.iter().any(|unread| (unread.kind, unread.message) == item);
             }
         }
         self.is_stale = true;

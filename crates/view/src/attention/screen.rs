@@ -84,12 +84,15 @@ impl Screen {
                     && conversation
                         .timeline
                         .get(entry.id)
-                        .is_some_and(|it| preferences.is_wanted(it)))
+                        .is_some_and(|raw| preferences.is_wanted(raw)))
         };
         for entry in self.entries(conversation).filter(is_in_place) {
-            let Some(message) = entry.message().filter(|it| it.author != me) else { continue };
+            let Some(message) = entry.message().filter(|message| message.author != me) else {
+                continue;
+            };
             let is_in_room = |root| {
-                !entry.attention.is_thread_only && entry.reply.is_some_and(|it| it.root == root)
+                !entry.attention.is_thread_only
+                    && entry.reply.is_some_and(|reply| reply.root == root)
             };
             let is_item = items.unread(room).any(|item| match item.kind {
                 ActivityKind::Thread => is_in_room(item.message),
@@ -106,8 +109,8 @@ impl Screen {
         {
             let wanted = |entry: &RawEntry| preferences.is_unblocked(entry);
             let seen = self.shown.iter().filter_map(|id| thread.replies.seen_upto(*id, wanted));
-            let marked = items.marked_unread(room).filter(|it| it.count == 0);
-            if marked.is_some_and(|it| thread.replies.message(it.message).is_some()) {
+            let marked = items.marked_unread(room).filter(|marked| marked.count == 0);
+            if marked.is_some_and(|marked| thread.replies.message(marked.message).is_some()) {
                 changes.push(FlagChange::ClearUnread);
             }
             let is_news =

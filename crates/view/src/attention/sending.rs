@@ -83,7 +83,8 @@ impl Conversations {
         let Some(conversation) = self.get_mut(&conv) else { return };
         conversation.is_draft_urgent &= !options.is_urgent;
         if let Some(thread) = &mut conversation.thread {
-            thread.also_sends_to_room &= options.reply.is_none_or(|it| it.root != thread.root);
+            thread.also_sends_to_room &=
+                options.reply.is_none_or(|reply| reply.root != thread.root);
         }
     }
 }

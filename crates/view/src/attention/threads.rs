@@ -87,13 +87,15 @@ impl Summaries {
         let shown = screen.entries(conversation).filter_map(RawEntry::started_thread);
         let replies = |root| conversation.message(root).map_or(0, |entry| entry.replies);
         let is_outdated = |root: &MessageRef| {
-            self.find(session.identity(conv, *root))
-                .is_none_or(|it| it.freshness == Freshness::Stale || it.replies != replies(*root))
+            self.find(session.identity(conv, *root)).is_none_or(|known| {
+                known.freshness == Freshness::Stale || known.replies != replies(*root)
+            })
         };
         let roots = open.into_iter().chain(shown.filter(|root| Some(*root) != open));
         let mut roots = Vec::from_iter(roots.filter(is_outdated).take(ITEMS_MAX));
         // A request is about one room.
-        let room = roots.first().map_or(RoomId::cluster(), |it| session.identity(conv, *it).room);
+        let room =
+            roots.first().map_or(RoomId::cluster(), |root| session.identity(conv, *root).room);
         roots.retain(|root| session.identity(conv, *root).room == room);
         let is_wanted = !roots.is_empty() && !self.is_requesting && session.can_use_activity();
         if !self.throttle.poll(is_wanted, session.now()) {
@@ -113,7 +115,8 @@ impl Summaries {
     }
 
     pub(crate) fn on_summary(&mut self, summary: ThreadSummary) {
-        if let Some(known) = self.known.iter_mut().find(|it| it.summary.root == summary.root) {
+        if let Some(known) = self.known.iter_mut().find(|known| known.summary.root == summary.root)
+        {
             known.summary = summary;
         }
     }
@@ -121,7 +124,7 @@ impl Summaries {
     pub(crate) fn on_response(&mut self, failure: Option<&Failure>) {
         self.is_requesting = false;
         let retries = failure.is_some_and(is_temporary);
-        for known in self.known.iter_mut().filter(|it| it.freshness == Freshness::Requested) {
+        for known in self.known.iter_mut().filter(|known| known.freshness == Freshness::Requested) {
             known.freshness = if retries { Freshness::Stale } else { Freshness::Fresh };
         }
     }
@@ -188,7 +191,8 @@ pub(crate) fn position_thread(
         position.stage = if has_unread { Stage::Summary } else { Stage::Settled };
     }
     if matches!(position.stage, Stage::Summary)
-        && let Some(known) = summaries.find(root).filter(|it| it.freshness == Freshness::Fresh)
+        && let Some(known) =
+            summaries.find(root).filter(|known| known.freshness == Freshness::Fresh)
     {
         (position.divider, position.stage) = (known.summary.first_unread, Stage::FirstUnread);
     }

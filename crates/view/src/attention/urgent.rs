@@ -51,7 +51,9 @@ impl SiteChecks {
         session: &mut Session,
     ) {
         let (me, now) = (session.me(), session.now());
-        let own = shown.filter(|it| it.is_urgent && it.message().is_some_and(|it| it.author == me));
+        let own = shown.filter(|entry| {
+            entry.is_urgent && entry.message().is_some_and(|message| message.author == me)
+        });
         let due = own.filter_map(|entry| match self.find(entry.key?) {
             Some(check) if check.missing.as_ref().is_some_and(Vec::is_empty) => None,
             Some(check) => Some((check.requested_at + POLL_INTERVAL, check.key)),
@@ -105,7 +107,9 @@ impl SiteChecks {
 
 impl RawEntry {
     fn is_acknowledged_by(&self, account: AccountId) -> bool {
-        self.reactions.iter().any(|it| it.emoji == ACKNOWLEDGEMENT && it.includes(account))
+        self.reactions
+            .iter()
+            .any(|reaction| reaction.emoji == ACKNOWLEDGEMENT && reaction.includes(account))
     }
 
     pub(crate) fn awaits_acknowledgement_by(&self, account: AccountId) -> bool {

@@ -102,7 +102,7 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand>
         "vote" if !rest.is_empty() => {
             let numbers = rest
                 .split([' ', ','])
-                .filter(|it| !it.is_empty())
+                .filter(|number| !number.is_empty())
                 .map(|number| number.parse().ok());
             MessageCommand::Vote(Poll::choices(&numbers.collect::<Option<Vec<u8>>>()?)?)
         }

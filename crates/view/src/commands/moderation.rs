@@ -245,7 +245,7 @@ pub(crate) fn run_moderation(
         }
         ModerationCommand::Group(people)
             if people.len() > 1
-                && session.server_minor().is_none_or(|it| it >= CONVERSATIONS_SINCE) =>
+                && session.server_minor().is_none_or(|minor| minor >= CONVERSATIONS_SINCE) =>
         {
             let request =
                 OpenGroupConversation::new(people.into_iter().map(UserRef::Nick).collect());

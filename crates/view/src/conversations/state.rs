@@ -222,7 +222,7 @@ impl Conversation {
     /// Adds the keys to mark to [`Self::read_logs`].
     pub(crate) fn remember_read_logs(&mut self) {
         for key in self.to_mark() {
-            match self.read_logs.iter_mut().find(|it| it.event().log == key.event().log) {
+            match self.read_logs.iter_mut().find(|read| read.event().log == key.event().log) {
                 Some(known) => *known = key.max(*known),
                 None => self.read_logs.push(key),
             }

@@ -364,7 +364,7 @@ impl Timeline {
         self.clear();
         let notes = self.positioned.values();
         let notes =
-            notes.filter(|it| it.state == DeliveryState::Replicated && !it.has_unsaved_text);
+            notes.filter(|note| note.state == DeliveryState::Replicated && !note.has_unsaved_text);
         for id in Vec::from_iter(notes.map(|note| note.id)) {
             self.remove(id);
         }

@@ -169,7 +169,8 @@ impl Files {
         if let Some(conversation) = conversations.get(&active) {
             let loaded = conversation.timelines().flat_map(Timeline::newest_first);
             let all = loaded.chain(conversation.referenced.values().flatten());
-            let files = all.filter(|entry| entry.file.is_some()).filter_map(|it| it.message());
+            let files =
+                all.filter(|entry| entry.file.is_some()).filter_map(|entry| entry.message());
             wanted.extend(files.map(|message| session.identity(active, message)));
         }
         (self.tickets.checked, self.tickets.check_at) = (Some(active), None);

@@ -94,7 +94,7 @@ impl Uploads {
     fn sent_with(&mut self, ticket: Ticket) -> Option<&mut PendingUpload> {
         self.pending
             .iter_mut()
-            .find(|it| matches!(it.stage, Stage::Unsent(own, _) if own == ticket))
+            .find(|upload| matches!(upload.stage, Stage::Unsent(own, _) if own == ticket))
     }
 
     fn add(&mut self, id: EntryId, conv: ConversationId, file: Arc<Attachment>, stage: Stage) {
@@ -149,7 +149,10 @@ impl Uploads {
     }
 
     pub(crate) fn correct_conversation(&mut self, from: ConversationId, to: ConversationId) {
-        self.pending.iter_mut().filter(|it| it.conv == from).for_each(|upload| upload.conv = to);
+        self.pending
+            .iter_mut()
+            .filter(|upload| upload.conv == from)
+            .for_each(|upload| upload.conv = to);
     }
 
     pub(crate) fn on_checked(&mut self, size: u64, failure: Option<&Failure>) {

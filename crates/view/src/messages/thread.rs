@@ -101,7 +101,7 @@ pub(crate) fn load_older_replies(conversations: &mut Conversations, session: &mu
     let thread = conversations.get_mut(&conv).and_then(|c| c.thread.as_mut());
     let replies = thread.map(|thread| &mut thread.replies);
     let Some(replies) =
-        replies.filter(|it| it.above() == OlderEntries::Unloaded && !it.is_cached())
+        replies.filter(|replies| replies.above() == OlderEntries::Unloaded && !replies.is_cached())
     else {
         return;
     };

@@ -66,7 +66,7 @@ pub struct Profile {
 impl Profile {
     /// The name, title, status and time zone on one line. Empty if none of them is set.
     pub fn summary(&self) -> String {
-        let status = self.status.as_ref().map(|it| format!("{} {}", it.emoji, it.text));
+        let status = self.status.as_ref().map(|status| format!("{} {}", status.emoji, status.text));
         let pause = self
             .has_paused_notifications
             .then(|| crate::tr!("view-has-paused", "notifications paused"));
@@ -79,7 +79,8 @@ impl Profile {
             &status.unwrap_or_default(),
             &self.time_zone,
         ];
-        Vec::from_iter(parts.iter().map(|it| it.trim()).filter(|it| !it.is_empty())).join(" · ")
+        Vec::from_iter(parts.iter().map(|part| part.trim()).filter(|part| !part.is_empty()))
+            .join(" · ")
     }
 }
 

@@ -184,15 +184,16 @@ impl Snapshot {
         for summary in self
             .conversations
             .iter_mut()
-            .filter(|it| it.is_imported || it.id.is_group_conversation())
+            .filter(|summary| summary.is_imported || summary.id.is_group_conversation())
         {
             let Some(members) = &summary.group else { continue };
             summary.name = super::author::group_title(members);
             let hits = self.search.iter_mut().flat_map(|search| &mut search.hits);
             let hits = hits.map(|hit| (hit.conversation, &mut hit.name));
-            let all = self.active.iter_mut().map(|it| (it.id, &mut it.name)).chain(hits);
+            let all =
+                self.active.iter_mut().map(|active| (active.id, &mut active.name)).chain(hits);
             all.filter(|(id, _)| *id == summary.id)
-                .for_each(|(_, it)| it.clone_from(&summary.name));
+                .for_each(|(_, name)| name.clone_from(&summary.name));
         }
         self
     }

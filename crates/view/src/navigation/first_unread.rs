@@ -157,7 +157,7 @@ impl Navigation {
             self.first_unread.marked = marked.map(|marked| marked.message);
             let divider = match (current_divider(conversation), marked) {
                 (unread, Some(marked))
-                    if unread.as_ref().is_none_or(|it| it.is_read(marked.key)) =>
+                    if unread.as_ref().is_none_or(|unread| unread.is_read(marked.key)) =>
                 {
                     Divider::At(marked.key)
                 }
@@ -285,7 +285,7 @@ fn has_unread_above(
     let timeline = &conversation.timeline;
     let above = timeline.newest_first().skip_while(|entry| entry.id != top).skip(1);
     let is_by_other =
-        |entry: &RawEntry| entry.message().is_some_and(|it| it.author != session.me());
+        |entry: &RawEntry| entry.message().is_some_and(|message| message.author != session.me());
     let mut above = above.filter(|entry| is_by_other(entry) && preferences.is_wanted(entry));
     let unloaded = timeline.oldest().filter(|_| timeline.above() != OlderEntries::Nothing);
     let previous = above.next().and_then(|entry| entry.key).or(unloaded.map(just_before));

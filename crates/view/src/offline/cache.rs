@@ -322,12 +322,18 @@ impl Cache {
         if self.days == 0 {
             return self.clear();
         }
-        let is_member = |it: &Conversation| {
-            it.listed_at.is_some() && !matches!(it.status, ConversationStatus::Removed(_))
+        let is_member = |conversation: &Conversation| {
+            conversation.listed_at.is_some()
+                && !matches!(conversation.status, ConversationStatus::Removed(_))
         };
-        let mut listed = Vec::from_iter(conversations.iter().filter(|(_, it)| is_member(it)));
-        listed.sort_by_key(|(conv, it)| {
-            Reverse((conversations.active_id() == Some(**conv), it.last.or(it.counts.newest)))
+        let mut listed = Vec::from_iter(
+            conversations.iter().filter(|(_, conversation)| is_member(conversation)),
+        );
+        listed.sort_by_key(|(conv, conversation)| {
+            Reverse((
+                conversations.active_id() == Some(**conv),
+                conversation.last.or(conversation.counts.newest),
+            ))
         });
         listed.truncate(LISTED_MAX);
         let shown = listed.iter().filter(|(conv, _)| session.imported.shown_in(**conv).is_none());
@@ -350,7 +356,7 @@ impl Cache {
             updates: self.updates.values().chain(of_rooms).cloned().collect(),
             conversations: listed
                 .iter()
-                .map(|(conv, it)| Listing::of(**conv, it, items, session))
+                .map(|(conv, conversation)| Listing::of(**conv, conversation, items, session))
                 .collect(),
         })];
         if names != self.names && !names.is_empty() {

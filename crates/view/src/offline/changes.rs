@@ -98,8 +98,9 @@ impl ChangeQueue {
             (Change::React { emoji, .. }, Change::React { emoji: other, .. }) => emoji == other,
             _ => false,
         };
-        self.queued
-            .retain(|it| !(it.message == message && it.id.is_none() && is_replaced(&it.change)));
+        self.queued.retain(|queued| {
+            !(queued.message == message && queued.id.is_none() && is_replaced(&queued.change))
+        });
         let conv = conv.into();
         self.queued.push(Queued {
             account,
@@ -115,12 +116,15 @@ impl ChangeQueue {
 
     /// The changes to a message, oldest first.
     pub(crate) fn of(&self, message: Identity) -> impl Iterator<Item = &Change> {
-        self.queued.iter().filter(move |it| it.message == message).map(|it| &it.change)
+        self.queued
+            .iter()
+            .filter(move |queued| queued.message == message)
+            .map(|queued| &queued.change)
     }
 
     /// Handles the end of a request. Returns whether its change stays queued, to be sent again.
     pub(crate) fn on_response(&mut self, ticket: Ticket, failure: Option<&Failure>) -> bool {
-        let Some(at) = self.queued.iter().position(|it| it.ticket == Some(ticket)) else {
+        let Some(at) = self.queued.iter().position(|queued| queued.ticket == Some(ticket)) else {
             return false;
         };
         let is_retried = failure.is_some_and(is_temporary);
@@ -142,7 +146,7 @@ impl Session {
         }
         let Some(mut queue) = self.changes.take() else { return };
         let (count, next_version) = (queue.queued.len(), queue.version + 1);
-        queue.queued.retain(|it| it.account == self.me());
+        queue.queued.retain(|queued| queued.account == self.me());
         if queue.queued.len() < count {
             queue.version = next_version;
         }
@@ -151,7 +155,8 @@ impl Session {
                 (queued.id, queued.version) = (Some(self.new_change_id()), next_version);
                 queue.version = next_version;
             }
-            if queued.ticket.is_none() && queue.stored.is_none_or(|it| queued.version <= it) {
+            if queued.ticket.is_none() && queue.stored.is_none_or(|stored| queued.version <= stored)
+            {
                 let (conv, change) = (queued.conv.clone().into(), queued.change.clone());
                 send_change(conv, queued.message, change, queued.id, self);
                 queued.ticket = Some(self.last_ticket());

@@ -213,7 +213,8 @@ impl Pages {
         let mut before = std::mem::take(&mut self.all);
         for conv in wanted {
             let mut page = before.remove(conv).unwrap_or_else(CachedPage::unfetched);
-            page.is_outdated |= conversations.get(conv).is_some_and(|it| it.last > page.upto);
+            page.is_outdated |=
+                conversations.get(conv).is_some_and(|conversation| conversation.last > page.upto);
             self.all.insert(*conv, page);
         }
     }

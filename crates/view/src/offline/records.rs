@@ -147,7 +147,9 @@ impl RoomDetails {
         Self {
             topic: conversation.topic.text().to_owned(),
             total: conversation.members.total,
-            members: members.map(|it| (it.account, it.nick.clone(), it.role.into())).collect(),
+            members: members
+                .map(|member| (member.account, member.nick.clone(), member.role.into()))
+                .collect(),
         }
     }
 

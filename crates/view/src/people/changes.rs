@@ -46,7 +46,8 @@ impl LatestChange {
         if self.ticket != Some(ticket) {
             return;
         }
-        let reason = response.err().and_then(|it| session.client().refusals().why(ticket, it));
+        let reason =
+            response.err().and_then(|failure| session.client().refusals().why(ticket, failure));
         self.status = match response {
             Ok(Answer::Named(Named { taken: Some(nick), .. })) => RequestStatus::Failed(tr!(
                 "people-handle-taken",

@@ -60,7 +60,7 @@ impl Searches {
     pub(super) fn set_queries(&mut self, mut queries: Vec<String>) {
         queries.truncate(SEARCHES_MAX);
         for mut closed in self.open.extract_if(.., |search| !queries.contains(&search.query)) {
-            self.earlier.retain(|it| !contains(&closed.results, it));
+            self.earlier.retain(|profile| !contains(&closed.results, profile));
             closed.results.append(&mut self.earlier);
             self.earlier = closed.results;
         }
@@ -78,7 +78,8 @@ impl Searches {
 
     pub(super) fn load_more(&mut self, query: &str) {
         let search = self.open.iter_mut().find(|search| search.query == query);
-        if let Some(search) = search.filter(|it| it.has_more() && it.state != PageState::Requested)
+        if let Some(search) =
+            search.filter(|search| search.has_more() && search.state != PageState::Requested)
         {
             search.state = PageState::Wanted;
         }
@@ -110,10 +111,10 @@ impl Searches {
 
     pub(super) fn on_page(&mut self, mut page: PeoplePage) {
         if let Some(search) =
-            self.in_state(PageState::Requested).find(|it| it.request() == page.search)
+            self.in_state(PageState::Requested).find(|search| search.request() == page.search)
         {
             // Someone who was renamed meanwhile can be on two pages.
-            search.results.retain(|it| !contains(&page.profiles, it));
+            search.results.retain(|profile| !contains(&page.profiles, profile));
             search.results.append(&mut page.profiles);
             (search.next, search.state) = (page.next, PageState::Loaded);
         }
@@ -126,9 +127,13 @@ impl Searches {
     }
 
     pub(super) fn on_profiles(&mut self, changed: &[UserProfile]) {
-        for results in self.open.iter_mut().map(|it| &mut it.results).chain([&mut self.earlier]) {
+        for results in
+            self.open.iter_mut().map(|search| &mut search.results).chain([&mut self.earlier])
+        {
             results.retain_mut(|result| {
-                if let Some(profile) = changed.iter().find(|it| it.account == result.account) {
+                if let Some(profile) =
+                    changed.iter().find(|profile| profile.account == result.account)
+                {
                     result.clone_from(profile);
                 }
                 !result.is_deleted
@@ -155,7 +160,7 @@ impl Searches {
             };
             PeopleSearch {
                 query: search.query.clone(),
-                people: results.iter().map(|it| render_profile(it, session)).collect(),
+                people: results.iter().map(|profile| render_profile(profile, session)).collect(),
                 has_more: can_fetch && search.has_more(),
                 status: search.status(can_fetch),
             }
@@ -193,7 +198,7 @@ impl Search {
 }
 
 fn contains(profiles: &[UserProfile], profile: &UserProfile) -> bool {
-    profiles.iter().any(|it| it.account == profile.account)
+    profiles.iter().any(|other| other.account == profile.account)
 }
 
 /// The users in direct conversations and loaded member lists, with only their nicknames.
@@ -203,7 +208,7 @@ pub(super) fn acquaintances(conversations: &Conversations) -> impl Iterator<Item
             ConversationId::Person(account) => Some((*account, &conversation.name)),
             ConversationId::Room(_) => None,
         };
-        conversation.members.people.iter().map(|it| (it.account, &it.nick)).chain(peer)
+        conversation.members.people.iter().map(|member| (member.account, &member.nick)).chain(peer)
     });
     let users = all.filter(|(account, _)| author_tag(*account).is_none());
     users.map(|(account, nick)| UserProfile::new(account, nick.clone()))

@@ -104,11 +104,14 @@ impl Profiles {
 
     /// The profiles of users, who can be found and messaged.
     pub(super) fn iter(&self) -> impl Iterator<Item = &UserProfile> {
-        self.loaded().filter(|it| !it.account.is_imported())
+        self.loaded().filter(|profile| !profile.account.is_imported())
     }
 
     fn loaded(&self) -> impl Iterator<Item = &UserProfile> {
-        self.entries.iter().filter_map(|entry| entry.profile.as_ref()).filter(|it| !it.is_deleted)
+        self.entries
+            .iter()
+            .filter_map(|entry| entry.profile.as_ref())
+            .filter(|profile| !profile.is_deleted)
     }
 
     fn named(&self, nick: &str) -> Option<AccountId> {
@@ -121,11 +124,15 @@ impl Profiles {
     /// The accounts that the front end shows, as far as they are known.
     pub(super) fn shown(&self) -> impl Iterator<Item = AccountId> {
         let named = self.nicks.iter().filter_map(|nick| self.named(nick));
-        self.accounts.iter().copied().chain(named.filter(|it| !self.accounts.contains(it)))
+        self.accounts
+            .iter()
+            .copied()
+            .chain(named.filter(|account| !self.accounts.contains(account)))
     }
 
     pub(super) fn show(&mut self, accounts: impl Iterator<Item = AccountId>, nicks: &[String]) {
-        self.accounts = accounts.filter(|it| !it.is_webhook()).take(ACCOUNTS_MAX).collect();
+        self.accounts =
+            accounts.filter(|account| !account.is_webhook()).take(ACCOUNTS_MAX).collect();
         let nicks = nicks.iter().map(|nick| nick.to_lowercase());
         let nicks = nicks.filter(|nick| (1..=NICK_BYTES_MAX).contains(&nick.len()));
         self.nicks = nicks.take(NICKS_MAX).collect();
@@ -209,10 +216,12 @@ impl Profiles {
             |nick: &&String| !self.requested_nicks.contains(nick) && self.named(nick).is_none();
         let nicks = Vec::from_iter(self.nicks.iter().filter(is_new).take(PROFILES_MAX).cloned());
         let outdated = self.entries.iter().filter(|entry| entry.watched_until <= self.requested);
-        let (shown, spare): (Vec<_>, Vec<_>) = outdated.partition(|it| it.shown_in == self.round);
+        let (shown, spare): (Vec<_>, Vec<_>) =
+            outdated.partition(|entry| entry.shown_in == self.round);
         self.check_at = spare.first().map(|_| self.spare_at);
         let due = shown.iter().chain(spare.iter().filter(|_| self.spare_at <= now));
-        let accounts = Vec::from_iter(due.map(|it| it.account).take(PROFILES_MAX - nicks.len()));
+        let accounts =
+            Vec::from_iter(due.map(|entry| entry.account).take(PROFILES_MAX - nicks.len()));
         if !(accounts.is_empty() && nicks.is_empty()) {
             (self.is_requesting, self.paused_until) = (true, now + PAUSE);
             send(PeopleRequest::Profiles, &self.request(accounts, nicks), session);
@@ -237,14 +246,17 @@ impl Profiles {
 
     /// The full names and the external members, for the offline cache.
     pub(crate) fn stored_names(&self) -> Vec<StoredName> {
-        let stored = |it: &UserProfile| StoredName {
-            account: it.account,
-            nick: it.nick.clone(),
-            name: it.name.clone(),
-            is_ambiguous: it.is_name_ambiguous,
-            is_external: it.is_external,
+        let stored = |profile: &UserProfile| StoredName {
+            account: profile.account,
+            nick: profile.nick.clone(),
+            name: profile.name.clone(),
+            is_ambiguous: profile.is_name_ambiguous,
+            is_external: profile.is_external,
         };
-        self.loaded().filter(|it| !it.name.is_empty() || it.is_external).map(stored).collect()
+        self.loaded()
+            .filter(|profile| !profile.name.is_empty() || profile.is_external)
+            .map(stored)
+            .collect()
     }
 
     pub(crate) fn restore(&mut self, names: Vec<StoredName>) {

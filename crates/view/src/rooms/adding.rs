@@ -45,7 +45,9 @@ impl Offer {
         let room =
             conversations.get(&conv).filter(|_| self.room.map(ConversationId::Room) == Some(conv));
         let is_outside = |user: &&Author| {
-            room.is_some_and(|room| room.members.people.iter().all(|it| it.account != user.account))
+            room.is_some_and(|room| {
+                room.members.people.iter().all(|member| member.account != user.account)
+            })
         };
         self.users.iter().filter(is_outside).cloned().collect()
     }

@@ -179,7 +179,7 @@ impl Panel {
         response: Result<&Answer, &Failure>,
         conversations: &mut Conversations,
     ) {
-        if self.load.ticket.take_if(|it| *it == ticket).is_none() {
+        if self.load.ticket.take_if(|pending| *pending == ticket).is_none() {
             return;
         }
         self.load.status = match response {

@@ -32,7 +32,9 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
         };
         let mut bare = value.trim_start_matches(['#', '@']).to_owned();
         // A full name is in quotes.
-        if ["in", "from"].iter().any(|it| it.eq_ignore_ascii_case(name)) && bare.starts_with('"') {
+        if ["in", "from"].iter().any(|operator| operator.eq_ignore_ascii_case(name))
+            && bare.starts_with('"')
+        {
             while bare.matches('"').count() == 1
                 && let Some(next) = all.next()
             {

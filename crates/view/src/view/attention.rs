@@ -56,7 +56,10 @@ impl View {
         self.unread.refresh();
         self.attention.summaries.invalidate(|_| true);
         // Any number of messages may lie between cached entries and the newest page.
-        let is_cached = self.conversations.active().is_some_and(|it| it.timeline.is_cached());
+        let is_cached = self
+            .conversations
+            .active()
+            .is_some_and(|conversation| conversation.timeline.is_cached());
         if is_cached || (outage.is_none_or(|outage| outage >= LONG_OUTAGE) && self.is_caught_up()) {
             self.navigation.open_at_first_unread();
         }
@@ -150,7 +153,7 @@ impl View {
             self.changed = true;
         }
         if let Some(marked) = self.navigation.take_read_mark()
-            && attention.items.marked_unread(room).is_some_and(|it| it.message == marked)
+            && attention.items.marked_unread(room).is_some_and(|flag| flag.message == marked)
         {
             attention.items.flags.set(room, FlagChange::ClearUnread);
             self.changed = true;
@@ -250,7 +253,7 @@ impl View {
 
     fn on_alert(&mut self, alert: Alert) {
         let is_deleted =
-            alert.line.identity().is_some_and(|it| self.messages.deleted().contains(&it));
+            alert.line.identity().is_some_and(|message| self.messages.deleted().contains(&message));
         if !is_deleted && !self.preferences.is_ignored(alert.line.event.actor) {
             let alerts = &mut self.attention.alerts;
             let notification =

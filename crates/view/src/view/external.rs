@@ -45,7 +45,7 @@ impl View {
         }
         self.navigation.awaits_room = false;
         let listed = self.conversations.get(&notes);
-        if listed.is_some_and(|it| it.listed_at.is_none() && it.draft.is_empty()) {
+        if listed.is_some_and(|listed| listed.listed_at.is_none() && listed.draft.is_empty()) {
             self.remove_conversation(notes);
         }
     }

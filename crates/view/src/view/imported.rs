@@ -42,7 +42,8 @@ impl View {
         forget_messages(conversation);
         conversation.status = ConversationStatus::Listed;
         if !self.session.imported.has_history(conv) {
-            self.conversations.unlist(|id, it| *id == conv && it.last.is_none());
+            self.conversations
+                .unlist(|id, conversation| *id == conv && conversation.last.is_none());
         }
         if self.conversations.active_id() == Some(conv) && !self.follower.is_waiting() {
             self.rooms.panel.reload();
@@ -80,7 +81,7 @@ impl View {
 
     /// Subscribes to the changes in a direct conversation's history. Open the conversation itself next.
     pub(super) fn open_history(&mut self, conv: ConversationId) {
-        let visited = self.conversations.get(&conv).map_or(0, |it| it.visited);
+        let visited = self.conversations.get(&conv).map_or(0, |conversation| conversation.visited);
         for room in Vec::from_iter(self.session.imported.earlier(conv).map(ConversationId::Room)) {
             let Some(earlier) = self.conversations.get_mut(&room) else { continue };
             earlier.visited = visited;
@@ -97,7 +98,7 @@ impl View {
     pub(super) fn unread_in_history(&self, conv: ConversationId) -> u8 {
         let rooms = self.session.imported.earlier(conv).map(ConversationId::Room);
         let earlier = rooms.filter_map(|room| self.conversations.get(&room));
-        earlier.fold(0, |sum, it| sum.saturating_add(it.counts.unread))
+        earlier.fold(0, |sum, conversation| sum.saturating_add(conversation.counts.unread))
     }
 
     /// Says that the other person has not joined, if that is so.

@@ -112,26 +112,27 @@ impl View {
         let members = &conversation.members;
         let is_member = |account| {
             conv == ConversationId::Person(account)
-                || members.people.iter().any(|it| it.account == account)
+                || members.people.iter().any(|member| member.account == account)
         };
         let mut profiles = Vec::from_iter(self.people.known());
-        profiles.sort_by_key(|it| it.account);
-        profiles.dedup_by_key(|it| it.account);
-        let is_loaded = |account| profiles.binary_search_by_key(&account, |it| it.account).is_ok();
+        profiles.sort_by_key(|profile| profile.account);
+        profiles.dedup_by_key(|profile| profile.account);
+        let is_loaded =
+            |account| profiles.binary_search_by_key(&account, |profile| profile.account).is_ok();
         let knows_all = members.people.len() >= members.total as usize
-            && members.people.iter().all(|it| is_loaded(it.account));
-        let unloaded = members.people.iter().filter(|it| !is_loaded(it.account));
-        let unloaded = unloaded.map(|it| Candidate {
-            nick: &it.nick,
+            && members.people.iter().all(|member| is_loaded(member.account));
+        let unloaded = members.people.iter().filter(|member| !is_loaded(member.account));
+        let unloaded = unloaded.map(|member| Candidate {
+            nick: &member.nick,
             name: "",
             is_member: true,
             has_namesake: false,
         });
-        let loaded = profiles.iter().map(|it| Candidate {
-            nick: &it.nick,
-            name: &it.name,
-            is_member: is_member(it.account),
-            has_namesake: it.is_name_ambiguous,
+        let loaded = profiles.iter().map(|profile| Candidate {
+            nick: &profile.nick,
+            name: &profile.name,
+            is_member: is_member(profile.account),
+            has_namesake: profile.is_name_ambiguous,
         });
         let (users, mut question) = (Vec::from_iter(loaded.chain(unloaded)), None);
         let is_group = |after: &str| {
@@ -144,7 +145,7 @@ impl View {
                     let choices = users
                         .iter()
                         .take(CHOICES_MAX)
-                        .map(|it| format!("@{} ({})", it.nick, it.name));
+                        .map(|user| format!("@{} ({})", user.nick, user.name));
                     question.get_or_insert(tr!(
                     "view-name-unclear",
                     "@{name} notifies nobody, because it may mean several people. Write one of these instead: {choices}.",
@@ -163,9 +164,14 @@ impl View {
             return Some(self.session.my_name());
         }
         let mut members = self.conversations.get(&conv)?.members.people.iter();
-        let member = members.find(|it| it.account == account).map(|it| it.nick.as_str());
-        let profile =
-            || self.people.known().find(|it| it.account == account).map(|it| it.nick.as_str());
+        let member =
+            members.find(|member| member.account == account).map(|member| member.nick.as_str());
+        let profile = || {
+            self.people
+                .known()
+                .find(|profile| profile.account == account)
+                .map(|profile| profile.nick.as_str())
+        };
         member.or_else(profile).filter(|nick| !nick.is_empty())
     }
 
@@ -188,7 +194,7 @@ impl View {
             });
             let renamed = users
                 .into_iter()
-                .map(|(typed, current, it)| (current.map_or(typed, str::to_owned), it));
+                .map(|(typed, current, account)| (current.map_or(typed, str::to_owned), account));
             let entry = entry.to_mut();
             entry.set_text(&crate::conversations::entry_text::as_typed(entry.kind, &text));
             entry.mentioned = MentionedUsers::new(renamed.collect());

@@ -317,7 +317,9 @@ impl View {
             match step {
                 JumpStep::Open(conv) => self.go_to(conv),
                 JumpStep::LoadAround(conv, line) => self.load_around(conv, &line),
-                JumpStep::OpenThread(root, reply) => self.open_thread_at(root, reply.map(|it| *it)),
+                JumpStep::OpenThread(root, reply) => {
+                    self.open_thread_at(root, reply.map(|reply| *reply))
+                }
                 JumpStep::Arrived => {
                     self.reading.forget_position();
                     self.changed = true;

@@ -101,7 +101,11 @@ impl View {
         let has_ended = self.session.client().is_ended();
         let Some(queue) = &mut self.session.changes else { return false };
         // No update arrives for a room that isn't open.
-        if self.conversations.get(&conv).is_some_and(|it| it.status != ConversationStatus::Open) {
+        if self
+            .conversations
+            .get(&conv)
+            .is_some_and(|conversation| conversation.status != ConversationStatus::Open)
+        {
             self.cache.iter_mut().for_each(|cache| cache.mark_outdated(conv));
         }
         (has_ended && failure.is_some()) || queue.on_response(ticket, failure)
@@ -130,7 +134,9 @@ impl View {
 
     /// Whether anything on screen may be from the cache.
     pub(super) fn shows_cached_entries(&self) -> bool {
-        self.conversations.active().is_some_and(|it| it.timelines().any(Timeline::is_cached))
+        self.conversations
+            .active()
+            .is_some_and(|conversation| conversation.timelines().any(Timeline::is_cached))
     }
 
     /// When [`Self::advance_offline`] is due.
@@ -148,7 +154,8 @@ impl View {
     /// Opens the most recent conversation, if no server says where to start.
     fn choose_conversation(&mut self) {
         if self.choice_deadline().is_some_and(|at| at <= self.session.now())
-            && let Some((&conv, _)) = self.conversations.iter().max_by_key(|(_, it)| it.last)
+            && let Some((&conv, _)) =
+                self.conversations.iter().max_by_key(|(_, conversation)| conversation.last)
         {
             self.activate(conv);
         }
@@ -181,10 +188,10 @@ impl View {
 
     fn show_cached_page(&mut self) {
         let Some(conv) = self.conversations.active_id() else { return };
-        let is_unloaded = self.conversations.get(&conv).is_some_and(|it| {
-            matches!(it.status, ConversationStatus::Listed | ConversationStatus::Opening)
-                && !it.timeline.is_cached()
-                && !it.timeline.is_detached()
+        let is_unloaded = self.conversations.get(&conv).is_some_and(|conversation| {
+            matches!(conversation.status, ConversationStatus::Listed | ConversationStatus::Opening)
+                && !conversation.timeline.is_cached()
+                && !conversation.timeline.is_detached()
         });
         if is_unloaded
             && let Some((entries, has_older)) = self.cached_entries(conv, |_| true)
@@ -197,15 +204,21 @@ impl View {
 
     fn show_cached_thread(&mut self) {
         let Some(conv) = self.conversations.active_id() else { return };
-        let thread = self.conversations.get(&conv).and_then(|it| it.thread.as_ref());
-        let loading = thread.filter(|it| it.replies.above() == OlderEntries::Loading);
-        let Some(root) = loading.filter(|it| it.replies.newest().is_none()).map(|it| it.root)
+        let thread =
+            self.conversations.get(&conv).and_then(|conversation| conversation.thread.as_ref());
+        let loading = thread.filter(|thread| thread.replies.above() == OlderEntries::Loading);
+        let Some(root) =
+            loading.filter(|thread| thread.replies.newest().is_none()).map(|thread| thread.root)
         else {
             return;
         };
-        let is_reply = |line: &Line| line.event.details().reply.is_some_and(|it| it.root == root);
+        let is_reply =
+            |line: &Line| line.event.details().reply.is_some_and(|reply| reply.root == root);
         if let Some((entries, has_older)) = self.cached_entries(conv, is_reply)
-            && let Some(thread) = self.conversations.active_mut().and_then(|it| it.thread.as_mut())
+            && let Some(thread) = self
+                .conversations
+                .active_mut()
+                .and_then(|conversation| conversation.thread.as_mut())
         {
             thread.replies.show_cached(entries, has_older);
             self.changed = true;

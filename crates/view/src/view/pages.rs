@@ -180,7 +180,7 @@ impl View {
                 let above = if can_retry { OlderEntries::Unloaded } else { OlderEntries::Nothing };
                 thread.replies.drop_cached(&[]);
                 thread.replies.set_above(above);
-                let reason = failure.map(|it| translate(it)).unwrap_or_default();
+                let reason = failure.map(|failure| translate(failure)).unwrap_or_default();
                 let text =
                     tr!("view-thread-failed", "The thread could not be loaded: {reason}", reason);
                 return self.show_note(conv, EntryKind::Error, text);

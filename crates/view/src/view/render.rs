@@ -181,7 +181,7 @@ impl View {
             }
         };
         let mut list = Vec::from_iter(all.into_iter().map(entry));
-        list.sort_by_key(|it| it.is_dormant);
+        list.sort_by_key(|summary| summary.is_dormant);
         list
     }
 

@@ -76,8 +76,10 @@ impl View {
                     || !self.messages.deleted().contains(&identity) =>
             {
                 // A note ends with this run, but a draft doesn't.
-                if let Some(conversation) =
-                    self.conversations.get_mut(&conv).filter(|it| it.composer_mode.is_none())
+                if let Some(conversation) = self
+                    .conversations
+                    .get_mut(&conv)
+                    .filter(|conversation| conversation.composer_mode.is_none())
                     && self.session.changes.is_some()
                 {
                     conversation.draft =

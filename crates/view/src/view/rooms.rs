@@ -68,7 +68,9 @@ impl View {
         purpose: RoomRequest,
         response: Result<&Answer, &Failure>,
     ) {
-        let reason = response.err().and_then(|it| self.session.client().refusals().why(ticket, it));
+        let reason = response
+            .err()
+            .and_then(|failure| self.session.client().refusals().why(ticket, failure));
         match (purpose, response.err()) {
             (RoomRequest::Form, failure) => {
                 let failure = failure.filter(|_| reason != Some(Why::PersonIn));
@@ -114,7 +116,10 @@ impl View {
             let conv = ConversationId::Room(listing.room);
             if let ConversationKind::Room { name, .. } = &listing.with
                 && self.follower.knows_unread(listing.room)
-                && self.conversations.get(&conv).is_none_or(|it| it.listed_at.is_none())
+                && self
+                    .conversations
+                    .get(&conv)
+                    .is_none_or(|conversation| conversation.listed_at.is_none())
                 && let Some(by) = self.rooms.added_by(conv)
                 && !self.preferences.is_ignored(by.account)
             {

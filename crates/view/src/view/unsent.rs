@@ -35,8 +35,8 @@ impl View {
     /// The number of replies in a thread that wait for a server. Without it, nothing in the room might lead to them.
     pub(super) fn unsent_replies(&self, root: MessageRef) -> u32 {
         let active = self.conversations.active().filter(|_| self.session.is_offline());
-        let outgoing = active.into_iter().flat_map(|it| it.timeline.outgoing());
-        outgoing.map(|entry| u32::from(entry.reply.is_some_and(|it| it.root == root))).sum()
+        let outgoing = active.into_iter().flat_map(|conversation| conversation.timeline.outgoing());
+        outgoing.map(|entry| u32::from(entry.reply.is_some_and(|reply| reply.root == root))).sum()
     }
 
     pub(super) fn start_unsent_edit(&mut self, id: EntryId) {
@@ -55,13 +55,17 @@ impl View {
             return self.messages.edit_entry(id, text, &mut self.conversations, &mut self.session);
         }
         let text = text.trim_end().trim_start_matches(['\r', '\n']);
-        let is_outgoing =
-            self.conversations.active().is_some_and(|it| it.timeline.outgoing_entry(id).is_some());
+        let is_outgoing = self
+            .conversations
+            .active()
+            .is_some_and(|conversation| conversation.timeline.outgoing_entry(id).is_some());
         let problem = match self.unsent(id) {
             Some((ticket, _)) if (1..=TEXT_BYTES_MAX).contains(&text.len()) => {
                 self.session.rewrite_unsent(ticket, text.to_owned());
                 let active = self.conversations.active_mut();
-                active.into_iter().for_each(|it| it.timeline.rewrite_outgoing(ticket, text));
+                active
+                    .into_iter()
+                    .for_each(|conversation| conversation.timeline.rewrite_outgoing(ticket, text));
                 return true;
             }
             Some(_) => {

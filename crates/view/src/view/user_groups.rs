@@ -24,10 +24,10 @@ impl View {
         if let Some(names) = UserGroupNames::read(update) {
             self.user_groups.names = names.groups;
         } else if let Some(list) = UserGroups::read(update) {
-            let groups = list.groups.into_iter().map(|it| UserGroupSummary {
-                name: it.name,
-                members: users(it.members),
-                editors: users(it.editors),
+            let groups = list.groups.into_iter().map(|group| UserGroupSummary {
+                name: group.name,
+                members: users(group.members),
+                editors: users(group.editors),
             });
             self.user_groups.groups = Some(groups.collect());
         } else {

@@ -45,7 +45,7 @@ pub(super) fn load(
         }
     }
     let mut names =
-        BTreeMap::from_iter(catalog.emoji.keys().map(|it| (it.clone(), format!(":{it}:"))));
+        BTreeMap::from_iter(catalog.emoji.keys().map(|name| (name.clone(), format!(":{name}:"))));
     for (alias, target) in aliases {
         let shown =
             names.get(&target).cloned().or_else(|| emoji::by_name(&target).map(str::to_owned));

@@ -113,14 +113,16 @@ pub(super) fn is_bot_id(id: &str) -> bool {
 
 /// Until 2018, a message had one `file`, which each comment on it repeated.
 fn shared_files(entry: &Value) -> impl Iterator<Item = &Value> {
-    let only = entry.get("file").filter(|it| it.is_object() && entry["subtype"] != "file_comment");
+    let only =
+        entry.get("file").filter(|file| file.is_object() && entry["subtype"] != "file_comment");
     list(entry, "files").iter().chain(only)
 }
 
 fn body(entry: &Value, converter: &mut Converter<'_>) -> String {
     let mut body = converter.message(entry);
     let first_comments = shared_files(entry).map(|file| &file["initial_comment"]);
-    for comment in first_comments.chain([&entry["comment"]]).map(|it| text(it, "comment")) {
+    for comment in first_comments.chain([&entry["comment"]]).map(|comment| text(comment, "comment"))
+    {
         if !is_within(comment, text(entry, "text")) {
             body = join([body, converter.mrkdwn(comment)], "\n");
         }
@@ -148,7 +150,11 @@ fn reactions(entry: &Value, converter: &mut Converter<'_>) -> Vec<Reaction> {
                 .insert("reaction undercounted, because the export doesn't name all of its users");
         }
         // An emoji may have several names.
-        match reactions.iter_mut().take(EMOJI_PER_MESSAGE_MAX).find(|it| it.emoji == emoji) {
+        match reactions
+            .iter_mut()
+            .take(EMOJI_PER_MESSAGE_MAX)
+            .find(|reaction| reaction.emoji == emoji)
+        {
             Some(same) => same.users.extend(users),
             None => reactions.push(Reaction { emoji, users }),
         }

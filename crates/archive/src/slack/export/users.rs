@@ -91,7 +91,8 @@ impl Users {
     }
 
     pub(super) fn count_channel_of(&mut self, creator: &str) {
-        if let Some(team) = self.by_id.get(creator).and_then(|it| self.teams.get_mut(&it.team)) {
+        if let Some(team) = self.by_id.get(creator).and_then(|user| self.teams.get_mut(&user.team))
+        {
             team.created_channels += 1;
         }
     }

@@ -629,7 +629,8 @@ impl Args {
 
     /// Asks the cluster for its servers, if `--server` names one that is not known yet.
     pub async fn with_named_server(&self, mut cluster: Cluster) -> Result<Cluster, Trouble> {
-        if let Some(server) = self.server.as_ref().filter(|it| cluster.address_of(it).is_err()) {
+        if let Some(server) = self.server.as_ref().filter(|name| cluster.address_of(name).is_err())
+        {
             cluster = cluster.discover().await;
             cluster.address_of(server)?;
         }

@@ -103,7 +103,8 @@ pub(crate) fn check_active(
         );
         return Err((Why::Forbidden, reason));
     }
-    let mut states = Inactivity::ALL.into_iter().filter(|it| it.stops(scope) && !is_ignored(*it));
+    let mut states =
+        Inactivity::ALL.into_iter().filter(|state| state.stops(scope) && !is_ignored(*state));
     states.try_for_each(|state| state.check(rooms, now_ms, account))
 }
 
@@ -126,7 +127,11 @@ pub(crate) fn factor_required() -> Refusal {
 
 /// The message for a currently suspended user, or `None` if not suspended. The owner never is.
 pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Text> {
-    if rooms.external(account).and_then(|it| it.ends_ms).is_some_and(|ends_ms| ends_ms <= now_ms) {
+    if rooms
+        .external(account)
+        .and_then(|external| external.ends_ms)
+        .is_some_and(|ends_ms| ends_ms <= now_ms)
+    {
         return Some(text!(
             "external-ended",
             "your access has ended; ask an administrator to extend it"

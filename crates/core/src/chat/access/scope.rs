@@ -72,12 +72,13 @@ impl Credential {
     pub(crate) fn to_ticket(self) -> Option<LoginClaims> {
         let Some(ApiTokenId(id)) = self.api_token else { return self.login };
         let device = DeviceId::new(u128::from(API_TOKEN_DEVICE) << 64 | u128::from(id));
-        let (password, set_at) = self.login.map(|it| (it.password, it.set_at)).unwrap_or_default();
+        let (password, set_at) =
+            self.login.map(|login| (login.password, login.set_at)).unwrap_or_default();
         Some(LoginClaims { password, set_at, device })
     }
 
     pub(crate) fn of_ticket(login: Option<LoginClaims>) -> Self {
-        let bits = login.map(|it| it.device.bits());
+        let bits = login.map(|login| login.device.bits());
         let bits = bits.filter(|bits| bits >> 64 == u128::from(API_TOKEN_DEVICE));
         Self { login, api_token: bits.map(|bits| ApiTokenId(bits as u64)), ..Self::default() }
     }
@@ -92,7 +93,7 @@ impl Credential {
 
     /// Whether it was issued while the account had neither a password nor a provider.
     pub(crate) fn is_of_guest(self, account: AccountId) -> bool {
-        self.login.is_none_or(|it| it.password == Mid::default() && !account.is_of_provider())
+        self.login.is_none_or(|login| login.password == Mid::default() && !account.is_of_provider())
     }
 
     pub(crate) fn scope(self, rooms: &Rooms, account: AccountId) -> Scope {

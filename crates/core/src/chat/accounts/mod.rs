@@ -144,7 +144,10 @@ impl Rooms {
         if sources.into_iter().find_map(revoked_at).is_some()
             || (approvers.into_iter().filter_map(revoked_at).any(|at| at < key.hlc)
                 && !bug!(RevokedDeviceApproves))
-            || self.approvers(account, device).into_iter().any(|it| self.is_app(account, it))
+            || self
+                .approvers(account, device)
+                .into_iter()
+                .any(|approver| self.is_app(account, approver))
         {
             stored.access = DeviceAccess::TakenBack;
         }
@@ -163,7 +166,7 @@ impl Rooms {
                 self.device_origin(account, source)
                     .sources
                     .into_iter()
-                    .filter(|it| sources.insert(*it)),
+                    .filter(|earlier| sources.insert(*earlier)),
             );
         }
         sources
@@ -173,8 +176,9 @@ impl Rooms {
     fn is_app(&self, account: AccountId, device: DeviceId) -> bool {
         self.get(registers::device(account, device)).is_some_and(|(stored, sources, _)| {
             // Servers before 0.4.0 drop the sources when they revoke a device.
-            let has_app_name =
-                [APP_PASSWORD_PREFIX, DEVICE_PREFIX].iter().any(|it| stored.name.starts_with(it));
+            let has_app_name = [APP_PASSWORD_PREFIX, DEVICE_PREFIX]
+                .iter()
+                .any(|prefix| stored.name.starts_with(prefix));
             !sources.or_default().is_empty()
                 || (stored.access == DeviceAccess::TakenBack && has_app_name)
         })
@@ -186,7 +190,9 @@ impl Rooms {
             (BTreeSet::new(), BTreeSet::new(), vec![device]);
         while let Some(device) = next.pop() {
             let origin = self.device_origin(account, device);
-            next.extend(origin.approvers.union(&origin.sources).filter(|it| visited.insert(**it)));
+            next.extend(
+                origin.approvers.union(&origin.sources).filter(|earlier| visited.insert(**earlier)),
+            );
             approvers.extend(origin.approvers);
         }
         approvers
@@ -194,12 +200,14 @@ impl Rooms {
 
     /// What a device can do, if this server has its record and those of the devices that approved it.
     pub(crate) fn device_scope(&self, account: AccountId, device: DeviceId) -> DeviceScope {
-        let approvers =
-            self.approvers(account, device).into_iter().filter(|it| *it != GUEST_DEVICE);
+        let approvers = self
+            .approvers(account, device)
+            .into_iter()
+            .filter(|approver| *approver != GUEST_DEVICE);
         let mut chain = approvers.chain([device]);
         if self.is_app(account, device) {
             DeviceScope::App
-        } else if chain.all(|it| self.has(registers::device(account, it))) {
+        } else if chain.all(|link| self.has(registers::device(account, link))) {
             DeviceScope::Full
         } else {
             DeviceScope::Unknown
@@ -304,11 +312,14 @@ impl Rooms {
         // A guest has no generation, nor has an account whose password has not reached this server yet. Another server
         // may know newer credentials.
         if let Some(generation) = self.generation(account)
-            && given.is_none_or(|it| it.password != generation.id && it.set_at <= generation.since)
+            && given.is_none_or(|given| {
+                given.password != generation.id && given.set_at <= generation.since
+            })
         {
             return Err(self.outdated_login(account, given));
         }
-        let device = given.and_then(|it| self.device(account, it.device)).map(|(_, device)| device);
+        let device =
+            given.and_then(|given| self.device(account, given.device)).map(|(_, device)| device);
         let is_revoked = device.is_some_and(|device| device.access == DeviceAccess::TakenBack);
         if is_revoked && !bug!(DeviceStays) {
             if self.password(account).is_none() {
@@ -325,7 +336,7 @@ impl Rooms {
     /// Says which change has ended a token.
     fn outdated_login(&self, account: AccountId, given: Option<&LoginClaims>) -> Text {
         let changes = self.credential_changes(account);
-        let since = given.map(|it| it.set_at).unwrap_or_default();
+        let since = given.map(|given| given.set_at).unwrap_or_default();
         if self.password(account).is_none() || changes.link.since > since {
             text!(
                 "provider-link-changed",

@@ -98,7 +98,10 @@ impl NickIndex {
         let claims = |visitor: &Visitor| {
             // No event makes the claim, so the ID breaks ties.
             let key = |hlc| Key { hlc, origin: Origin::new(account.bits()), seq: 0 };
-            visitor.claims().map(|it| (fold(&it.nick), (ClaimKind::Visiting, key(it.at)))).collect()
+            visitor
+                .claims()
+                .map(|claim| (fold(&claim.nick), (ClaimKind::Visiting, key(claim.at))))
+                .collect()
         };
         self.replace(account, claims(before), claims(now));
     }

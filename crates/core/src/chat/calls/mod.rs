@@ -109,7 +109,7 @@ impl Calls {
         let here = self
             .connections
             .values()
-            .filter_map(|it| it.seat.as_ref())
+            .filter_map(|connection| connection.seat.as_ref())
             .filter(|(of, _)| *of == room);
         let seats = self.present(room).chain(here.map(|(_, seat)| seat));
         BTreeSet::from_iter(seats.map(|seat| seat.account).filter(|other| *other != account)).len()
@@ -211,8 +211,10 @@ impl Calls {
 
     pub(crate) fn take_plan(&mut self) -> Option<(MediaPlan, Vec<(ConnectionId, String)>)> {
         std::mem::take(&mut self.is_plan_new).then(|| {
-            let offers =
-                self.connections.values_mut().filter_map(|it| Some((it.id, it.offer.take()?)));
+            let offers = self
+                .connections
+                .values_mut()
+                .filter_map(|connection| Some((connection.id, connection.offer.take()?)));
             (self.plan.clone(), offers.collect())
         })
     }

@@ -143,13 +143,13 @@ impl Calls {
             MediaUse {
                 room,
                 account: seat.account,
-                is_heard: streams.iter().any(|it| plan.incoming.contains_key(it))
-                    || own.is_some_and(|it| !it.sends.is_empty()),
+                is_heard: streams.iter().any(|stream| plan.incoming.contains_key(stream))
+                    || own.is_some_and(|own| !own.sends.is_empty()),
                 receives: own.map(|own| own.receives().count()),
                 links: plan
                     .outgoing
                     .values()
-                    .filter(|sent| streams.iter().any(|it| sent.contains_key(it)))
+                    .filter(|sent| streams.iter().any(|stream| sent.contains_key(stream)))
                     .count(),
             }
         };

@@ -155,8 +155,8 @@ pub(super) fn table(chat: &Chat, node: &Node, now: Time, now_ms: u64) -> Table {
     let departed =
         calls.departures.iter().map(|((room, _), (seat, _))| (*room, seat, Route::Here(None)));
     let received = calls.received.iter().filter(|((_, link), _)| calls.links.contains(link));
-    let remote = received.flat_map(|((room, link), it)| {
-        it.seats.iter().map(|seat| (*room, seat, Route::Link(*link)))
+    let remote = received.flat_map(|((room, link), report)| {
+        report.seats.iter().map(|seat| (*room, seat, Route::Link(*link)))
     });
     let lost = calls.table.iter().flat_map(|(room, seats)| {
         seats.values().filter(|(seat, _)| !seat.has_left).filter_map(|(seat, route)| {

@@ -190,7 +190,7 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
     }
     updates.extend(room::flags::subscriber_updates(rooms, room));
     updates.extend(admin::external::members(rooms, room).map(|members| members.to_fact()));
-    updates.extend(timeline::pins::pinned_messages(rooms, room).map(|it| it.to_fact()));
+    updates.extend(timeline::pins::pinned_messages(rooms, room).map(|update| update.to_fact()));
     updates
 }
 
@@ -198,9 +198,10 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
 /// adds to it needs an entry here, and its register notifies the `Members`.
 pub(crate) fn conversation_updates(chat: &Chat, room: RoomId, account: AccountId) -> Vec<Fact> {
     let updates = [
-        room::group::group_members(&chat.rooms, room, account).map(|it| it.to_fact()),
-        room::imported_direct::imported_direct(&chat.rooms, room, account).map(|it| it.to_fact()),
-        room::add::added_by(&chat.rooms, room, account).map(|it| it.to_fact()),
+        room::group::group_members(&chat.rooms, room, account).map(|update| update.to_fact()),
+        room::imported_direct::imported_direct(&chat.rooms, room, account)
+            .map(|update| update.to_fact()),
+        room::add::added_by(&chat.rooms, room, account).map(|update| update.to_fact()),
         admin::external::members(&chat.rooms, room)
             .filter(|members| members.count > 0)
             .map(|members| members.to_fact()),
@@ -212,13 +213,18 @@ pub(crate) fn conversation_updates(chat: &Chat, room: RoomId, account: AccountId
 /// needs an entry here, and its register notifies the `Author`.
 pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> Vec<Fact> {
     let mut updates = vec![account::settings::settings_of(&chat.rooms, account).to_fact()];
-    updates.extend(account::push::notify_all_rooms(&chat.rooms, account).map(|it| it.to_fact()));
-    updates.extend(account::ntfy::status(chat, account).map(|status| status.to_fact()));
-    updates.extend(admin::identities::own_identities(&chat.rooms, account).map(|it| it.to_fact()));
-    let preferences = account::notifications::stored_preferences(&chat.rooms, account);
-    updates.extend(preferences.map(|it| it.to_fact()));
     updates.extend(
-        admin::administrators::administrator_status(&chat.rooms, account).map(|it| it.to_fact()),
+        account::push::notify_all_rooms(&chat.rooms, account).map(|update| update.to_fact()),
+    );
+    updates.extend(account::ntfy::status(chat, account).map(|status| status.to_fact()));
+    updates.extend(
+        admin::identities::own_identities(&chat.rooms, account).map(|update| update.to_fact()),
+    );
+    let preferences = account::notifications::stored_preferences(&chat.rooms, account);
+    updates.extend(preferences.map(|update| update.to_fact()));
+    updates.extend(
+        admin::administrators::administrator_status(&chat.rooms, account)
+            .map(|update| update.to_fact()),
     );
     if admin::owner::owner(&chat.rooms).is_some() || chat.rooms.is_administrator(account) {
         updates.push(admin::chat_name::chat_info(&chat.rooms, account).to_fact());
@@ -226,8 +232,10 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
     if chat.rooms.can_administer(account) {
         updates.push(admin::health::health_report(chat).to_fact());
     }
-    updates.extend(account::favourites::favourites_of(&chat.rooms, account).map(|it| it.to_fact()));
-    updates.extend(admin::external::status(&chat.rooms, account).map(|it| it.to_fact()));
+    updates.extend(
+        account::favourites::favourites_of(&chat.rooms, account).map(|update| update.to_fact()),
+    );
+    updates.extend(admin::external::status(&chat.rooms, account).map(|update| update.to_fact()));
     let is_internal = !chat.rooms.is_external(account);
     updates.extend(
         admin::external::guest_setting(&chat.rooms)
@@ -235,20 +243,26 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
             .map(|setting| setting.to_fact()),
     );
     updates.extend(
-        room::defaults::default_rooms(&chat.rooms).filter(|_| is_internal).map(|it| it.to_fact()),
+        room::defaults::default_rooms(&chat.rooms)
+            .filter(|_| is_internal)
+            .map(|update| update.to_fact()),
     );
     updates.extend(
-        account::login::status::login_status_if_in_use(&chat.rooms, account).map(|it| it.to_fact()),
+        account::login::status::login_status_if_in_use(&chat.rooms, account)
+            .map(|update| update.to_fact()),
     );
-    updates
-        .extend(account::email::email_status(&chat.rooms, now_ms, account).map(|it| it.to_fact()));
+    updates.extend(
+        account::email::email_status(&chat.rooms, now_ms, account).map(|update| update.to_fact()),
+    );
     updates.extend(chat.emails.refused_for(account).map(|refused| refused.to_fact()));
     let warning = account::second_factor::wrong_codes(&chat.rooms, now_ms, account);
-    updates.extend(warning.map(|it| it.to_fact()));
+    updates.extend(warning.map(|update| update.to_fact()));
     updates.extend(timeline::files::file_setting(&chat.rooms).map(|setting| setting.to_fact()));
-    updates.extend(admin::offline::offline_policy(&chat.rooms).map(|it| it.to_fact()));
+    updates.extend(admin::offline::offline_policy(&chat.rooms).map(|update| update.to_fact()));
     updates.extend(
-        members::user_groups::names(&chat.rooms).filter(|_| is_internal).map(|it| it.to_fact()),
+        members::user_groups::names(&chat.rooms)
+            .filter(|_| is_internal)
+            .map(|update| update.to_fact()),
     );
     updates
 }

@@ -19,7 +19,8 @@ const RECORD_ARRIVES_WITHIN_MS: u64 = 600_000;
 impl Chat {
     pub(crate) fn actor(&self, id: SessionId) -> Actor {
         let (account, credential) = (self.sessions.account(id), self.sessions.credential(id));
-        let scope = credential.map_or(Scope::Anonymous, |it| it.scope(&self.rooms, account));
+        let scope = credential
+            .map_or(Scope::Anonymous, |credential| credential.scope(&self.rooms, account));
         Actor { account, scope }
     }
 

@@ -42,7 +42,7 @@ fn row<R>(name: &str, access: Access<R>) -> [String; 4] {
         format!("`{}`", name.rsplit(':').next().unwrap().trim()),
         Vec::from_iter(scopes.map(|(_, name)| *name)).join(", "),
         needs,
-        Vec::from_iter(actions.iter().map(|it| format!("`{}`", it.code()))).join(separator),
+        Vec::from_iter(actions.iter().map(|action| format!("`{}`", action.code()))).join(separator),
     ]
 }
 

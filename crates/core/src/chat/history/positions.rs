@@ -97,7 +97,7 @@ pub(crate) struct Positions {
 impl Positions {
     /// The latest position, stored or buffered.
     pub(crate) fn get(&self, rooms: &Rooms, key: PositionKey) -> Option<Position> {
-        let buffered = self.buffered.get(&key).map(|it| it.position.clone());
+        let buffered = self.buffered.get(&key).map(|buffered| buffered.position.clone());
         key.stored(rooms).into_iter().chain(buffered).max_by_key(|position| position.time_ms)
     }
 
@@ -108,7 +108,7 @@ impl Positions {
         account: AccountId,
     ) -> impl Iterator<Item = RoomId> + 'a {
         let [first, last] =
-            [0, u128::MAX].map(|it| PositionKey::read_time(account, RoomId::new(it)));
+            [0, u128::MAX].map(|bits| PositionKey::read_time(account, RoomId::new(bits)));
         let buffered = self.buffered.range(first..=last).map(|(key, _)| key.about);
         let stored = rooms.features(READ_TIME, RoomId::own(account)).map(|(about, ..)| about);
         buffered.chain(stored).map(RoomId::new)
@@ -120,7 +120,9 @@ impl Positions {
         if before.is_none() && self.buffered.len() >= BUFFERED_MAX {
             return false;
         }
-        let due = before.filter(|it| !it.is_written).map_or(due, |it| it.due.min(due));
+        let due = before
+            .filter(|buffered| !buffered.is_written)
+            .map_or(due, |buffered| buffered.due.min(due));
         self.put(key, Buffered { position, due, is_written: false });
         true
     }
@@ -200,7 +202,8 @@ pub(crate) fn on_remote(
     let (kind, position): (u16, Position) = postcard::from_bytes(&event.what).ok()?;
     let key = PositionKey { account: event.account, kind, about: event.room.bits() };
     let (time_ms, known) = (position.time_ms, chat.positions.get(&chat.rooms, key));
-    if ![DEVICE_CURSOR, READ_TIME].contains(&kind) || known.is_some_and(|it| it.time_ms >= time_ms)
+    if ![DEVICE_CURSOR, READ_TIME].contains(&kind)
+        || known.is_some_and(|known| known.time_ms >= time_ms)
     {
         return None;
     }
@@ -211,10 +214,11 @@ pub(crate) fn on_remote(
 /// Writes the positions that are due, and drops those that are on disk.
 pub(crate) fn write_due(chat: &mut Chat, node: &mut Node, now: Now) {
     while let Some((_, key)) =
-        chat.positions.deadlines.first().filter(|it| it.0 <= now.time).copied()
+        chat.positions.deadlines.first().filter(|deadline| deadline.0 <= now.time).copied()
         && let Some(Buffered { position, .. }) = chat.positions.take(key)
     {
-        let is_stored = key.stored(&chat.rooms).is_some_and(|it| it.time_ms >= position.time_ms);
+        let is_stored =
+            key.stored(&chat.rooms).is_some_and(|stored| stored.time_ms >= position.time_ms);
         if !is_stored && can_store(&chat.rooms, key) {
             let is_written = write(chat, node, now, key, &position);
             chat.positions.put(key, Buffered { position, due: now.time + WRITE_WAIT, is_written });

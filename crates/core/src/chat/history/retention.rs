@@ -396,7 +396,7 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
         *about == u128::from(STATUS_FIELD)
             && registers::status(*by)
                 .decode(value)
-                .and_then(|it| it.expires_ms)
+                .and_then(|status| status.expires_ms)
                 .is_some_and(|ms| ms <= now_ms)
             && chat.is_cutoff_setter(node, now, *room)
     };

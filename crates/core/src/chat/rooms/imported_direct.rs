@@ -41,9 +41,12 @@ pub(crate) fn is_dormant(rooms: &Rooms, room: RoomId) -> bool {
 /// identity that nobody holds, or for notes to self the member.
 pub(crate) fn peer(rooms: &Rooms, room: RoomId, member: AccountId) -> Option<AccountId> {
     let identities = is_direct(rooms, room).then(|| rooms.imported_members(room))?;
-    let sides: BTreeSet<AccountId> =
-        identities.iter().map(|it| rooms.identity_holder(*it).unwrap_or(*it)).collect();
-    let present = sides.iter().filter(|it| !it.is_imported() && !rooms.is_account_deleted(**it));
+    let sides: BTreeSet<AccountId> = identities
+        .iter()
+        .map(|identity| rooms.identity_holder(*identity).unwrap_or(*identity))
+        .collect();
+    let present =
+        sides.iter().filter(|side| !side.is_imported() && !rooms.is_account_deleted(**side));
     let is_unchanged = rooms.members(room).eq(present.copied());
     (identities.len() <= 2 && is_unchanged && sides.contains(&member))
         .then(|| sides.into_iter().find(|side| *side != member).unwrap_or(member))

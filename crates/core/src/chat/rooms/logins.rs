@@ -114,8 +114,9 @@ impl Rooms {
         let link = self
             .written(registers::provider_link(account))
             .and_then(|link| generation(link.value.0, link.key));
-        let password =
-            self.stored_password(account).map(|it| Generation { id: it.event, since: it.set_at });
+        let password = self
+            .stored_password(account)
+            .map(|password| Generation { id: password.event, since: password.set_at });
         CredentialChanges {
             password: password.unwrap_or_default(),
             factor: factor.unwrap_or_default(),

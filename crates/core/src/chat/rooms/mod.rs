@@ -132,7 +132,8 @@ pub struct Applied {
 impl Rooms {
     /// Builds the state from what was loaded from disk.
     pub fn load(loaded: &LoadedState) -> Self {
-        let restored_ms = loaded.roster.as_ref().and_then(|it| it.view.roster.id.era.restored_ms());
+        let restored_ms =
+            loaded.roster.as_ref().and_then(|roster| roster.view.roster.id.era.restored_ms());
         let mut rooms = Self { restored_ms, ..Self::default() };
         for (room, sum) in &loaded.sums {
             rooms.set_sum(*room, *sum);

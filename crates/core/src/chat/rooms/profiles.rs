@@ -102,8 +102,8 @@ impl Rooms {
     pub(super) fn reindex_profile(&mut self, account: AccountId) {
         let account = self.identity_holder(account).unwrap_or(account);
         let entry = self.nick_request(account).map(|(_, nick)| {
-            let [name, title]: [String; 2] =
-                [ProfileField::Name, ProfileField::Title].map(|it| self.profile_field(account, it));
+            let [name, title]: [String; 2] = [ProfileField::Name, ProfileField::Title]
+                .map(|field| self.profile_field(account, field));
             let names = [&name, nick].into_iter().filter(|name| !name.is_empty());
             IndexEntry {
                 text: searchable(format!("{name}\n{nick}\n{title}").trim()).into(),
@@ -127,7 +127,9 @@ impl Rooms {
         let name = searchable(name);
         let starting_with = |start: String| {
             let from = self.directory(Some((&start, AccountId::new(0))));
-            Vec::from_iter(from.take_while(|(text, _)| text.starts_with(&start)).map(|(_, it)| it))
+            Vec::from_iter(
+                from.take_while(|(text, _)| text.starts_with(&start)).map(|(_, account)| account),
+            )
         };
         let full = starting_with(format!("{name}\n"));
         if full.is_empty() { starting_with(format!("{name} ")) } else { full }
@@ -141,7 +143,12 @@ impl Rooms {
 
     /// The accounts whose names may have been unique before this one got its names.
     pub(crate) fn namesakes(&self, account: AccountId) -> impl Iterator<Item = AccountId> {
-        let hashes = self.profiles.entries.get(&account).into_iter().flat_map(|it| &it.appearances);
+        let hashes = self
+            .profiles
+            .entries
+            .get(&account)
+            .into_iter()
+            .flat_map(|profile| &profile.appearances);
         hashes.filter_map(move |hash| self.profiles.namesake(account, *hash))
     }
 }

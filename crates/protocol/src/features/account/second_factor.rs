@@ -43,7 +43,8 @@ impl FactorSetup {
             b':' => "_".into(),
             _ => format!("%{byte:02X}"),
         };
-        let [issuer, user] = [chat_name, user].map(|it| String::from_iter(it.bytes().map(escape)));
+        let [issuer, user] =
+            [chat_name, user].map(|text| String::from_iter(text.bytes().map(escape)));
         format!("otpauth://totp/{issuer}:{user}?secret={}&issuer={issuer}", self.key())
     }
 

@@ -113,17 +113,19 @@ struct EncodedList {
 }
 
 pub(super) fn external_among(profiles: &[UserProfile]) -> Vec<AccountId> {
-    profiles.iter().filter(|it| it.is_external).map(|it| it.account).collect()
+    profiles.iter().filter(|profile| profile.is_external).map(|profile| profile.account).collect()
 }
 
 pub(super) fn mark_external(profiles: &mut [UserProfile], external: &[AccountId]) {
-    profiles.iter_mut().for_each(|it| it.is_external = external.contains(&it.account));
+    profiles
+        .iter_mut()
+        .for_each(|profile| profile.is_external = external.contains(&profile.account));
 }
 
 impl From<ProfileList> for EncodedList {
     fn from(ProfileList { profiles }: ProfileList) -> Self {
         Self {
-            pauses: profiles.iter().map(|it| it.pause_ms).collect(),
+            pauses: profiles.iter().map(|profile| profile.pause_ms).collect(),
             external: external_among(&profiles),
             profiles,
         }

@@ -216,7 +216,9 @@ impl super::Event {
     /// The reason of a leave, which is empty if it has none.
     #[doc(hidden)]
     pub fn leave_reason(&self) -> String {
-        postcard::from_bytes::<(Leave, String)>(&self.body).map(|(_, it)| it).unwrap_or_default()
+        postcard::from_bytes::<(Leave, String)>(&self.body)
+            .map(|(_, reason)| reason)
+            .unwrap_or_default()
     }
 
     /// Whether this is a kick that accompanies a ban. Older servers do not mark those.

@@ -58,7 +58,9 @@ impl PieceHashes {
         file.part_len(part) == Some(bytes.len())
             && match part {
                 Part::Hashes => bytes == self.as_bytes(),
-                Part::Thumbnail => file.thumbnail.is_some_and(|it| blake3::hash(bytes) == it.hash),
+                Part::Thumbnail => {
+                    file.thumbnail.is_some_and(|thumbnail| blake3::hash(bytes) == thumbnail.hash)
+                }
                 Part::Piece(index) => {
                     self.0.get(index as usize) == Some(&piece_hash(file.size, index, bytes))
                 }

@@ -23,7 +23,9 @@ pub fn sniff(head: &[u8]) -> Option<&'static str> {
             b"iso" | b"mp4" | b"avc" | b"M4V" | b"das" | b"3gp" | b"qt " => "video/mp4",
             _ => return None,
         },
-        [0x1a, 0x45, 0xdf, 0xa3, ..] if head.windows(4).any(|it| it == b"webm") => "video/webm",
+        [0x1a, 0x45, 0xdf, 0xa3, ..] if head.windows(4).any(|window| window == b"webm") => {
+            "video/webm"
+        }
         _ if has(0, b"OggS\0") => "audio/ogg",
         _ if has(0, b"fLaC") => "audio/flac",
         [b'I', b'D', b'3', 2..=4, 0, ..] | [0xff, 0xe2 | 0xe3 | 0xf2 | 0xf3 | 0xfa | 0xfb, ..] => {

@@ -41,7 +41,9 @@ impl FileLedger {
         let below = self.listings.remove(&link)?;
         let known = self.known_ranges.get(&link).map_or(&[][..], Vec::as_slice);
         let is_known = |key: &FileKey| {
-            known.get(known.partition_point(|it| it.last < *key)).is_some_and(|it| it.first <= *key)
+            known
+                .get(known.partition_point(|range| range.last < *key))
+                .is_some_and(|range| range.first <= *key)
         };
         let mut keys = self
             .own
@@ -96,7 +98,7 @@ impl Node {
             ledger.set_remote(link, false);
         }
         if !ledger.own.whole.is_empty()
-            && self.links.get(&link).is_some_and(|it| it.minor >= FILES_FROM)
+            && self.links.get(&link).is_some_and(|peer| peer.minor >= FILES_FROM)
         {
             ledger.listings.insert(link, Bound::Unbounded);
             if !is_remote || ledger.own.whole.len() < RANGE_KEYS {

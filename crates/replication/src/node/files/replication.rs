@@ -17,7 +17,9 @@ impl Broadcast {
     /// Whether the named server is known to hold a file whole. As for events, only the newest disk
     /// of that name counts, and not if it was rolled back, since it is about to be wiped.
     pub(crate) fn has_file(&self, name: &Slot, key: FileKey) -> bool {
-        let Some(disk) = self.holders().find(|it| it.slot == *name).map(|it| it.server) else {
+        let Some(disk) =
+            self.holders().find(|holder| holder.slot == *name).map(|holder| holder.server)
+        else {
             return false;
         };
         let (is_whole, is_rolled_back) = if disk == self.server() {

@@ -108,7 +108,9 @@ impl Membership {
         let Some(roster) = self.roster() else { return Ok(()) };
         let name = &peer.slot;
         let member = roster.member(peer.server);
-        if !member.is_some_and(|it| it.name == *name && it.generation == peer.generation) {
+        if !member
+            .is_some_and(|member| member.name == *name && member.generation == peer.generation)
+        {
             return Err(format!(
                 "{name} is not a member of this cluster any more. To bring it back, run \
                  `chatty-server join` on its machine."

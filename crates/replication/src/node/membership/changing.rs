@@ -172,7 +172,9 @@ impl Membership {
         let has_mark_of = |voter: ServerId| {
             roster.is_voter(voter)
                 && self.marks.has_healthy(broadcast, voter)
-                && broadcast.durable().covers_all(&self.marks.events(broadcast, |it| it == voter))
+                && broadcast
+                    .durable()
+                    .covers_all(&self.marks.events(broadcast, |holder| holder == voter))
         };
         let has_caught_up = roster.members.iter().any(|member| has_mark_of(member.disk))
             && broadcast.claimed_by_relied().without_imports().ahead_of(broadcast.durable())
@@ -257,7 +259,8 @@ impl Membership {
         if missing == 0 && (*leads || takes_over) {
             next.voters.clone_from(next_voters);
             next.members.retain(|member| member.stage != Stage::Leaving);
-            let voters = next.members.iter_mut().filter(|it| next_voters.contains(&it.name));
+            let voters =
+                next.members.iter_mut().filter(|member| next_voters.contains(&member.name));
             voters.for_each(|member| member.stage = Stage::Full);
         } else if is_stalled && takes_over {
             let leaving = next.members.iter_mut().filter(|member| member.stage == Stage::Leaving);
@@ -270,7 +273,11 @@ impl Membership {
 }
 
 pub(super) fn set_stage(roster: &mut Roster, disk: ServerId, stage: Stage) {
-    roster.members.iter_mut().filter(|it| it.disk == disk).for_each(|it| it.stage = stage);
+    roster
+        .members
+        .iter_mut()
+        .filter(|member| member.disk == disk)
+        .for_each(|member| member.stage = stage);
 }
 
 /// The roster without a newcomer, which has no clients and no vote.

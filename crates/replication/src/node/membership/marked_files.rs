@@ -119,7 +119,7 @@ mod tests {
         let (mut files, size) = (MarkedFiles::default(), CHECKED_FILES_MAX as u64);
         files.add((0..3 * CHECKED_FILES_MAX).map(key));
         let mut check = |stays_below: usize| {
-            files.retain_some(|it| it < key(stays_below));
+            files.retain_some(|file| file < key(stays_below));
             files.count()
         };
         assert_eq!([(); 3].map(|()| check(CHECKED_FILES_MAX)), [3 * size, 2 * size, size]);

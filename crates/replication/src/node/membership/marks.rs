@@ -81,16 +81,16 @@ impl Marks {
 
     /// Whether this server or one that has marked knows a log to be forked.
     pub(super) fn is_forked(&self, broadcast: &Broadcast, log: Log) -> bool {
-        broadcast.is_forked(log) || self.received.values().any(|it| it.forked.contains(&log))
+        broadcast.is_forked(log) || self.received.values().any(|mark| mark.forked.contains(&log))
     }
 }
 
 impl Membership {
     /// Whether a change copies what this member holds. The backlog of a site that stays and has no vote is not waited for.
     pub(super) fn needs_mark(&self, roster: &Roster, disk: ServerId) -> bool {
-        let takes_part = |it: &Member| {
-            it.stage == Stage::Leaving
-                || roster.next_voters.iter().any(|next| next.contains(&it.name))
+        let takes_part = |member: &Member| {
+            member.stage == Stage::Leaving
+                || roster.next_voters.iter().any(|next| next.contains(&member.name))
         };
         self.may_vote(disk) || roster.is_voter(disk) || roster.member(disk).is_some_and(takes_part)
     }

@@ -160,8 +160,8 @@ impl Membership {
         let announced = self.announced.as_ref().map(|signed| signed.view.roster.id);
         self.peers
             .values()
-            .filter(move |it| it.roster.is_some() && it.roster == announced)
-            .map(|it| it.peer.server)
+            .filter(move |state| state.roster.is_some() && state.roster == announced)
+            .map(|state| state.peer.server)
     }
 
     /// The roster by which this server counts. It may not be on disk yet.
@@ -255,9 +255,9 @@ impl Membership {
                 );
             }
             Frame::Mark(mark)
-                if self
-                    .roster()
-                    .is_some_and(|it| it.id == mark.roster && self.needs_mark(it, peer.server)) =>
+                if self.roster().is_some_and(|roster| {
+                    roster.id == mark.roster && self.needs_mark(roster, peer.server)
+                }) =>
             {
                 self.marks.receive(broadcast, link, peer.server, mark);
             }

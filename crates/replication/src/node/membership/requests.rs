@@ -76,7 +76,9 @@ impl RosterChange {
     /// Whether the roster's open change leads to this goal, so that it is too late to refuse it.
     fn is_under_way(&self, roster: &Roster) -> bool {
         match self {
-            Self::Remove(disk) => roster.member(*disk).is_some_and(|it| it.stage == Stage::Leaving),
+            Self::Remove(disk) => {
+                roster.member(*disk).is_some_and(|member| member.stage == Stage::Leaving)
+            }
             Self::Recover { .. } | Self::SetSite(..) => true,
             _ => false,
         }
@@ -89,7 +91,7 @@ impl RosterChange {
             Self::Remove(disk) => roster.member(*disk).is_none(),
             Self::SetAddress(key, addr) => roster.member_with_key(*key).is_some_and(|member| {
                 let first = if member.disk == *key { member.first_address.as_str() } else { "" };
-                view.addresses.get(key).map_or(first, |it| &it.addr) == addr
+                view.addresses.get(key).map_or(first, |entry| &entry.addr) == addr
             }),
             Self::SetSite(disk, site) => {
                 view.site(*disk) == *site && voters_at(roster, *disk, site.as_ref()).is_none()
@@ -193,7 +195,8 @@ impl Membership {
                 self.removal(broadcast, now.time, roster, *disk)?
             }
             (RosterChange::SetSite(disk, site), None) => {
-                let voters = voters_at(roster, *disk, site.as_ref()).filter(|it| !it.is_empty());
+                let voters =
+                    voters_at(roster, *disk, site.as_ref()).filter(|voters| !voters.is_empty());
                 Roster {
                     next_voters: Some(voters.ok_or("that is the only voter; add --voter")?),
                     ..roster.clone()
@@ -222,7 +225,8 @@ impl Membership {
         roster: &Roster,
         disk: ServerId,
     ) -> Result<Roster, String> {
-        let Some(leaver) = roster.member(disk).filter(|it| it.stage != Stage::Joining) else {
+        let Some(leaver) = roster.member(disk).filter(|member| member.stage != Stage::Joining)
+        else {
             return Ok(without(roster, disk));
         };
         let name = &leaver.name;
@@ -235,12 +239,13 @@ impl Membership {
         // Voters keep their vote, and a free one goes to a server that is available.
         let remains = |member: &&Member| member.stage == Stage::Full && member.disk != disk;
         let mut remaining: Vec<&Member> = roster.members.iter().filter(remains).collect();
-        remaining
-            .sort_by_key(|it| (!roster.is_voter(it.disk), !self.is_available(broadcast, it.disk)));
+        remaining.sort_by_key(|member| {
+            (!roster.is_voter(member.disk), !self.is_available(broadcast, member.disk))
+        });
         if remaining.is_empty() {
             return Err(format!("{name} is the only server; add another one first"));
         }
-        remaining.retain(|it| roster.is_voter(it.disk) || self.may_vote(it.disk));
+        remaining.retain(|member| roster.is_voter(member.disk) || self.may_vote(member.disk));
         if remaining.is_empty() {
             return Err(format!(
                 "{name} is the only voter; first give another server a vote with `chatty-server set-site`"
@@ -279,14 +284,18 @@ impl Membership {
             }
         }
         members.retain(|member| !lost.contains(&member.disk));
-        let has_full =
-            members.iter().any(|it| it.stage != Stage::Joining && self.is_linked(it.disk));
-        let promoted = members.iter_mut().filter(|it| it.stage == Stage::Leaving || !has_full);
+        let has_full = members
+            .iter()
+            .any(|member| member.stage != Stage::Joining && self.is_linked(member.disk));
+        let promoted =
+            members.iter_mut().filter(|member| member.stage == Stage::Leaving || !has_full);
         promoted.for_each(|member| member.stage = Stage::Full);
-        let present =
-            members.iter().filter(|it| it.stage == Stage::Full && self.is_linked(it.disk));
-        let has_voter = present.clone().any(|it| self.may_vote(it.disk));
-        let voters = present.filter(|it| self.may_vote(it.disk) || !has_voter).take(VOTERS_MAX);
+        let present = members
+            .iter()
+            .filter(|member| member.stage == Stage::Full && self.is_linked(member.disk));
+        let has_voter = present.clone().any(|member| self.may_vote(member.disk));
+        let voters =
+            present.filter(|member| self.may_vote(member.disk) || !has_voter).take(VOTERS_MAX);
         let voters: BTreeSet<Slot> = voters.map(|member| member.name.clone()).collect();
         let era = Era { counter: roster.id.era.counter.saturating_add(1), id: self.rng.bits() };
         let next = Roster {
@@ -321,7 +330,8 @@ impl Membership {
     /// Checks that a majority of the voters is available, and also of the next voters.
     pub(super) fn check_quorum(&self, broadcast: &Broadcast, next: &Roster) -> Result<(), String> {
         self.check_voters(broadcast, next)?;
-        let missing = next.next_voters.as_ref().and_then(|it| self.lacking(broadcast, next, it));
+        let missing =
+            next.next_voters.as_ref().and_then(|voters| self.lacking(broadcast, next, voters));
         missing.map_or(Ok(()), |missing| {
             Err(format!(
                 "the remaining servers would have no majority, because {missing}; start or remove \
@@ -352,14 +362,13 @@ impl Membership {
         if roster.has_majority(voters, is_available) {
             return None;
         }
-        let lacking = roster.members.iter().filter(|it| voters.contains(&it.name));
-        let lacking =
-            lacking.filter(|it| !is_available(it.disk)).map(|Member { name, disk, .. }| match self
-                .is_linked(*disk)
-            {
+        let lacking = roster.members.iter().filter(|member| voters.contains(&member.name));
+        let lacking = lacking.filter(|member| !is_available(member.disk)).map(
+            |Member { name, disk, .. }| match self.is_linked(*disk) {
                 true => format!("{name} is not responding or its disk has lost data"),
                 false => format!("{name} is unreachable"),
-            });
+            },
+        );
         Some(lacking.collect::<Vec<_>>().join(" and "))
     }
 }
@@ -430,9 +439,9 @@ fn with_candidate(
 
 /// The voters once a member is at this site, if they must change. A newcomer takes its vote by itself.
 fn voters_at(roster: &Roster, disk: ServerId, site: Option<&Site>) -> Option<BTreeSet<Slot>> {
-    let name = &roster.member(disk).filter(|it| it.stage == Stage::Full)?.name;
+    let name = &roster.member(disk).filter(|member| member.stage == Stage::Full)?.name;
     let mut voters = roster.voters.clone();
-    let has_changed = match site.is_none_or(|it| it.is_voter) {
+    let has_changed = match site.is_none_or(|site| site.is_voter) {
         true => voters.len() < VOTERS_MAX && voters.insert(name.clone()),
         false => voters.remove(name),
     };

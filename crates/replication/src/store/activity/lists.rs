@@ -127,8 +127,8 @@ impl Merged {
                 message,
             }));
         }
-        let (key, mut newest) = (self.ahead.last().map(|it| it.key), Vec::new());
-        while self.ahead.last().is_some_and(|it| Some(it.key) == key) {
+        let (key, mut newest) = (self.ahead.last().map(|next| next.key), Vec::new());
+        while self.ahead.last().is_some_and(|next| Some(next.key) == key) {
             newest.extend(self.ahead.pop_last());
         }
         Ok(newest)

@@ -194,7 +194,7 @@ impl<V: View> Reading<'_, V> {
     /// Whether an entry is from before the first use of Activity, and was read then.
     pub(super) fn was_read_before(&self, room: RoomId, key: Key) -> bool {
         (key < self.query.first_use || bug!(MarkerCoversMentions))
-            && self.query.memberships.get(&room).is_none_or(|it| it.has_read(key))
+            && self.query.memberships.get(&room).is_none_or(|membership| membership.has_read(key))
     }
 
     /// The user's record of a message.
@@ -209,14 +209,16 @@ impl<V: View> Reading<'_, V> {
     fn read_marks(&mut self, found: &mut FoundActivity) -> Result<(), V::Error> {
         for (message, key) in self.flagged(ActivityList::MarkedUnread(self.query.account))? {
             let details =
-                entry_at(self.view, key)?.map(|it| it.event.details()).unwrap_or_default();
-            let root = details.reply.filter(|_| details.attention.is_thread_only).map(|it| it.root);
+                entry_at(self.view, key)?.map(|entry| entry.event.details()).unwrap_or_default();
+            let root =
+                details.reply.filter(|_| details.attention.is_thread_only).map(|reply| reply.root);
             self.marks.insert((message.room, root), key);
             let later =
                 Timeline::stored(message.room).after(self.view, just_before(key), COUNT_MAX)?;
             let membership = self.query.memberships.get(&message.room);
-            let read =
-                later.into_iter().filter(|key| membership.is_none_or(|it| it.has_read(*key)));
+            let read = later
+                .into_iter()
+                .filter(|key| membership.is_none_or(|membership| membership.has_read(*key)));
             found.marked_unread.push((
                 message,
                 key,
@@ -230,7 +232,7 @@ impl<V: View> Reading<'_, V> {
     fn is_unread_mention(&self, reply: &Identity) -> Result<bool, V::Error> {
         let own = self.record(reply)?;
         let mention =
-            own.mention.or(self.view.activity(EVERYONE, reply)?.and_then(|it| it.mention));
+            own.mention.or(self.view.activity(EVERYONE, reply)?.and_then(|record| record.mention));
         Ok(mention.is_some() && !own.is_seen())
     }
 
@@ -275,8 +277,8 @@ impl<V: View> Reading<'_, V> {
             let thread = item(ActivityKind::Thread, message, key, is_unread);
             return Ok(Some(FoundItem { newest_replies, ..thread }));
         }
-        let is_addressed =
-            membership.is_some_and(|it| key > it.joined) && message.account != query.account;
+        let is_addressed = membership.is_some_and(|membership| key > membership.joined)
+            && message.account != query.account;
         let kind = record.mention.map(|(_, kind)| kind);
         let kind = kind.or(is_addressed.then_some(ActivityKind::RoomMention));
         let is_unread = self.marks.get(&(message.room, None)).is_some_and(|from| *from <= key)
@@ -307,7 +309,7 @@ impl<V: View> Reading<'_, V> {
                 if *count >= limit && found.next.is_some() {
                     continue;
                 }
-                let Some(mut item) = self.candidate(*listed)?.filter(|it| it.is_unread) else {
+                let Some(mut item) = self.candidate(*listed)?.filter(|item| item.is_unread) else {
                     continue;
                 };
                 if *count >= limit {
@@ -364,7 +366,7 @@ impl<V: View> Reading<'_, V> {
         loop {
             // A mention and its thread can have the same key, and must not be on different pages.
             let newest = lists.take_newest(self.view)?;
-            let mut items = Vec::from_iter(saved.find(|it| it.key < before));
+            let mut items = Vec::from_iter(saved.find(|item| item.key < before));
             if newest.is_empty() && items.is_empty() {
                 break;
             }

@@ -64,8 +64,8 @@ impl<V: View> Reading<'_, V> {
                 let reply = self.reply_at(key)?.and_then(|entry| entry.identity());
                 unread.extend(
                     reply
-                        .filter(|it| key == from || it.account != self.query.account)
-                        .map(|it| (key, it)),
+                        .filter(|reply| key == from || reply.account != self.query.account)
+                        .map(|reply| (key, reply)),
                 );
             }
         }
@@ -113,7 +113,7 @@ impl<V: View> Reading<'_, V> {
                 .filter(|key| !key.origin.is_import())
             {
                 if let Some(reply) =
-                    self.reply_at(key)?.filter(|it| it.event.actor != self.query.account)
+                    self.reply_at(key)?.filter(|reply| reply.event.actor != self.query.account)
                 {
                     return Ok(Some(reply));
                 }

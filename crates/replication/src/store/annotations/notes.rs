@@ -15,7 +15,8 @@ impl<V: View> AnnotationReader<'_, V> {
         stored: &[StoredReaction],
         edit: Option<&Edit>,
     ) -> Result<Notes, V::Error> {
-        let all = || stored.iter().filter_map(|it| Some((it, Note::parse(&it.emoji)?)));
+        let all =
+            || stored.iter().filter_map(|reaction| Some((reaction, Note::parse(&reaction.emoji)?)));
         let closed = all().filter(|(_, note)| *note == Note::Close).map(|(by, _)| by.key).min();
         let (mut notes, mut latest) = (Notes::default(), BTreeMap::new());
         for (by, note) in all() {

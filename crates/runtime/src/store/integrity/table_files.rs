@@ -20,7 +20,8 @@ const BUFFER_BYTES: usize = 256 * 1024;
 /// Checks the first table file whose keyspace and number are at least `from`.
 pub(in crate::store) fn step(tables: &Tables, from: (u64, u64)) -> Result<ScrubStep, StoreError> {
     // A compaction deletes no file of a version that is still held.
-    let versions = tables.keyspaces().map(|it| (it.id(), it.tree.current_version()));
+    let versions =
+        tables.keyspaces().map(|keyspace| (keyspace.id(), keyspace.tree.current_version()));
     let all = versions.iter().flat_map(|(keyspace, version)| {
         version.iter_tables().map(move |table| ((*keyspace, table.id()), table))
     });

@@ -124,7 +124,7 @@ fn listener(text: &str) -> Result<String, &'static str> {
     let address =
         text.parse().or_else(|_| text.parse().map(|port| SocketAddr::new(any_ip(), port)));
     address
-        .map(|it| it.to_string())
+        .map(|address| address.to_string())
         .map_err(|_| "use a port, or an IP address and a port as in 127.0.0.1:6667")
 }
 
@@ -140,7 +140,7 @@ impl Serve {
     /// The name that this server would like.
     pub(super) fn preferred_name(&self) -> Outcome<Slot> {
         let list = &self.peers.list;
-        let position = list.iter().position(|it| *it == self.address).unwrap_or(list.len());
+        let position = list.iter().position(|listed| *listed == self.address).unwrap_or(list.len());
         Ok(self.name.clone().map_or_else(|| server_name(&format!("s{}", position + 1)), Ok)?)
     }
 
@@ -175,7 +175,8 @@ impl Serve {
         if let Some(file) = self.peers.secret_file.as_ref().filter(|_| self.generate_secret) {
             create_once(file).map_err(|error| format!("CHATTY_SECRET_FILE: {error}"))?;
         }
-        let is_alone = self.create != Creation::OnRequest && list.iter().all(|it| *it == address);
+        let is_alone =
+            self.create != Creation::OnRequest && list.iter().all(|listed| *listed == address);
         let secret = match self.peers.secret()? {
             None if !is_alone => return Err(too_short(SECRET)),
             secret => secret,
@@ -205,7 +206,7 @@ impl PeerOptions {
     }
 
     fn secret(&self) -> Outcome<Option<Secret>> {
-        let variable = std::env::var(SECRET).ok().filter(|it| !it.is_empty());
+        let variable = std::env::var(SECRET).ok().filter(|secret| !secret.is_empty());
         let (source, secret) = match (variable, &self.secret_file) {
             (Some(_), Some(_)) => {
                 return Err("set either CHATTY_SECRET or CHATTY_SECRET_FILE, not both".into());
@@ -272,11 +273,12 @@ fn variables() -> Vec<Variable> {
 
 impl Variable {
     fn is_taken_by(&self, command: &Command) -> bool {
-        command.get_arguments().any(|it| it.get_long() == self.flag.strip_prefix("--"))
+        command.get_arguments().any(|argument| argument.get_long() == self.flag.strip_prefix("--"))
     }
 
     fn is_given_as_flag(&self) -> bool {
-        std::env::args_os().any(|it| it.to_string_lossy().split('=').next() == Some(&self.flag))
+        std::env::args_os()
+            .any(|argument| argument.to_string_lossy().split('=').next() == Some(&self.flag))
     }
 }
 
@@ -289,7 +291,7 @@ pub(crate) fn from_environment(command: &Command) -> Result<Vec<OsString>, Strin
     for (name, value) in std::env::vars_os() {
         let (name, value) = (name.to_string_lossy(), value.to_string_lossy());
         let value = unquote(&value).trim_end_matches([',', ' ']);
-        match known.iter().find(|it| it.name == name) {
+        match known.iter().find(|variable| variable.name == name) {
             Some(variable) if value.is_empty() || variable.is_given_as_flag() => {}
             Some(variable) if !variable.is_taken_by(command) => {}
             Some(Variable { flag, takes_value: true, .. }) => {
@@ -302,10 +304,11 @@ pub(crate) fn from_environment(command: &Command) -> Result<Vec<OsString>, Strin
             ),
             None if !name.starts_with(PREFIX) || OTHER_VARIABLES.contains(&&*name) => {}
             None => {
-                let all = Vec::from_iter(known.iter().map(|it| it.name.as_str())).join(", ");
-                let names = known.iter().map(|it| it.name.as_str()).chain([SECRET]);
+                let all =
+                    Vec::from_iter(known.iter().map(|variable| variable.name.as_str())).join(", ");
+                let names = known.iter().map(|variable| variable.name.as_str()).chain([SECRET]);
                 let advice = nearest(&name, names)
-                    .map(|it| format!("did you mean {it}? "))
+                    .map(|suggestion| format!("did you mean {suggestion}? "))
                     .unwrap_or_default();
                 return Err(format!(
                     "{name} is not a known variable; {advice}there are {SECRET}, {all}"
@@ -319,12 +322,14 @@ pub(crate) fn from_environment(command: &Command) -> Result<Vec<OsString>, Strin
 /// Rewrites an error so that it names the variables, except for options that were given as flags.
 pub(crate) fn name_variables(error: Box<dyn Error>) -> String {
     let mut all = variables();
-    all.retain(|it| !it.is_given_as_flag());
+    all.retain(|variable| !variable.is_given_as_flag());
     let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '-';
-    let rename =
-        |piece: &str| match all.iter().find(|it| it.flag == piece.trim_end_matches(is_separator)) {
-            Some(it) => piece.replace(&it.flag, &it.name),
-            None => piece.to_owned(),
-        };
+    let rename = |piece: &str| match all
+        .iter()
+        .find(|variable| variable.flag == piece.trim_end_matches(is_separator))
+    {
+        Some(variable) => piece.replace(&variable.flag, &variable.name),
+        None => piece.to_owned(),
+    };
     error.to_string().split_inclusive(is_separator).map(rename).collect()
 }

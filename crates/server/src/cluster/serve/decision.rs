@@ -31,28 +31,28 @@ impl Candidate<'_> {
     pub(super) fn decide<'a>(&self, answers: &'a Answers) -> Decision<'a> {
         let members = members(answers);
         let Some(through) = newest_member(answers) else { return self.without_members(answers) };
-        if let Some(other) = members.iter().find(|it| it.authority != through.authority) {
+        if let Some(other) = members.iter().find(|member| member.authority != through.authority) {
             return Decision::Wait(format!(
                 "{} and {} have the same secret, but belong to two clusters; stop the servers of one",
                 other.address, through.address
             ));
         }
         let (view, roster) = (&through.view, &through.view.roster);
-        let old = roster
-            .members
-            .iter()
-            .find(|it| view.address(it) == self.address && Some(it.disk) != self.pending);
+        let old = roster.members.iter().find(|member| {
+            view.address(member) == self.address && Some(member.disk) != self.pending
+        });
         let Some(old) = old else { return Decision::Join { through, replacing: None } };
         let is_majority = |counts: &dyn Fn(&MemberState) -> bool| {
             roster.has_majority(&roster.voters, |disk| {
-                members.iter().any(|it| it.disk == disk && counts(it))
+                members.iter().any(|member| member.disk == disk && counts(member))
             })
         };
         let (name, address, seconds) = (&old.name, self.address, self.replace_after);
         Decision::Wait(
             if view.site(old.disk).is_none()
-                && members.iter().any(|it| {
-                    it.view.roster.member(old.disk).is_some() && !it.missing.contains_key(&old.disk)
+                && members.iter().any(|member| {
+                    member.view.roster.member(old.disk).is_some()
+                        && !member.missing.contains_key(&old.disk)
                 })
             {
                 format!("{name} is running at {address}; give each server its own CHATTY_ADDRESS")
@@ -62,16 +62,18 @@ impl Candidate<'_> {
                      `chatty-server remove {name}`"
                 )
             } else if !is_majority(&|_| true) {
-                let lost =
-                    roster.members.iter().filter(|it| through.missing.contains_key(&it.disk));
-                let lost = Vec::from_iter(lost.map(|it| it.name.as_str())).join(",");
+                let lost = roster
+                    .members
+                    .iter()
+                    .filter(|member| through.missing.contains_key(&member.disk));
+                let lost = Vec::from_iter(lost.map(|member| member.name.as_str())).join(",");
                 format!(
                     "replacing {name} needs a majority of the servers. Start them or, if \
                      their data is lost, run `chatty-server recover --lost {lost}` at {}",
                     through.address
                 )
             } else if old.stage == Stage::Leaving
-                || is_majority(&|it| it.missing.get(&old.disk) >= Some(&seconds))
+                || is_majority(&|member| member.missing.get(&old.disk) >= Some(&seconds))
             {
                 return Decision::Join { through, replacing: Some(name.clone()) };
             } else {

@@ -98,7 +98,7 @@ impl Folder {
             Self::Removed
         } else if !authority::was_removed(&config) {
             Self::Member
-        } else if stored.view.servers().iter().any(|it| it.addr == address) {
+        } else if stored.view.servers().iter().any(|server| server.addr == address) {
             Self::Joining
         } else {
             Self::Removed
@@ -167,9 +167,10 @@ fn resume(serve: &Serve, home: &Home, mut peers: Peers) -> Outcome {
 
 /// Restricts the data folder and the keys to their owner. Kubernetes opens a whole volume to its pod's group.
 fn make_private(home: &Home) {
-    let entries = fs::read_dir(home.data()).into_iter().flatten().flatten().map(|it| it.path());
-    let keys = entries.filter(|it| it.extension().is_some_and(|ending| ending == "key"));
-    for (path, mode) in keys.map(|it| (it, 0o600)).chain([(home.data(), 0o700)]) {
+    let entries =
+        fs::read_dir(home.data()).into_iter().flatten().flatten().map(|entry| entry.path());
+    let keys = entries.filter(|path| path.extension().is_some_and(|ending| ending == "key"));
+    for (path, mode) in keys.map(|key| (key, 0o600)).chain([(home.data(), 0o700)]) {
         let restrict = || fs::set_permissions(&path, Permissions::from_mode(mode));
         if let Err(error) = as_owner_of(&home.dir, restrict)
             && path.exists()
@@ -181,7 +182,7 @@ fn make_private(home: &Home) {
 
 /// Records the instance once it has a link. One that was removed before it started gets none, and so joins again.
 fn record_once_linked(config: &Config, instance: &str) {
-    while !control::links(config).is_ok_and(|it| !it.linked.is_empty()) {
+    while !control::links(config).is_ok_and(|links| !links.linked.is_empty()) {
         std::thread::sleep(RETRY_INTERVAL);
     }
     if let Err(error) = record_instance(&config.data, instance) {
@@ -208,16 +209,16 @@ fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
             .into());
         }
     }
-    let view = roster_file::read(&config.data)?.map(|it| it.view);
-    let public = view.as_ref().and_then(|it| it.roster.public_name.clone());
+    let view = roster_file::read(&config.data)?.map(|stored| stored.view);
+    let public = view.as_ref().and_then(|view| view.roster.public_name.clone());
     let name = &config.name;
-    let site = view.and_then(|it| it.site(it.roster.named(name)?.disk));
+    let site = view.and_then(|view| view.site(view.roster.named(name)?.disk));
     if serve.site.is_given() && serve.site.site() != site {
         print_err(format!(
             "warning: CHATTY_SITE and CHATTY_VOTER only apply to a new server; use `chatty-server set-site {name}`"
         ));
     }
-    if serve.name.as_ref().is_some_and(|it| it != name) {
+    if serve.name.as_ref().is_some_and(|given| given != name) {
         print_err(format!(
             "warning: CHATTY_NAME only applies to a new server; this one stays {name}"
         ));
@@ -228,7 +229,7 @@ fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
         (
             "CHATTY_GUESTS",
             "guests",
-            options.guests.as_ref().is_some_and(|it| (it == "yes") != allows_guests),
+            options.guests.as_ref().is_some_and(|guests| (guests == "yes") != allows_guests),
         ),
     ];
     for (variable, key, _) in ignored.into_iter().filter(|(.., differs)| *differs) {
@@ -260,16 +261,17 @@ fn apply_keys(serve: &Serve, home: &Home, config: &Config) -> Outcome {
         ("backup", "command", serve.backup_command.as_ref()),
     ];
     let changed = Vec::from_iter(all.into_iter().filter(|(section, key, wanted)| {
-        let current = file.get(*section).and_then(|it| it.get(*key)?.as_str());
+        let current = file.get(*section).and_then(|table| table.get(*key)?.as_str());
         current != wanted.map(String::as_str)
-            && (wanted.is_some() || applied.iter().any(|it| it == section))
+            && (wanted.is_some() || applied.iter().any(|applied| applied == section))
     }));
     if changed.is_empty() {
         return Ok(());
     }
     install::change_keys(home, config, &serve.address, &changed)?;
-    let given =
-        Vec::from_iter(all.iter().filter(|(.., it)| it.is_some()).map(|(section, ..)| section));
+    let given = Vec::from_iter(
+        all.iter().filter(|(.., value)| value.is_some()).map(|(section, ..)| section),
+    );
     let text = serde_json::to_string(&given)?;
     Ok(as_owner_of(&config.data, || {
         files::write(&config.data.join(KEYS_FILE), &text, Readable::ByOwner)

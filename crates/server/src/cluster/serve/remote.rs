@@ -97,10 +97,10 @@ peers.ask_all(Caller { requests_creation: true, settings, ..Caller::default() })
 pub(crate) fn scale_down(remote: &Remote, addresses: &[Address]) -> Outcome {
     remote.repeat(async |peers| {
         let mut answers = peers.ask_all(Caller::default()).await;
-        answers.retain(|at, _| addresses.iter().all(|it| it.to_string() != *at));
+        answers.retain(|at, _| addresses.iter().all(|address| address.to_string() != *at));
         let Some(through) = newest_member(&answers) else {
             // An upgrade that repairs a cluster must not be held up by its being down.
-            return match addresses.iter().any(|it| it.resolve().is_ok()) {
+            return match addresses.iter().any(|address| address.resolve().is_ok()) {
                 true => {
                     Attempt::Waiting(describe("no server that stays answers as a member", &answers))
                 }
@@ -109,7 +109,7 @@ pub(crate) fn scale_down(remote: &Remote, addresses: &[Address]) -> Outcome {
         };
         let member_at = |address: &Address| {
             let members = &through.view.roster.members;
-            members.iter().find(|it| through.view.address(it) == address.to_string())
+            members.iter().find(|member| through.view.address(member) == address.to_string())
         };
         let Some(leaver) = addresses.iter().rev().find_map(member_at) else {
             return Attempt::Done("No member is left at these addresses.");

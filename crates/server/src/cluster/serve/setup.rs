@@ -53,7 +53,7 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
     lock.try_lock()
         .map_err(|_| "CHATTY_DIR: another server is using this folder; give each its own")?;
     let is_first = peers.list.first().is_none_or(|first| *first == peers.address);
-    let backups = serve.backups.as_ref().filter(|it| !backups_in(it).is_empty());
+    let backups = serve.backups.as_ref().filter(|folder| !backups_in(folder).is_empty());
     let mut is_new =
         folder == Folder::Empty && serve.create != Creation::Never && backups.is_none();
     let mut is_wanted = serve.create == Creation::AtOnce;
@@ -165,7 +165,7 @@ fn enrol(serve: &Serve, home: &Home, through: &MemberState, replacing: Option<Sl
         ticket: through.ticket.clone(),
     };
     let free = Some(serve.preferred_name()?)
-        .filter(|it| serve.name.is_some() || through.view.roster.named(it).is_none());
+        .filter(|name| serve.name.is_some() || through.view.roster.named(name).is_none());
     let mut join = Join::at(
         serve.address.clone(),
         replacing.clone().or(free),

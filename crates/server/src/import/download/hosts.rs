@@ -59,7 +59,8 @@ impl Token {
     }
 
     pub(super) fn is_in(&self, url: &Url) -> bool {
-        url.as_str().contains(&self.0) || url.query_pairs().any(|(_, it)| it.contains(&self.0))
+        url.as_str().contains(&self.0)
+            || url.query_pairs().any(|(_, value)| value.contains(&self.0))
     }
 
     pub(super) fn authorization(&self) -> String {

@@ -88,7 +88,7 @@ impl Downloader {
 
 /// The error doesn't repeat the path, which may be the token by mistake.
 fn read_token(path: &Path) -> io::Result<String> {
-    let read = fs::File::open(path).and_then(|it| io::read_to_string(it.take(TOKEN_BYTES_MAX)));
+    let read = fs::File::open(path).and_then(|file| io::read_to_string(file.take(TOKEN_BYTES_MAX)));
     read.map_err(|error| io::Error::other(format!("can't read the --slack-token-file: {error}")))
 }
 

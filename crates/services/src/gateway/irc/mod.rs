@@ -107,7 +107,7 @@ impl IrcGateway {
             };
             gateway.connections.inc();
             let source = ClientSource {
-                guests: gateway.sessions.guest_policy(|it| it.irc),
+                guests: gateway.sessions.guest_policy(|rules| rules.irc),
                 from: (!peer.is_proxy).then_some(peer.address),
             };
             let mut host = IrcHost::new(transport, peer, &gateway.sessions, source, random_key);

@@ -60,7 +60,9 @@ impl AcmeOrder {
     /// Why the order failed.
     pub(super) async fn place(self) -> Result<(String, String), String> {
         let placed = timeout(ORDER_LIMIT, self.order()).await;
-        placed.map_err(|_| "the authority did not answer in time")?.map_err(|it| describe(&*it))
+        placed
+            .map_err(|_| "the authority did not answer in time")?
+            .map_err(|error| describe(&*error))
     }
 
     /// Asks when to renew a certificate. `None` if the authority does not say.
@@ -93,7 +95,7 @@ impl AcmeOrder {
         let (mut file, stored) = StateFile::open(&self.data, self.account_file);
         let account = self.account(&mut file, stored).await?;
         if matches!(identifiers, [Identifier::Ip(_)])
-            && account.profiles().any(|it| it.name == ADDRESS_PROFILE)
+            && account.profiles().any(|profile| profile.name == ADDRESS_PROFILE)
         {
             wanted = wanted.profile(ADDRESS_PROFILE);
         }
@@ -124,7 +126,9 @@ impl AcmeOrder {
                 .map_err(|error| format!("acme_authority {}: {error}", root.display()))?,
             None => Account::builder()?,
         };
-        if let Some(stored) = stored.filter(|it| it.directory == directory && it.email == email) {
+        if let Some(stored) =
+            stored.filter(|stored| stored.directory == directory && stored.email == email)
+        {
             return Ok(builder.from_credentials(stored.credentials).await?);
         }
         let contact = email.as_ref().map(|email| format!("mailto:{email}"));
@@ -163,7 +167,7 @@ impl AcmeOrder {
         while let Some(authorization) = authorizations.next().await {
             let mut authorization = authorization?;
             let challenges = &authorization.refresh().await?.challenges;
-            if let Some(problem) = challenges.iter().find_map(|it| it.error.clone()) {
+            if let Some(problem) = challenges.iter().find_map(|challenge| challenge.error.clone()) {
                 return Err(problem.into());
             }
         }

@@ -111,7 +111,8 @@ impl Assets {
 fn has_content_hash(name: &str) -> bool {
     let hash = name.split_once('.').and_then(|(stem, _)| stem.rsplit_once('-'));
     hash.is_some_and(|(_, hash)| {
-        hash.len() == 8 && hash.bytes().all(|it| it.is_ascii_hexdigit() || it.is_ascii_uppercase())
+        hash.len() == 8
+            && hash.bytes().all(|byte| byte.is_ascii_hexdigit() || byte.is_ascii_uppercase())
     })
 }
 

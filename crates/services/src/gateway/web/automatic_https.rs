@@ -265,7 +265,7 @@ impl AutomaticHttps {
                 .take()
                 .into_iter()
                 .chain(stored)
-                .find(|it| it.subject == subject && it.is_intact());
+                .find(|candidate| candidate.subject == subject && candidate.is_intact());
             (self.order, self.challenge) = (JoinSet::new(), None);
             (self.backoff, self.error, self.subject) = (Backoff::default(), None, subject);
         }
@@ -275,9 +275,10 @@ impl AutomaticHttps {
     /// root, which devices have installed, in its version with the most names.
     fn adopt(&mut self, peer: &Slot, status: &Status) {
         let is_root = self.mode == Https::Private;
-        let rank = |it: &Credential| {
-            let age = if is_root { u64::MAX - it.created_ms } else { it.created_ms };
-            (age, it.names.len(), it.chain.clone())
+        let rank = |credential: &Credential| {
+            let age =
+                if is_root { u64::MAX - credential.created_ms } else { credential.created_ms };
+            (age, credential.names.len(), credential.chain.clone())
         };
         if let Some(theirs) = &status.credential
             && theirs.subject == self.subject
@@ -384,12 +385,12 @@ impl AutomaticHttps {
             let site = self.site.borrow().clone();
             let own = bare(&site.host);
             if is_private(&own) {
-                hosts.extend(Some(own).filter(|it| *it != self.host));
+                hosts.extend(Some(own).filter(|own| *own != self.host));
             } else if site.direct.is_some() {
                 others.push((Scope::Direct, own));
             }
             others.extend(
-                site.previous.as_deref().map(|it| (Scope::Previous, bare(origin_host(it)))),
+                site.previous.as_deref().map(|origin| (Scope::Previous, bare(origin_host(origin)))),
             );
             for host in others.iter().map(|(_, host)| host).chain([&self.host]) {
                 if !private_root::covers(credential, host) {
@@ -398,7 +399,7 @@ impl AutomaticHttps {
                 }
             }
         }
-        let is_outdated = |it| is_due(it, now) || now < it.not_before();
+        let is_outdated = |credential| is_due(credential, now) || now < credential.not_before();
         let needs_reissue = is_root && self.certificates.validity().is_none_or(is_outdated);
         let source = (
             credential.chain.clone(),
@@ -465,6 +466,6 @@ pub fn root_fingerprint(config: &Config) -> Option<String> {
     let subject = root_subject(Fingerprint::of(authority.first()?));
     let (_, root) = StateFile::open::<Credential>(&config.data, ROOT_FILE);
     let root =
-        root.filter(|it| it.subject == subject && config.web.https == Some(Https::Private))?;
+        root.filter(|root| root.subject == subject && config.web.https == Some(Https::Private))?;
     Some(private_root::fingerprint(chain(&root.chain).ok()?.first()?))
 }

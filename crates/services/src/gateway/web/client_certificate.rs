@@ -41,9 +41,10 @@ impl ClientCertVerifier for AnyCertificate {
             .mapping
             .iter()
             .filter(|(scheme, _)| *scheme == signed.scheme)
-            .flat_map(|(_, it)| *it);
-        let is_valid = algorithms
-            .any(|it| it.verify_signature(&key.data, message, signed.signature()).is_ok());
+            .flat_map(|(_, algorithms)| *algorithms);
+        let is_valid = algorithms.any(|algorithm| {
+            algorithm.verify_signature(&key.data, message, signed.signature()).is_ok()
+        });
         is_valid
             .then(HandshakeSignatureValid::assertion)
             .ok_or(CertificateError::BadSignature.into())

@@ -29,7 +29,10 @@ pub(super) struct Candidate {
 /// the authority does not block the others.
 pub(super) fn choose<'a>(subject: &str, candidates: &'a [Candidate]) -> Option<&'a Slot> {
     let weight = |name: &Slot| *blake3::hash(format!("{subject} {name}").as_bytes()).as_bytes();
-    candidates.iter().min_by_key(|it| (it.failures, weight(&it.name))).map(|it| &it.name)
+    candidates
+        .iter()
+        .min_by_key(|candidate| (candidate.failures, weight(&candidate.name)))
+        .map(|candidate| &candidate.name)
 }
 
 /// Spaces the attempts of all candidates together.
@@ -52,7 +55,8 @@ impl Backoff {
 
     /// Takes note of the candidates, and returns whether the next attempt may start.
     pub(super) fn allows(&mut self, candidates: &[Candidate], now: Instant) -> bool {
-        let failures = candidates.iter().map(|it| it.failures).fold(0, u32::saturating_add);
+        let failures =
+            candidates.iter().map(|candidate| candidate.failures).fold(0, u32::saturating_add);
         if failures > self.failures {
             self.delay(failures, now);
         }
@@ -89,7 +93,7 @@ mod tests {
         let first = choose("chat.example.org", &all).unwrap().clone();
         all.reverse();
         assert_eq!(choose("chat.example.org", &all), Some(&first));
-        all.iter_mut().find(|it| it.name == first).unwrap().failures = 1;
+        all.iter_mut().find(|candidate| candidate.name == first).unwrap().failures = 1;
         assert_ne!(choose("chat.example.org", &all), Some(&first));
     }
 

@@ -291,8 +291,9 @@ mod tests {
         assert_eq!(get("/files/ab/status"), Some(("ab", Route::Status)));
         assert_eq!(["/files/ab/", "/files/ab/0", "/files/ab/page.html"].map(get), [None; 3]);
 
-        let put =
-            |rest: &str| Route::parse(&Method::PUT, &format!("/files/ab{rest}")).map(|it| it.1);
+        let put = |rest: &str| {
+            Route::parse(&Method::PUT, &format!("/files/ab{rest}")).map(|route| route.1)
+        };
         for part in [Part::Hashes, Part::Thumbnail, Part::Piece(0), Part::Piece(u32::MAX)] {
             assert_eq!(put(&format!("/{}", part_name(part))), Some(Route::Upload(part)));
         }

@@ -71,7 +71,9 @@ impl WebGateway {
         caller: Caller,
         deadline: Deadline,
     ) -> StreamedResponse {
-        if let Some(host) = request.uri().authority().and_then(|it| it.as_str().parse().ok()) {
+        if let Some(host) =
+            request.uri().authority().and_then(|authority| authority.as_str().parse().ok())
+        {
             request.headers_mut().insert(HOST, host);
         }
         // A browser may reuse a connection for another name in its certificate. With this status, it opens a new one.

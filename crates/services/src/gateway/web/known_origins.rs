@@ -81,7 +81,9 @@ impl KnownOrigins {
             record.member_on = today;
         }
         self.servers.retain(|record| today.saturating_sub(record.member_on) <= REMOVED_DAYS);
-        self.servers.sort_by_key(|it| (!is_member(it.disk), Reverse(it.member_on), it.disk));
+        self.servers.sort_by_key(|server| {
+            (!is_member(server.disk), Reverse(server.member_on), server.disk)
+        });
         self.servers.truncate(RECORDS_MAX);
     }
 

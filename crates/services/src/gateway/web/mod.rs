@@ -358,7 +358,7 @@ impl WebGateway {
     /// Returns the options for a session from this address that starts now.
     fn session_options(&self, from: IpAddr) -> SessionOptions {
         let source = ClientSource {
-            guests: self.0.sessions.guest_policy(|it| it.web),
+            guests: self.0.sessions.guest_policy(|rules| rules.web),
             from: self.client_address(from),
         };
         SessionOptions { deadline: Some(Instant::now() + ATTACH_LIMIT), source }

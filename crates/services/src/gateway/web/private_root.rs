@@ -40,7 +40,7 @@ pub(super) fn extend(root: &Credential, host: &str) -> Result<Credential, String
     }
     let names = root.names.iter().cloned().chain([host.to_owned()]).collect();
     let extended = KeyPair::from_pem(&root.key)
-        .and_then(|it| sign_root(&root.subject, &it, names, root.created_ms));
+        .and_then(|key| sign_root(&root.subject, &key, names, root.created_ms));
     extended.map_err(|error| error.to_string())
 }
 

@@ -230,7 +230,7 @@ impl WebGateway {
                 let cluster = Cluster::of(
                     self.0.name.as_str(),
                     &site.pages,
-                    self.0.sessions.guest_policy(|it| it.web),
+                    self.0.sessions.guest_policy(|rules| rules.web),
                     host,
                 );
                 let stored = self.0.inbox.request(|replica, _| {

@@ -85,18 +85,21 @@ impl Site {
         };
         let serving = cluster.members.serving();
         let mut web_addresses: Vec<_> =
-            serving.map(|it| (it.name.clone(), origin_of(it))).collect();
+            serving.map(|server| (server.name.clone(), origin_of(server))).collect();
         if !web_addresses.iter().any(|(name, _)| *name == config.name) {
             web_addresses.push((config.name.clone(), origin.clone()));
         }
         let mut pages: Vec<String> = Vec::new();
-        for page in origin.iter().chain(web_addresses.iter().filter_map(|(_, it)| it.as_ref())) {
+        for page in
+            origin.iter().chain(web_addresses.iter().filter_map(|(_, address)| address.as_ref()))
+        {
             if !pages.contains(page) {
                 pages.push(page.clone());
             }
         }
 
-        let members = cluster.members.serving().filter_map(|it| roster(cluster)?.named(&it.name));
+        let members =
+            cluster.members.serving().filter_map(|server| roster(cluster)?.named(&server.name));
         let direct_pages =
             Vec::from_iter(members.filter_map(|member| known.direct_of(member.disk)));
 
@@ -104,7 +107,7 @@ impl Site {
         let public = public_name(cluster).map(|name| https_origin(&config.web, name));
         let previous =
             cluster.settings.get(PREVIOUS_NAME).map(|name| https_origin(&config.web, name));
-        let previous = previous.filter(|it| Some(it) != origin.as_ref());
+        let previous = previous.filter(|previous| Some(previous) != origin.as_ref());
         // With automatic HTTPS, `address` may still have a public name that was dropped.
         let configured =
             config.web.address.clone().filter(|_| public.is_none() || config.web.https.is_none());
@@ -186,7 +189,8 @@ pub(crate) fn own_origin(config: &Config, cluster: &ClusterState) -> Option<Stri
 fn direct_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
     let (web, host) = (&config.web, host_of(own_address(config, cluster)));
     if let Some(direct) = &web.trusted_proxies.direct_address {
-        return Some(direct.clone()).filter(|it| Some(it) != own_origin(config, cluster).as_ref());
+        return Some(direct.clone())
+            .filter(|direct| Some(direct) != own_origin(config, cluster).as_ref());
     }
     let can_be_certified = match &web.https {
         Some(Https::Acme(_)) => public_name(cluster).is_some() && is_public_host(host),

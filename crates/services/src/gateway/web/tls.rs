@@ -167,13 +167,18 @@ impl Certificates {
     pub(crate) fn https_error(&self) -> Option<String> {
         self.configs()
             .https_error
-            .or_else(|| self.0.others.iter().find_map(|(_, it)| it.https_error()))
+            .or_else(|| self.0.others.iter().find_map(|(_, other)| other.https_error()))
     }
 
     /// The certificates for another origin of this server, which has this host. They are separate, so that a
     /// failure to get or to trust them does not affect the public name.
     pub(super) fn of(&self, scope: Scope, host: &str) -> Self {
-        let other = self.0.others.iter().find(|(it, _)| *it == scope).map_or(self, |(_, it)| it);
+        let other = self
+            .0
+            .others
+            .iter()
+            .find(|(other_scope, _)| *other_scope == scope)
+            .map_or(self, |(_, other)| other);
         other.change(|shown| host.clone_into(&mut shown.host));
         other.clone()
     }
@@ -181,8 +186,12 @@ impl Certificates {
     /// What to present in a handshake with this server name.
     fn configs_for(&self, name: Option<&str>) -> TlsConfigs {
         let mut shown = self.configs();
-        if let Some(other) =
-            self.0.others.iter().map(|(_, it)| it.configs()).find(|it| is_for_host(name, &it.host))
+        if let Some(other) = self
+            .0
+            .others
+            .iter()
+            .map(|(_, other)| other.configs())
+            .find(|configs| is_for_host(name, &configs.host))
         {
             (shown.web, shown.challenge) = (other.web.or(shown.web), other.challenge);
         }
@@ -218,7 +227,8 @@ impl Certificates {
         let answer = answer.map(|(certificate, key)| {
             let key = provider().key_provider.load_private_key(private_key(&key)?);
             // `certified` would reject the challenge's critical extension.
-            let key = CertifiedKey::new(chain(&certificate)?, key.map_err(|it| it.to_string())?);
+            let key =
+                CertifiedKey::new(chain(&certificate)?, key.map_err(|error| error.to_string())?);
             config(key, &[ALPN_ACME])
         });
         let answer = answer.transpose()?;

@@ -89,8 +89,9 @@ pub(super) fn accept_plain(headers: &HeaderMap) -> Result<HttpResponse, &'static
 
 /// The first IRC subprotocol that the client offers.
 pub(super) fn irc_subprotocol(headers: &HeaderMap) -> Option<Subprotocol> {
-    list(headers, SEC_WEBSOCKET_PROTOCOL)
-        .find_map(|offered| Subprotocol::ALL.into_iter().find(|it| it.name() == offered))
+    list(headers, SEC_WEBSOCKET_PROTOCOL).find_map(|offered| {
+        Subprotocol::ALL.into_iter().find(|protocol| protocol.name() == offered)
+    })
 }
 
 fn switch_protocols(accepted: HeaderValue, subprotocol: Option<&'static str>) -> HttpResponse {
@@ -113,7 +114,8 @@ fn list(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &str> {
 /// Validates the request, which must offer the `required` subprotocol, and computes
 /// `Sec-WebSocket-Accept`.
 fn accept(headers: &HeaderMap, required: Option<&str>) -> Result<HeaderValue, &'static str> {
-    let has = |name, wanted: &str| list(headers, name).any(|it| it.eq_ignore_ascii_case(wanted));
+    let has =
+        |name, wanted: &str| list(headers, name).any(|value| value.eq_ignore_ascii_case(wanted));
     if !(has(CONNECTION, "upgrade") && has(UPGRADE, "websocket")) {
         return Err("this endpoint requires a WebSocket upgrade");
     }

@@ -88,9 +88,11 @@ impl View {
                 }
             }
             AttentionAction::DismissItem(id) => {
-                if let Some((room, change)) = panel.and_then(|it| Some(it.row(&id)?.dismissal())) {
+                if let Some((room, change)) =
+                    panel.and_then(|panel| Some(panel.row(&id)?.dismissal()))
+                {
                     if panel
-                        .and_then(|it| it.row(&id))
+                        .and_then(|panel| panel.row(&id))
                         .is_some_and(|row| row.is_marked(&self.attention.items))
                     {
                         self.attention.items.flags.set(room, FlagChange::ClearUnread);
@@ -143,8 +145,8 @@ impl View {
                 let purpose = RequestPurpose::Done(describe_rule(is_restricted).to_owned());
                 self.session.request_feature(conv, purpose, &request);
             }
-            AttentionAction::SetDoNotDisturb(pause) => self.change_notifications(|it| {
-                it.paused_until_ms = match pause {
+            AttentionAction::SetDoNotDisturb(pause) => self.change_notifications(|settings| {
+                settings.paused_until_ms = match pause {
                     DoNotDisturb::Off => 0,
                     DoNotDisturb::On => u64::MAX,
                     DoNotDisturb::Until(until_ms) => until_ms,
@@ -158,23 +160,23 @@ impl View {
                     ));
                 }
                 let zone = self.preferences.notifications.time_zone.clone();
-                self.change_notifications(|it| {
-                    it.quiet_hours = hours;
-                    it.time_zone = zone.unwrap_or_else(|| it.time_zone.clone());
+                self.change_notifications(|settings| {
+                    settings.quiet_hours = hours;
+                    settings.time_zone = zone.unwrap_or_else(|| settings.time_zone.clone());
                 })?;
             }
             AttentionAction::SetWeekendQuietHours(hours) => {
                 let zone = self.preferences.notifications.time_zone.clone();
-                self.change_notifications(|it| {
-                    it.weekend_quiet_hours = hours;
-                    it.time_zone = zone.unwrap_or_else(|| it.time_zone.clone());
+                self.change_notifications(|settings| {
+                    settings.weekend_quiet_hours = hours;
+                    settings.time_zone = zone.unwrap_or_else(|| settings.time_zone.clone());
                 })?;
             }
             AttentionAction::SetRequiresAt(is_on) => {
-                self.change_notifications(|it| it.requires_at = is_on)?;
+                self.change_notifications(|settings| settings.requires_at = is_on)?;
             }
             AttentionAction::SetSilencesUrgent(is_on) => {
-                self.change_notifications(|it| it.silences_urgent = is_on)?;
+                self.change_notifications(|settings| settings.silences_urgent = is_on)?;
             }
             AttentionAction::SetTimeZone(name, offsets) => {
                 self.preferences.notifications.set_time_zone(name, offsets);
@@ -239,8 +241,9 @@ impl View {
             self.set_flag(conv, root, FlagChange::Follow(root, true));
             0
         } else {
-            let is_counted = |it: &&RawEntry| it.mid.is_some() && self.preferences.is_wanted(it);
-            let later = conversation.timeline.newest_first().filter(|it| it.key >= Some(key));
+            let is_counted =
+                |entry: &&RawEntry| entry.mid.is_some() && self.preferences.is_wanted(entry);
+            let later = conversation.timeline.newest_first().filter(|entry| entry.key >= Some(key));
             // The conversation's own count has the rest.
             let count =
                 later.filter(is_counted).count().saturating_sub(conversation.counts.unread.into());
@@ -261,8 +264,10 @@ impl View {
 
     /// The ID of the open panel's item with this number, counting from 1.
     pub(super) fn activity_item(&self, number: &str) -> Result<String, String> {
-        let items = self.render_activity().and_then(|it| it.panel).unwrap_or_default().items;
-        let item = number.parse::<usize>().ok().and_then(|it| items.get(it.checked_sub(1)?));
+        let items =
+            self.render_activity().and_then(|activity| activity.panel).unwrap_or_default().items;
+        let item =
+            number.parse::<usize>().ok().and_then(|number| items.get(number.checked_sub(1)?));
         Ok(item
             .ok_or_else(|| {
                 tr!("view-no-such-item", "No item has that number. /activity lists them.")
@@ -380,7 +385,9 @@ impl View {
             AttentionCommand::Broadcast => {
                 let thread = self.conversations.active().and_then(|c| c.thread.as_ref());
                 (
-                    Action::SetAlsoSendToRoom(thread.is_some_and(|it| !it.also_sends_to_room)),
+                    Action::SetAlsoSendToRoom(
+                        thread.is_some_and(|thread| !thread.also_sends_to_room),
+                    ),
                     String::new(),
                 )
             }

@@ -100,7 +100,9 @@ impl View {
                 let emoji = qualified(&emoji);
                 let id = choose(
                     &words,
-                    |_, entry| entry.reactions.iter().any(|it| qualified(&it.emoji) == emoji),
+                    |_, entry| {
+                        entry.reactions.iter().any(|reaction| qualified(&reaction.emoji) == emoji)
+                    },
                     &self.preferences,
                     &self.conversations,
                     &self.session,

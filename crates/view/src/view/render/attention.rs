@@ -49,7 +49,7 @@ impl View {
 
     pub(super) fn is_following(&self, conv: ConversationId, thread: &OpenThread) -> bool {
         let root = self.session.identity(conv, thread.root);
-        let stored = self.attention.summaries.get(root).is_some_and(|it| it.is_following);
+        let stored = self.attention.summaries.get(root).is_some_and(|summary| summary.is_following);
         self.attention.items.follows_here(root.room, thread.root).unwrap_or(stored)
     }
 
@@ -68,7 +68,7 @@ impl View {
         let (me, items) = (self.session.me(), &self.attention.items);
         let stored = entry.message().or(entry.stands_for);
         let room =
-            stored.map_or_else(|| room_of(conv, me), |it| self.session.identity(conv, it).room);
+            stored.map_or_else(|| room_of(conv, me), |root| self.session.identity(conv, root).room);
 
         shown.is_saved = entry.message().is_some_and(|message| items.is_saved(room, message));
         if let Some(root) = entry.started_thread() {
@@ -98,7 +98,7 @@ impl View {
         let name = self.session.my_name();
         if let Some(room) = room {
             let words =
-                self.preferences.highlight_words().chain(room_names(room).map(|it| it as &str));
+                self.preferences.highlight_words().chain(room_names(room).map(|name| name as &str));
             let people = room
                 .members
                 .people

@@ -51,7 +51,8 @@ impl View {
         shown.link = Some(link::format(self.session.identity(conv, message)));
         // The edit of a call is its ending, which no user wrote.
         shown.is_edited = entry.is_edited && !shown.is_call;
-        shown.reactions = entry.reactions.iter().map(summary).filter(|it| it.count > 0).collect();
+        shown.reactions =
+            entry.reactions.iter().map(summary).filter(|reaction| reaction.count > 0).collect();
         shown.reply_count = entry.replies + self.unsent_replies(message);
         shown.can_edit = self.messages.can_edit(conv, message, &self.conversations, &self.session);
         shown.can_delete =
@@ -61,8 +62,10 @@ impl View {
         if self.rooms.is_archived(conv) {
             (shown.can_edit, shown.can_react, shown.can_reply) = (false, false, false);
         }
-        shown.is_pinned =
-            self.conversations.get(&conv).is_some_and(|it| it.pinned.contains(&message));
+        shown.is_pinned = self
+            .conversations
+            .get(&conv)
+            .is_some_and(|conversation| conversation.pinned.contains(&message));
     }
 
     /// A message that something refers to, or why it can't be shown.

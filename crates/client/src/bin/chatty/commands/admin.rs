@@ -93,7 +93,8 @@ pub async fn people(context: &CommandContext) -> Result<(), Trouble> {
             .await?;
     for resident in residents {
         let is_external = external.contains(&resident.account);
-        let is_administrator = administrators.iter().any(|it| it.account == resident.account);
+        let is_administrator =
+            administrators.iter().any(|administrator| administrator.account == resident.account);
         let role = if is_administrator { Some("administrator") } else { role_name(resident.rank) };
         context.out.print(&AccountObject::of(&resident, role, is_external), |_| {
             AccountObject::line(&resident, role, is_external)

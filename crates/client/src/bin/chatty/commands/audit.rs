@@ -17,7 +17,7 @@ pub struct Arguments {
     #[arg(long, value_name = "NICK")]
     user: Option<String>,
     /// Only actions of this category.
-    #[arg(long, value_parser = PossibleValuesParser::new(AuditCategory::ALL.iter().map(|it| it.code())))]
+    #[arg(long, value_parser = PossibleValuesParser::new(AuditCategory::ALL.iter().map(|category| category.code())))]
     category: Option<String>,
     /// Only the newest N entries.
     #[arg(long, value_name = "N")]
@@ -42,8 +42,10 @@ struct EntryObject<'a> {
 
 impl<'a> EntryObject<'a> {
     fn of(entry: &'a AuditEntry) -> Self {
-        let [(actor, actor_account), (target, target_account)] = [&entry.actor, &entry.target]
-            .map(|user| user.as_ref().map(|it| (it.nick.as_str(), it.account.to_string())).unzip());
+        let [(actor, actor_account), (target, target_account)] =
+            [&entry.actor, &entry.target].map(|user| {
+                user.as_ref().map(|user| (user.nick.as_str(), user.account.to_string())).unzip()
+            });
         Self {
             id: &entry.id,
             time: rfc3339(entry.at_ms),

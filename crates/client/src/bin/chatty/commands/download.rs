@@ -67,7 +67,9 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
             return download.write_to(stdout).await;
         }
         // A device or a named pipe is written to, never replaced.
-        Some(path) if path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir()) => {
+        Some(path)
+            if path.metadata().is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir()) =>
+        {
             let failed = |error| Trouble::Say(format!("can't write {}: {error}", path.display()));
             download.write_to(File::options().write(true).open(path).map_err(failed)?).await?;
             path.to_owned()

@@ -28,7 +28,8 @@ pub async fn run(args: &Args, cluster: &Cluster, out: Printer) -> Result<(), Tro
     let check_server = |(name, address): (String, String)| {
         (name, tokio::spawn(problems_at(cluster.clone(), address)))
     };
-    let learned = cluster.learned_servers().into_iter().map(|it| (it.name.to_string(), it.addr));
+    let learned =
+        cluster.learned_servers().into_iter().map(|server| (server.name.to_string(), server.addr));
     let queries: Vec<_> = named_addresses(cluster).chain(learned).map(check_server).collect();
     let (mut reports, mut silent) = (Vec::new(), Vec::new());
     let mut warnings = Vec::new();

@@ -168,23 +168,23 @@ async fn unassign(context: &CommandContext, imported: &str) -> Result<(), Troubl
 /// The only identity with this name, email address or ID.
 pub fn find(mut all: Vec<ImportedIdentity>, typed: &str) -> Result<ImportedIdentity, String> {
     let (id, name) = (typed.parse().ok(), fold(typed.trim_start_matches('@')));
-    if all.iter().any(|it| Some(it.id) == id) {
-        all.retain(|it| Some(it.id) == id);
+    if all.iter().any(|identity| Some(identity.id) == id) {
+        all.retain(|identity| Some(identity.id) == id);
     } else {
-        all.retain(|it| {
-            it.profile.source_id == typed
-                || fold(&it.profile.name) == name
-                || (name.contains('@') && fold(&it.details.contact.email) == name)
+        all.retain(|identity| {
+            identity.profile.source_id == typed
+                || fold(&identity.profile.name) == name
+                || (name.contains('@') && fold(&identity.details.contact.email) == name)
         });
     }
     if all.len() > 1 {
-        let describe = |it: &ImportedIdentity| {
+        let describe = |identity: &ImportedIdentity| {
             format!(
                 "{} ({}{} in {})",
-                it.id,
-                person_of(it),
-                it.profile.source_id,
-                it.profile.source
+                identity.id,
+                person_of(identity),
+                identity.profile.source_id,
+                identity.profile.source
             )
         };
         let choices = one_line(&Vec::from_iter(all.iter().map(describe)).join(", "));
@@ -218,7 +218,9 @@ fn warning(identity: &ImportedIdentity, user: &Resident) -> String {
         person_of(identity),
         rooms_of(identity)
     );
-    if let Some((_, holder)) = identity.holder.as_ref().filter(|(it, _)| *it != user.account) {
+    if let Some((_, holder)) =
+        identity.holder.as_ref().filter(|(holder, _)| *holder != user.account)
+    {
         text += &format!(" {holder} will lose that access.");
     }
     let kind = if user.kind == Kind::Guest { "a guest account" } else { "this account" };

@@ -73,7 +73,8 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
         return revoke(context, chat, &identities).await;
     }
     if !options.imported.is_empty()
-        && let Some((identity, reason)) = identities.iter().find_map(|it| Some((it, obstacle(it)?)))
+        && let Some((identity, reason)) =
+            identities.iter().find_map(|identity| Some((identity, obstacle(identity)?)))
     {
         let name = one_line(&identity.profile.name);
         return Err(Trouble::Say(format!("{name} is {reason}; use `chatty identity assign`")));
@@ -128,7 +129,7 @@ async fn invite(
     let terminal_url = base_url("chatty://").unwrap_or_else(|| context.cluster.url());
     let web_url = base_url("http").unwrap_or_else(|| terminal_url.clone());
     let by_identity: HashMap<_, _> =
-        created.invitations.iter().map(|it| (it.identity, it)).collect();
+        created.invitations.iter().map(|invitation| (invitation.identity, invitation)).collect();
     if !context.args.json {
         let mark = if options.excel { "\u{feff}" } else { "" };
         print(&format!("{mark}{}", csv::row(&COLUMNS)))?;
@@ -160,7 +161,8 @@ async fn invite(
         "{}. Send each person only their own link: it gives access to their private messages.",
         count(by_identity.len() as u64, "invitation", "invitations")
     ));
-    let unreachable = identities.iter().filter(|it| it.details.contact.email.is_empty()).count();
+    let unreachable =
+        identities.iter().filter(|identity| identity.details.contact.email.is_empty()).count();
     if unreachable > 0 {
         note(&format!("The export has no email address for {unreachable} of them."));
     }

@@ -231,7 +231,8 @@ fn rules_object(
         room: Some(room),
         door: join_policy
             .map(|join_policy| if join_policy == Door::Open { "open" } else { "invited" }),
-        listing: listing.map(|it| if it == Listing::Listed { "listed" } else { "hidden" }),
+        listing: listing
+            .map(|listing| if listing == Listing::Listed { "listed" } else { "hidden" }),
         writers: writers.map(|writers| match writers {
             Writers::All => "all",
             Writers::Members => "members",

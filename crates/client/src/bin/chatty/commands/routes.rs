@@ -26,8 +26,9 @@ pub async fn discover(cluster: &Cluster, skips_away: bool) -> (Cluster, Vec<Stri
         let Ok(answer) = full_status(cluster, Route::Direct(&address), TIMEOUT).await else {
             continue;
         };
-        let links = answer.network.into_iter().flat_map(|it| it.links);
-        for (server, since_ms) in links.filter_map(|it| Some((it.server, it.away_since_ms?))) {
+        let links = answer.network.into_iter().flat_map(|network| network.links);
+        for (server, since_ms) in links.filter_map(|link| Some((link.server, link.away_since_ms?)))
+        {
             printer::note(&format!(
                 "{server} is left out: it has been away since {}",
                 utc_minute(since_ms)
@@ -36,7 +37,7 @@ pub async fn discover(cluster: &Cluster, skips_away: bool) -> (Cluster, Vec<Stri
         }
         break;
     }
-    current.servers.retain(|server| !away.iter().any(|it| it == server.name.as_str()));
+    current.servers.retain(|server| !away.iter().any(|name| name == server.name.as_str()));
     (current, away)
 }
 
@@ -53,7 +54,7 @@ impl Routes {
                 .status
                 .links
                 .iter()
-                .any(|it| it.server == link.server && it.state == LinkState::Up)
+                .any(|peer| peer.server == link.server && peer.state == LinkState::Up)
             {
                 self.0.entry(link.server.to_string()).or_insert_with(|| address.to_owned());
             }

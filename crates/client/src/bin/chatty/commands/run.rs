@@ -164,7 +164,10 @@ pub async fn leave(context: &CommandContext, room: &str) -> Result<(), Trouble> 
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     // Older servers can't say, and a user who is outside the room has nothing to lose.
-    if chat.restrictions(room).await.is_ok_and(|it| it.rules.door == Door::Invited)
+    if chat
+        .restrictions(room)
+        .await
+        .is_ok_and(|restrictions| restrictions.rules.door == Door::Invited)
         && chat.who(room).await?.len() == 1
     {
         let warning = last_member_warning(&sanitize::one_line(room));

@@ -72,7 +72,7 @@ pub async fn run(context: &CommandContext, cancel: Option<Mid>) -> Result<(), Tr
     let chat = context.connect(Answers::Anywhere).await?;
     let all = chat.scheduled().await?;
     if let Some(mid) = cancel {
-        let found = all.iter().find(|it| it.message.mid == mid);
+        let found = all.iter().find(|scheduled| scheduled.message.mid == mid);
         let found = found
             .ok_or_else(|| Trouble::Say("no such message waits; it may have been sent".into()))?;
         let is_confirmed = chat.cancel_scheduled(found).await?;
@@ -88,12 +88,12 @@ pub async fn run(context: &CommandContext, cancel: Option<Mid>) -> Result<(), Tr
     if all.is_empty() {
         printer::note("You have no scheduled messages.");
     }
-    all.iter().try_for_each(|it| {
-        let (mid, at_ms, text) = (it.message.mid.to_string(), it.message.mid.unix_ms(), &it.content.text);
-        let room = format!("{}{}", if it.content.to.is_some() { "@" } else { "" }, it.name);
-        let object = json!({ "mid": mid, "room": room, "at": rfc3339(at_ms), "text": text, "failed": it.failure.map(NotSent::code) });
+    all.iter().try_for_each(|scheduled| {
+        let (mid, at_ms, text) = (scheduled.message.mid.to_string(), scheduled.message.mid.unix_ms(), &scheduled.content.text);
+        let room = format!("{}{}", if scheduled.content.to.is_some() { "@" } else { "" }, scheduled.name);
+        let object = json!({ "mid": mid, "room": room, "at": rfc3339(at_ms), "text": text, "failed": scheduled.failure.map(NotSent::code) });
         let room = if room.is_empty() { "a room that you can no longer read" } else { &room };
-        let failure = it.failure.map(|reason| format!(" (not sent: {})", reason.text())).unwrap_or_default();
+        let failure = scheduled.failure.map(|reason| format!(" (not sent: {})", reason.text())).unwrap_or_default();
         context.out.print(&object, |_| one_line(&format!("{mid} {} {room}{failure}: {text}", format_time(at_ms))))
     })
 }

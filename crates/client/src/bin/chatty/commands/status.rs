@@ -51,7 +51,7 @@ struct ServerObject {
 impl ServerObject {
     fn format(&self, paint: Paint) -> String {
         let files = self.files.map(|files| format_files(paint, &files));
-        let network = self.network.as_ref().map(|it| format_network(paint, it));
+        let network = self.network.as_ref().map(|network| format_network(paint, network));
         format_server(paint, &self.server)
             + &network.unwrap_or_default()
             + &files.unwrap_or_default()
@@ -160,8 +160,8 @@ fn problems(all: &[ServerReport]) -> Vec<String> {
 
 fn describe(server: String, address: String, answer: Result<FullStatus, String>) -> ServerObject {
     let (files, network) =
-        answer.as_ref().map(|it| (it.files, it.network.clone())).unwrap_or_default();
-    let answer = answer.map(|it| it.status);
+        answer.as_ref().map(|answer| (answer.files, answer.network.clone())).unwrap_or_default();
+    let answer = answer.map(|answer| answer.status);
     let server = answer.as_ref().map_or(server, |status| status.server.to_string());
     ServerObject { server: ServerReport::of(server, address, answer, now_ms()), files, network }
 }
@@ -174,7 +174,7 @@ fn format_network(paint: Paint, network: &NetworkStatus) -> String {
     {
         let mut line = format!("\n  {server}");
         if *site != network.site {
-            line += &format!(" at {}", site.as_ref().map_or(MAIN_SITE, |it| it.as_str()));
+            line += &format!(" at {}", site.as_ref().map_or(MAIN_SITE, |site| site.as_str()));
         }
         line += &format!(
             ": {} sent, {} received",

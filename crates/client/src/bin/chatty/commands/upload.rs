@@ -119,7 +119,9 @@ impl Input {
             return Ok(Self::Stream(Box::new(io::stdin()), "stdin".into()));
         }
         // Files in `/proc` claim to be empty.
-        if path.metadata().is_ok_and(|it| !it.is_dir() && (!it.is_file() || it.len() == 0)) {
+        if path.metadata().is_ok_and(|metadata| {
+            !metadata.is_dir() && (!metadata.is_file() || metadata.len() == 0)
+        }) {
             let failed = |error| Trouble::Say(format!("can't read {}: {error}", path.display()));
             let stream = File::open(path).map_err(failed)?;
             return Ok(Self::Stream(Box::new(stream), path.to_string_lossy().into_owned()));
@@ -201,8 +203,9 @@ impl Upload<'_> {
     ) -> Result<Uploaded, Trouble> {
         let file = self.source.attachment();
         let bar = TransferBar::new(&file.name, file.size);
-        let uploading =
-            self.chat.upload_file(message, self.source, move |it| bar.update_upload(it));
+        let uploading = self
+            .chat
+            .upload_file(message, self.source, move |progress| bar.update_upload(progress));
         match stop.unless_stopped(uploading).await {
             Some(Ok(uploaded)) => Ok(uploaded),
             Some(Err(failure @ TransferFailure::NotReplicated(_))) => Err(Trouble::Say(format!(

@@ -130,7 +130,8 @@ fn missing_files(files: &BTreeMap<String, FileStatus>) -> Option<String> {
     let lacks = |(name, files): (&String, &FileStatus)| {
         format!("{name} has yet to fetch {}", printer::count(files.to_fetch, "file", "files"))
     };
-    let all: Vec<String> = files.iter().filter(|(_, it)| it.to_fetch > 0).map(lacks).collect();
+    let all: Vec<String> =
+        files.iter().filter(|(_, status)| status.to_fetch > 0).map(lacks).collect();
     (!all.is_empty()).then(|| all.join(", "))
 }
 

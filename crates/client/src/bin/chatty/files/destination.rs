@@ -78,7 +78,7 @@ impl Destination {
             Conflict::Number => (1..=NUMBERS_MAX)
                 .map(|number| reserve(numbered(&self.path, number)))
                 .find(
-                    |it| !matches!(it, Err(error) if error.kind() == io::ErrorKind::AlreadyExists),
+                    |reserved| !matches!(reserved, Err(error) if error.kind() == io::ErrorKind::AlreadyExists),
                 )
                 .ok_or(io::ErrorKind::AlreadyExists)??,
         };

@@ -80,7 +80,7 @@ pub struct FileObject<'a> {
 
 impl<'a> FileObject<'a> {
     pub fn new(file: &'a Attachment, caption: &'a str) -> Self {
-        let (width, height) = file.dimensions.map(|it| (it.width, it.height)).unzip();
+        let (width, height) = file.dimensions.map(|size| (size.width, size.height)).unzip();
         let Attachment { name, size, media_type, hash, .. } = file;
         Self { name, size: *size, media_type, hash: hex::encode(hash), width, height, caption }
     }
@@ -130,7 +130,7 @@ impl<'a> MessageObject<'a> {
             thread_only: attention.is_thread_only,
             room_mention: attention
                 .room_mention
-                .map(|it| if it == RoomMention::Here { "here" } else { "channel" }),
+                .map(|mention| if mention == RoomMention::Here { "here" } else { "channel" }),
             urgent: attention.is_urgent(),
             urgent_for: recipients.collect(),
             content: super::content::keys(message),

@@ -35,7 +35,7 @@ impl Listings {
     pub fn update(&mut self, snapshot: &Snapshot, paint: Paint) -> Vec<String> {
         let mut lines = Vec::new();
         if let Some(search) =
-            snapshot.search.as_ref().filter(|it| it.status != RequestStatus::Pending)
+            snapshot.search.as_ref().filter(|search| search.status != RequestStatus::Pending)
             && let Some(printed) = self.awaited_results.take()
         {
             lines.extend(results(search, printed, paint));
@@ -70,9 +70,12 @@ impl Listings {
     }
 
     fn jump(&mut self, active: &ActiveConversation, paint: Paint) -> Vec<String> {
-        let focus = active.focus.filter(|it| self.jump.replace(it.serial) != Some(it.serial));
-        let entries: Vec<_> = active.entries.iter().filter(|it| it.author.is_some()).collect();
-        let found = focus.and_then(|focus| entries.iter().position(|it| it.id == focus.entry));
+        let focus =
+            active.focus.filter(|focus| self.jump.replace(focus.serial) != Some(focus.serial));
+        let entries: Vec<_> =
+            active.entries.iter().filter(|entry| entry.author.is_some()).collect();
+        let found =
+            focus.and_then(|focus| entries.iter().position(|entry| entry.id == focus.entry));
         let Some(at) = found else { return Vec::new() };
         let mut lines = vec!["The message, marked with >, and those around it:".to_owned()];
         let around = entries.iter().enumerate().take(at + CONTEXT + 1);

@@ -213,7 +213,8 @@ impl Transcript {
         if jump > self.last_jump {
             (self.last_jump, self.is_jumping) = (jump, false);
         }
-        let latest = active.entries.iter().filter(|it| is_stored(it)).map(|it| it.time_ms).max();
+        let latest =
+            active.entries.iter().filter(|entry| is_stored(entry)).map(|entry| entry.time_ms).max();
         if let Some(latest) = latest.filter(|_| !active.has_unloaded_newer) {
             (printed.latest_ms, printed.is_reloading) = (printed.latest_ms.max(latest), false);
         }
@@ -292,7 +293,10 @@ fn replying_to(entry: &TimelineEntry) -> String {
 /// What follows a message: ` (edited) (👍 ann, bob) (2 replies)`.
 fn notes(entry: &TimelineEntry) -> String {
     let edited = entry.is_edited.then(|| "edited".to_owned());
-    let reactions = entry.reactions.iter().map(|it| format!("{} {}", it.emoji, reactor_names(it)));
+    let reactions = entry
+        .reactions
+        .iter()
+        .map(|reaction| format!("{} {}", reaction.emoji, reactor_names(reaction)));
     let replies =
         (entry.reply_count > 0).then(|| count(entry.reply_count.into(), "reply", "replies"));
     details::notes(entry)

@@ -375,8 +375,8 @@ impl TerminalApp {
         let switcher = switcher.or_else(|| self.picker.as_ref().map(EmojiPicker::view));
         let emoji = input::emoji::completions(&self.editor);
         let first_new = screen.active.as_ref().and_then(|active| active.first_unread);
-        let is_all_read =
-            screen.activity.is_some() && screen.active.as_ref().is_some_and(|it| it.unread == 0);
+        let is_all_read = screen.activity.is_some()
+            && screen.active.as_ref().is_some_and(|active| active.unread == 0);
         let active = screen.active.as_ref().map(|active| active.id);
         let list_from = self.list_from.filter(|(conv, _)| Some(*conv) == active);
         let activity = open_panel(&screen).map(|panel| self.activity.sync(panel));

@@ -319,7 +319,10 @@ mod tests {
         let (now, spring) = (1_797_550_200_000, 1_806_195_600_000);
         let offsets = zone.offsets(now);
         assert_eq!(offsets[..2], [(0, 60), (spring, 120)]);
-        assert_eq!(offsets.iter().map(|it| it.1).collect::<Vec<_>>(), [60, 120, 60, 120, 60]);
+        assert_eq!(
+            offsets.iter().map(|offset| offset.1).collect::<Vec<_>>(),
+            [60, 120, 60, 120, 60]
+        );
         assert_eq!(LocalZone(TimeZone::UTC).offsets(now), [(0, 0)]);
     }
 

@@ -80,7 +80,9 @@ impl TerminalApp {
             .view
             .snapshot(if self.thread.is_some() { &RECENT } else { &viewport })
             .with_member_names();
-        screen.conversations.retain(|it| it.is_active || !it.is_archived);
+        screen
+            .conversations
+            .retain(|conversation| conversation.is_active || !conversation.is_archived);
         if let (Some(thread), Some(active)) = (self.thread, &mut screen.active) {
             thread.show(active, &viewport);
         }

@@ -141,7 +141,9 @@ impl Transfers {
         let last_upload = view.uploads().last().map(|upload| upload.id);
         let text = if let Some(file) = self.queued.pop_back() {
             format!("Cancelled the upload of {}.", file.name)
-        } else if let Some(download) = self.downloads.pop_if(|it| last_upload <= it.follows) {
+        } else if let Some(download) =
+            self.downloads.pop_if(|download| last_upload <= download.follows)
+        {
             format!("Cancelled the download of {}.", download.name)
         } else {
             return false;
@@ -227,16 +229,17 @@ impl Transfers {
         let Some(source) = self.sources.get(&upload.hash) else {
             return Some(UploadReport::Failed("chatty was restarted".into()));
         };
-        let mut running = running.filter(|it| it.ticket == ticket).unwrap_or_else(|| {
-            // Like a message, it waits for the servers for as long as the session lasts.
-            let servers = view.file_servers().with_patience(Duration::MAX);
-            let (source, own) = (source.clone(), ticket.clone());
-            let task =
-                Task::spawn(
-                    |progress| async move { servers.upload(&own, &source, progress).await },
-                );
-            RunningUpload { ticket, task }
-        });
+        let mut running =
+            running.filter(|transfer| transfer.ticket == ticket).unwrap_or_else(|| {
+                // Like a message, it waits for the servers for as long as the session lasts.
+                let servers = view.file_servers().with_patience(Duration::MAX);
+                let (source, own) = (source.clone(), ticket.clone());
+                let task =
+                    Task::spawn(
+                        |progress| async move { servers.upload(&own, &source, progress).await },
+                    );
+                RunningUpload { ticket, task }
+            });
         match running.task.result() {
             Some(Ok(_)) => Some(UploadReport::Replicated),
             Some(Err(failure)) => Some(UploadReport::Failed(failure.to_string())),
@@ -251,11 +254,13 @@ impl Transfers {
     /// What is being transferred, such as `Uploading deck.jpg 40%, and 2 more`.
     pub fn status(&self, view: &ViewSession) -> Option<String> {
         let downloads = self.downloads.iter();
-        let downloads = downloads
-            .map(|it| format!("Saving {} {}%", it.name, percent(it.task.bytes(), it.size)));
+        let downloads = downloads.map(|download| {
+            format!("Saving {} {}%", download.name, percent(download.task.bytes(), download.size))
+        });
         let uploads = view.uploads().into_iter().filter(|upload| upload.error.is_none());
-        let uploads =
-            uploads.map(|it| format!("Uploading {} {}%", it.name, percent(it.sent_bytes, it.size)));
+        let uploads = uploads.map(|upload| {
+            format!("Uploading {} {}%", upload.name, percent(upload.sent_bytes, upload.size))
+        });
         let queued = self.queued.iter().map(|file| format!("Preparing {}", file.name));
         let mut all = downloads.chain(uploads).chain(queued);
         let first = all.next()?;

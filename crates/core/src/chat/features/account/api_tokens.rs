@@ -89,7 +89,7 @@ pub(crate) fn seal(key: &TokenKey, prefix: &str, account: AccountId, id: ApiToke
 pub(crate) fn open(key: &TokenKey, token: &[u8]) -> Option<(AccountId, ApiTokenId)> {
     let text = str::from_utf8(token).ok()?;
     let (prefix, encoded) =
-        PREFIXES.into_iter().find_map(|it| Some((it, text.strip_prefix(it)?)))?;
+        PREFIXES.into_iter().find_map(|prefix| Some((prefix, text.strip_prefix(prefix)?)))?;
     let bytes = Secret::new(encoded).bytes()?;
     let (account, rest) = bytes.split_first_chunk()?;
     let account = AccountId::from_bytes(*account);

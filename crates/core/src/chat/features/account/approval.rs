@@ -63,7 +63,7 @@ impl Approvals {
 
     fn find(&self, now_ms: u64, code: &str) -> Option<(DeviceId, String)> {
         let code = Secret::new(code).as_typed_code();
-        let code = Some(code.reveal()).filter(|it| it.len() == CODE_CHARS)?;
+        let code = Some(code.reveal()).filter(|code| code.len() == CODE_CHARS)?;
         // 26 characters make 16 bytes.
         let first =
             u128::from_be_bytes(Secret::new(format!("{code:0<26}")).bytes()?.try_into().ok()?);

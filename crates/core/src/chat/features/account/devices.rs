@@ -87,7 +87,7 @@ fn authorize_revocation(
     let is_certificate = rooms.device_scope(account, request.device) == DeviceScope::App
         && rooms
             .device(account, request.device)
-            .is_some_and(|(_, it)| it.name.starts_with(DEVICE_PREFIX));
+            .is_some_and(|(_, device)| device.name.starts_with(DEVICE_PREFIX));
     if is_certificate { Ok(()) } else { context.chat.check_scope(context.id, Scopes::FULL) }
 }
 

@@ -68,7 +68,7 @@ impl Link {
 
     fn is_for(&self, key: &TokenKey, purpose: &str, stored: &StoredAddress) -> bool {
         Self::parse(&stored.secret(key, purpose, self.account))
-            .is_some_and(|it| it.proof == self.proof)
+            .is_some_and(|link| link.proof == self.proof)
     }
 }
 
@@ -90,11 +90,11 @@ pub(crate) fn parse_address(text: &str) -> Result<String, Refusal> {
         !atom.is_empty() && atom.chars().all(is_allowed)
     };
     let address = text.trim().split_once('@').and_then(|(user, domain)| {
-        let domain = public_name(domain).ok().filter(|it| it.contains('.'))?;
+        let domain = public_name(domain).ok().filter(|domain| domain.contains('.'))?;
         let is_user = user.len() <= USER_BYTES_MAX && user.split('.').all(is_atom);
         is_user.then(|| format!("{user}@{domain}"))
     });
-    address.filter(|it| it.len() <= ADDRESS_BYTES_MAX).ok_or_else(|| {
+    address.filter(|address| address.len() <= ADDRESS_BYTES_MAX).ok_or_else(|| {
         let reason =
             text!("mail-address-invalid", "{address:?} is not an email address", address = text);
         (Why::Invalid, reason)
@@ -129,8 +129,8 @@ pub(crate) fn email_status(rooms: &Rooms, now_ms: u64, account: AccountId) -> Op
     }
     let status = EmailStatusFields {
         is_enabled: true,
-        address: confirmed_address(rooms, account).map(|it| it.address),
-        pending: pending_address(rooms, now_ms, account).map(|it| it.address),
+        address: confirmed_address(rooms, account).map(|confirmed| confirmed.address),
+        pending: pending_address(rooms, now_ms, account).map(|pending| pending.address),
         is_from_provider: rooms.is_provider_managed(account),
         preferences: email_preferences(rooms, account),
     };
@@ -202,8 +202,9 @@ impl FeatureHandler for SetEmail {
         context.require_own_password()?;
         let (account, login) = (context.account(), context.require_login()?);
         let address = self.address.as_deref().map(parse_address).transpose()?;
-        let hashes =
-            Vec::from_iter(context.rooms().password(account).map(|it| it.hash.to_string()));
+        let hashes = Vec::from_iter(
+            context.rooms().password(account).map(|password| password.hash.to_string()),
+        );
         let work = PasswordWork::Check { given: self.password.clone(), hashes };
         if context.check_password(work)? != PasswordCheck::Correct {
             return Ok(());
@@ -218,8 +219,10 @@ impl FeatureHandler for SetEmail {
         let mut preferences = email_preferences(context.rooms(), account);
         preferences.language.clone_from(&self.language);
         context.store_own(registers::email_preferences(account), &preferences)?;
-        context
-            .change(registers::pending_email(account), &pending.clone().map(|it| (it, login)))?;
+        context.change(
+            registers::pending_email(account),
+            &pending.clone().map(|address| (address, login)),
+        )?;
         if let Some(pending) = pending {
             context.queue_email(Letter::Confirmation { account, pending });
         }
@@ -266,7 +269,8 @@ impl FeatureHandler for ConfirmEmail {
             return Ok(());
         }
         let (rooms, account) = (context.rooms(), link.account);
-        let is_its = |it: &StoredAddress| link.is_for(context.token_key(), CONFIRMATIONS, it);
+        let is_its =
+            |stored: &StoredAddress| link.is_for(context.token_key(), CONFIRMATIONS, stored);
         if confirmed_address(rooms, account).filter(is_its).is_none() {
             let pending = pending_address(rooms, context.clock_ms(), account).filter(is_its);
             replace_address(context, account, Some(pending.ok_or_else(link_ended)?))?;
@@ -292,7 +296,8 @@ impl FeatureHandler for UnsubscribeEmail {
         require_email(context)?;
         let link = Link::parse(&self.secret).ok_or_else(link_ended)?;
         let (rooms, account) = (context.rooms(), link.account);
-        let is_its = |it: &StoredAddress| link.is_for(context.token_key(), UNSUBSCRIPTIONS, it);
+        let is_its =
+            |stored: &StoredAddress| link.is_for(context.token_key(), UNSUBSCRIPTIONS, stored);
         confirmed_address(rooms, account).filter(is_its).ok_or_else(link_ended)?;
         let mut preferences = email_preferences(rooms, account);
         if std::mem::take(&mut preferences.sends_missed) {
@@ -314,8 +319,9 @@ impl FeatureHandler for GetEmailAddresses {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         require_email(context)?;
         let accounts = self.accounts.iter().take(ACCOUNTS_PER_PAGE);
-        let addresses =
-            accounts.filter_map(|it| Some((*it, confirmed_address(context.rooms(), *it)?.address)));
+        let addresses = accounts.filter_map(|account| {
+            Some((*account, confirmed_address(context.rooms(), *account)?.address))
+        });
         context.answer(Item::Fact(EmailAddresses::new(addresses.collect()).to_fact()));
         context.done();
         Ok(())

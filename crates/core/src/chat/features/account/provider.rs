@@ -105,13 +105,18 @@ impl Proof {
     }
 
     pub(crate) fn open(context: &RequestContext<'_>, sealed: &Secret) -> Result<Self, Refusal> {
-        let bytes = sealed.bytes().and_then(|it| context.token_key().decrypt(PROOF_CONTEXT, &it));
-        let issuer = context.rooms().cluster_setting(SSO_ISSUER).map(|it| hash(&it));
+        let bytes = sealed
+            .bytes()
+            .and_then(|encrypted| context.token_key().decrypt(PROOF_CONTEXT, &encrypted));
+        let issuer = context.rooms().cluster_setting(SSO_ISSUER).map(|issuer| hash(&issuer));
         let is_valid = |proof: &Self| {
             context.clock_ms().abs_diff(proof.issued_ms) < PROOF_VALID_MS
                 && Some(proof.identity.subject.issuer) == issuer
         };
-        bytes.and_then(|it| postcard::from_bytes(&it).ok()).filter(is_valid).ok_or_else(proof_ended)
+        bytes
+            .and_then(|bytes| postcard::from_bytes(&bytes).ok())
+            .filter(is_valid)
+            .ok_or_else(proof_ended)
     }
 }
 
@@ -146,9 +151,9 @@ fn chosen_account(
             && rooms.password(account).is_none()
     };
     let token = Token::open(token, context.token_key(), context.node.config.me.cluster);
-    let token = token.filter(|it| it.account == found.account || can_link(it));
+    let token = token.filter(|token| token.account == found.account || can_link(token));
     let reason = text!("link-needs-password", "log in with that account's password to link it");
-    token.map(|it| it.account).ok_or((Why::Forbidden, reason))
+    token.map(|token| token.account).ok_or((Why::Forbidden, reason))
 }
 
 impl FeatureHandler for ProviderLogin {
@@ -236,7 +241,7 @@ impl FeatureHandler for UnlinkProvider {
 
 /// Whether an account is linked under an issuer that has been replaced, so that its user has to link it again.
 pub(crate) fn has_former_issuer(rooms: &Rooms, account: AccountId) -> bool {
-    let issuer = rooms.cluster_setting(SSO_ISSUER).map(|it| hash(&it));
+    let issuer = rooms.cluster_setting(SSO_ISSUER).map(|issuer| hash(&issuer));
     rooms.link(account).flatten().is_some_and(|subject| Some(subject.issuer) != issuer)
 }
 

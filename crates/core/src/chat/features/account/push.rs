@@ -67,7 +67,8 @@ pub(crate) fn end_subscription(
     account: AccountId,
     id: SubscriptionId,
 ) {
-    let found = subscriptions(&chat.rooms, account).find(|(_, it)| it.id() == id);
+    let found =
+        subscriptions(&chat.rooms, account).find(|(_, subscription)| subscription.id() == id);
     let Some((_, Subscription { endpoint, .. })) = found else { return };
     for subkey in subkeys_of(&chat.rooms, account, &endpoint) {
         let (by, register) =
@@ -97,7 +98,7 @@ fn free_subkey(rooms: &Rooms, account: AccountId, endpoint: &str) -> u128 {
         .min_by_key(|(subkey, stored)| {
             let register = registers::push_subscription(account, *subkey).raw();
             (
-                stored.as_ref().is_some_and(|it| it.is_active(rooms, account)),
+                stored.as_ref().is_some_and(|subscription| subscription.is_active(rooms, account)),
                 rooms.winner(&register),
             )
         });
@@ -212,8 +213,8 @@ impl FeatureHandler for TestPush {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
-        let found =
-            subscriptions(context.rooms(), context.account()).find(|(_, it)| it.endpoint == self.0);
+        let found = subscriptions(context.rooms(), context.account())
+            .find(|(_, subscription)| subscription.endpoint == self.0);
         let reason = text!(
             "push-not-subscribed",
             "this browser is not subscribed; turn notifications off and on"
@@ -316,6 +317,6 @@ pub(crate) fn notify_all_rooms(rooms: &Rooms, account: AccountId) -> Option<Noti
     all.extend(imported.take(NOTIFY_ALL_MAX));
     all.first()?;
     Some(NotifyAllRooms::new(
-        all.into_iter().filter(|it| notifies_all(rooms, account, *it)).collect(),
+        all.into_iter().filter(|room| notifies_all(rooms, account, *room)).collect(),
     ))
 }

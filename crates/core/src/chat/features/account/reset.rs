@@ -479,7 +479,9 @@ fn history(rooms: &Rooms, account: AccountId) -> Vec<(Hlc, PasswordReset)> {
             rooms.written(registers::reset_record(account, Mid::new(password)))?;
         let at = key.hlc;
         let sender = rooms.cluster_setting(EMAIL_FROM).filter(|_| by == Some(account));
-        let by = by.map(|it| sender.or_else(|| rooms.nick(it)).unwrap_or_else(|| it.to_string()));
+        let by = by.map(|author| {
+            sender.or_else(|| rooms.nick(author)).unwrap_or_else(|| author.to_string())
+        });
         Some((at, PasswordReset::new(by, at.ms())))
     });
     let mut records: Vec<_> = records.collect();

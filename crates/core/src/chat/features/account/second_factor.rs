@@ -162,7 +162,9 @@ impl Attempt {
         let stored = context.rooms().get(registers::code_use(account, subkey));
         let own = context.chat.logins.codes.used.get(&(account, subkey)).copied();
         let mut records = stored.into_iter().chain(own).filter(|_| !bug!(CodeReused));
-        if let Some(earlier) = records.find(|it| it.enrolment == enrolment && it.step >= step) {
+        if let Some(earlier) =
+            records.find(|record| record.enrolment == enrolment && record.step >= step)
+        {
             let is_retry =
                 earlier.attempt == self.id && at_ms.saturating_sub(earlier.at_ms) < RETRY_MS;
             let reason = text!("code-used", "that code was already used; use the next one");

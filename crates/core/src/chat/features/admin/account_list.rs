@@ -64,10 +64,9 @@ impl FeatureHandler for ListAccounts {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.pay_list(context.rooms().accounts() / SCANNED_PER_ENTRY) {
             let page = account_page(self, context);
-            let terms = page
-                .accounts
-                .iter()
-                .filter_map(|it| Some((it.account, context.rooms().external(it.account)?)));
+            let terms = page.accounts.iter().filter_map(|entry| {
+                Some((entry.account, context.rooms().external(entry.account)?))
+            });
             super::external::announce(context, terms.collect());
             context.answer(Item::Fact(page.to_fact()));
             context.done();
@@ -85,7 +84,7 @@ fn account_page(request: &ListAccounts, context: &RequestContext<'_>) -> Account
         _ => true,
     };
     let mut matches = rooms
-        .directory(request.after.as_ref().map(|it| (it.key.as_str(), it.account)))
+        .directory(request.after.as_ref().map(|cursor| (cursor.key.as_str(), cursor.account)))
         .filter(|(text, account)| text.contains(&query) && is_selected(*account));
     let found = Vec::from_iter(matches.by_ref().take(ACCOUNTS_PER_PAGE));
     let last = matches.next().and(found.last());

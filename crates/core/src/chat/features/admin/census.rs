@@ -55,7 +55,8 @@ fn room_entry(rooms: &Rooms, room: RoomId, name: &str, reader: AccountId) -> Pla
     let members = bounded(rooms.members(room).count());
     let moderators = bounded(rooms.members(room).filter(is_moderator).count());
     // A generated name consists of the members' nicknames.
-    let is_telling = generated_name(rooms, room).is_some_and(|it| name.starts_with(&it))
+    let is_telling = generated_name(rooms, room)
+        .is_some_and(|generated| name.starts_with(&generated))
         && directory_visibility(rooms, reader, room) == DirectoryVisibility::Nothing;
     let name =
         if is_telling { format!("group-{:08x}", room.bits() >> 96) } else { name.to_owned() };

@@ -107,7 +107,8 @@ fn authorize_setting(
     request: &SetClusterSetting,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
-    let is_owners = Setting::named(&request.key).is_ok_and(|it| Setting::is_owner_only(it.key));
+    let is_owners =
+        Setting::named(&request.key).is_ok_and(|setting| Setting::is_owner_only(setting.key));
     context.require_rank(if is_owners { ChatRank::Owner } else { ChatRank::Administrator })
 }
 
@@ -159,7 +160,7 @@ impl FeatureHandler for SetClusterSetting {
         let value = self
             .value
             .as_deref()
-            .map(|it| setting.parse(it).map_err(|_| invalid(it)))
+            .map(|typed| setting.parse(typed).map_err(|_| invalid(typed)))
             .transpose()?;
         super::external::check_setting(context.rooms(), setting, value.as_deref())?;
         if setting == REQUIRE_SECOND_FACTOR

@@ -84,8 +84,10 @@ impl FeatureHandler for ListIdentities {
         for identity in &mut page {
             identity.details.invitations = validator.pending_for(identity.id);
         }
-        let guests = page.iter().filter(|it| rooms.has(registers::admits_external(it.id.bits())));
-        let guests = guests.map(|it| (it.id, External::default())).collect();
+        let guests = page
+            .iter()
+            .filter(|identity| rooms.has(registers::admits_external(identity.id.bits())));
+        let guests = guests.map(|identity| (identity.id, External::default())).collect();
         external::announce(context, guests);
         context
             .answer_list(page, |identities, _| Item::Fact(IdentityList::new(identities).to_fact()));

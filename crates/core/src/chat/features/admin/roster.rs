@@ -22,7 +22,8 @@ impl FeatureHandler for GetRoster {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let node = &context.node;
-        let version = node.membership.roster().map(|it| (it.id.era.counter.into(), it.id.number));
+        let version =
+            node.membership.roster().map(|roster| (roster.id.era.counter.into(), roster.id.number));
         let roster = ServerRosterFields {
             sender: node.config.me.slot.clone(),
             version,

@@ -9,16 +9,17 @@ use crate::node::Node;
 use crate::types::roster::Stage;
 
 pub(crate) fn sites_update(node: &Node) -> Option<SitesUpdate> {
-    let members = Some(node.members()).filter(|it| it.has_sites())?;
-    let remote =
-        members.stages().filter(|(it, stage)| *stage == Stage::Full && members.is_remote(&it.name));
-    let servers = Vec::from_iter(remote.map(|(it, _)| it.clone()));
-    let sites = BTreeSet::from_iter(servers.iter().map(|it| members.site(&it.name)));
+    let members = Some(node.members()).filter(|members| members.has_sites())?;
+    let remote = members
+        .stages()
+        .filter(|(server, stage)| *stage == Stage::Full && members.is_remote(&server.name));
+    let servers = Vec::from_iter(remote.map(|(server, _)| server.clone()));
+    let sites = BTreeSet::from_iter(servers.iter().map(|server| members.site(&server.name)));
     let away = sites.into_iter().filter_map(|site| {
-        let mut there = servers.iter().filter(|it| members.site(&it.name) == site);
+        let mut there = servers.iter().filter(|server| members.site(&server.name) == site);
         Some((
             site.cloned(),
-            there.try_fold(0, |ms, it| Some(node.away_since_ms(&it.name)?.max(ms)))?,
+            there.try_fold(0, |ms, server| Some(node.away_since_ms(&server.name)?.max(ms)))?,
         ))
     });
     let away = away.collect();
@@ -27,8 +28,9 @@ pub(crate) fn sites_update(node: &Node) -> Option<SitesUpdate> {
 
 pub(crate) fn network_status(node: &Node) -> NetworkStatus {
     let members = node.members();
-    let peers =
-        members.stages().filter(|(it, _)| it.name != members.me && members.links_with(&it.name));
+    let peers = members
+        .stages()
+        .filter(|(server, _)| server.name != members.me && members.links_with(&server.name));
     let links = peers.map(|(server, stage)| {
         let peer = node.observe_peer(server, stage);
         LinkDetailsFields {

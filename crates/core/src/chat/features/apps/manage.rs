@@ -33,8 +33,8 @@ fn check_setup(setup: &AppSetup) -> Result<(), Refusal> {
         |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || matches!(c, '-' | '_');
     let is_command = |command: &String| !command.is_empty() && command.chars().all(is_allowed);
     let rest = ["https://", "http://"].iter().find_map(|scheme| setup.url.strip_prefix(scheme));
-    let is_url =
-        rest.is_some_and(|rest| !rest.is_empty() && rest.bytes().all(|it| it.is_ascii_graphic()));
+    let is_url = rest
+        .is_some_and(|rest| !rest.is_empty() && rest.bytes().all(|byte| byte.is_ascii_graphic()));
     let reason = if setup.commands.len() > COMMANDS_MAX || !setup.commands.iter().all(is_command) {
         text!(
             "app-commands-invalid",

@@ -81,7 +81,10 @@ impl FeatureHandler for EmailInvitation {
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let fixed = [link_text(&self.secret), language_text(&self.language)];
-        fixed.into_iter().chain(self.addresses.iter().map(|it| address_text(it))).collect()
+        fixed
+            .into_iter()
+            .chain(self.addresses.iter().map(|address| address_text(address)))
+            .collect()
     }
 
     fn has_bounded_list(&self) -> bool {
@@ -90,7 +93,7 @@ impl FeatureHandler for EmailInvitation {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_count(self.addresses.len(), RECIPIENTS_MAX)?;
-        let addresses = self.addresses.iter().map(|it| parse_address(it));
+        let addresses = self.addresses.iter().map(|address| parse_address(address));
         let addresses = addresses.collect::<Result<BTreeSet<_>, _>>()?;
         let limits: &[Limit] = if context.chat_rank() >= ChatRank::Inviter {
             &[Limit::ChatInvitations(context.account())]

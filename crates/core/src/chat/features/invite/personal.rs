@@ -54,7 +54,9 @@ impl Validator<'_> {
 
     /// The IDs and expiry times of an identity's valid invitations.
     pub(crate) fn pending_for(&self, identity: AccountId) -> Vec<(InvitationId, u64)> {
-        self.valid_for(identity).map(|it| (InvitationId::of(it.id), it.terms.until_ms)).collect()
+        self.valid_for(identity)
+            .map(|invitation| (InvitationId::of(invitation.id), invitation.terms.until_ms))
+            .collect()
     }
 }
 
@@ -120,8 +122,11 @@ impl FeatureHandler for InviteIdentities {
         )?;
         let (rooms, mut invitations, mut missing) = (context.rooms(), Vec::new(), Vec::new());
         let validator = Validator::new(rooms, context.clock_ms());
-        for identity in
-            self.identities.iter().copied().filter(|it| rooms.is_identity_claimable(*it))
+        for identity in self
+            .identities
+            .iter()
+            .copied()
+            .filter(|identity| rooms.is_identity_claimable(*identity))
         {
             match validator.valid_for(identity).next() {
                 Some(StoredInvitation { invitee: Some(invitee), terms, .. }) => {

@@ -98,7 +98,9 @@ impl LinkPreview {
             return Self::Revoked;
         }
         let admits_newcomers = terms.check(now_ms, chat.invitations.uses(stored.id)).is_ok();
-        if let Some(identity) = stored.invitee.and_then(|it| identity_offer(rooms, it.identity)) {
+        if let Some(identity) =
+            stored.invitee.and_then(|invitee| identity_offer(rooms, invitee.identity))
+        {
             let creator = rooms.nick(stored.creator);
             return Self::Personal { chat: name, creator, room: None, admits_newcomers, identity };
         }

@@ -66,8 +66,8 @@ pub(crate) fn find(
         return Ok(None);
     }
     let (rooms, name, readable) = (context.rooms(), fold(typed), readable_conversations(context));
-    let mut found = Vec::from_iter(rooms.nameless_authors().filter(|it| {
-        fold(&rooms.display_name(*it)) == name && !rooms.hides_user(context.account(), *it)
+    let mut found = Vec::from_iter(rooms.nameless_authors().filter(|author| {
+        fold(&rooms.display_name(*author)) == name && !rooms.hides_user(context.account(), *author)
     }));
     found.extend(webhooks::authors_named(rooms, &name, &readable));
     if context.chat_rank() >= ChatRank::Administrator {

@@ -67,7 +67,9 @@ impl FeatureHandler for FindUsers {
             }
         };
         if let Some(mut found) = found {
-            found.retain(|it| !context.rooms().hides_user(context.account(), it.user.account));
+            found.retain(|account| {
+                !context.rooms().hides_user(context.account(), account.user.account)
+            });
             context.answer_list(found, |users, _| Item::Fact(UserList { users }.to_fact()));
             context.done();
         }
@@ -114,7 +116,9 @@ fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Re
     let rooms = context.rooms();
     // A name can also be held by someone who has only reserved or registered it.
     let holder = |nick: &String| {
-        rooms.account(nick).filter(|it| rooms.nick(*it).is_some_and(|own| fold(&own) == fold(nick)))
+        rooms
+            .account(nick)
+            .filter(|account| rooms.nick(*account).is_some_and(|own| fold(&own) == fold(nick)))
     };
     let accounts = Vec::from_iter(nicks.iter().filter_map(holder));
     let entries = accounts.iter().map(|account| rooms.memberships(*account).count()).sum();

@@ -58,7 +58,7 @@ fn resolve(
             );
             return Err((Why::Forbidden, reason));
         }
-        accounts.extend(Some(account).filter(|it| !accounts.contains(it)));
+        accounts.extend(Some(account).filter(|account| !accounts.contains(account)));
     }
     Ok(accounts)
 }

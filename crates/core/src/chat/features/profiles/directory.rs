@@ -57,7 +57,7 @@ fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePa
     let query = searchable(typed);
     let words = Vec::from_iter(query.split_whitespace().take(WORDS_MAX));
     let exact = rooms.account(typed).filter(|account| !rooms.is_account_deleted(*account));
-    let after = request.after.as_ref().map(|it| (it.key.as_str(), it.account));
+    let after = request.after.as_ref().map(|cursor| (cursor.key.as_str(), cursor.account));
     let others = rooms.directory(after).filter(|(text, account)| {
         Some(*account) != exact && words.iter().all(|word| has_word(text, word))
     });

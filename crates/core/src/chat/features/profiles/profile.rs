@@ -98,12 +98,12 @@ impl FeatureHandler for GetProfiles {
         let mut profiles = Vec::from_iter(accounts.map(|account| viewer.profile(account)));
         // An unknown account is watched too, because its message can arrive before its name.
         context.chat.sessions.subscriptions.people.watch(context.id, &profiles);
-        profiles.retain(|it| !context.rooms().hides_user(context.account(), it.account));
-        profiles.retain(|it| {
-            it.is_deleted
-                || context.rooms().wanted_nick(it.account).is_some()
-                || (it.account.is_imported()
-                    && *it != bare_profile(&context.chat.rooms, it.account))
+        profiles.retain(|profile| !context.rooms().hides_user(context.account(), profile.account));
+        profiles.retain(|profile| {
+            profile.is_deleted
+                || context.rooms().wanted_nick(profile.account).is_some()
+                || (profile.account.is_imported()
+                    && *profile != bare_profile(&context.chat.rooms, profile.account))
         });
         context.answer(Item::Fact(ProfileList::new(profiles).to_fact()));
         context.done();

@@ -110,8 +110,8 @@ pub(crate) fn imported_field(field: ProfileField, text: &str) -> Option<String> 
 
 /// The values as they are stored.
 pub(crate) fn normalize(update: &UpdateProfile) -> Result<UpdateProfile, Text> {
-    let [name, title, time_zone] =
-        [&update.name, &update.title, &update.time_zone].map(|it| it.as_deref().map(single_line));
+    let [name, title, time_zone] = [&update.name, &update.title, &update.time_zone]
+        .map(|field| field.as_deref().map(single_line));
     let status = update
         .status
         .clone()

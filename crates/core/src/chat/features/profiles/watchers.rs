@@ -52,9 +52,9 @@ impl Watcher {
     /// Those of the accounts that it watches.
     fn among(&self, accounts: &BTreeSet<AccountId>) -> Vec<AccountId> {
         if accounts.len() < self.profiles.len() {
-            accounts.iter().copied().filter(|it| self.profiles.contains_key(it)).collect()
+            accounts.iter().copied().filter(|account| self.profiles.contains_key(account)).collect()
         } else {
-            self.profiles.keys().copied().filter(|it| accounts.contains(it)).collect()
+            self.profiles.keys().copied().filter(|account| accounts.contains(account)).collect()
         }
     }
 }
@@ -69,7 +69,8 @@ impl PeopleWatchers {
             watcher.profiles.insert(profile.account, watched);
         }
         if let Some(excess) = watcher.profiles.len().checked_sub(WATCHED_MAX) {
-            let mut serials = Vec::from_iter(watcher.profiles.values().map(|it| it.serial));
+            let mut serials =
+                Vec::from_iter(watcher.profiles.values().map(|watched| watched.serial));
             let (_, oldest, _) = serials.select_nth_unstable(excess);
             watcher.profiles.retain(|_, watched| watched.serial >= *oldest);
         }
@@ -113,7 +114,9 @@ impl PeopleWatchers {
         now_ms: u64,
     ) -> Vec<(SessionId, Vec<UserProfile>)> {
         let (mut changed, lagging) = (take(&mut self.changed), take(&mut self.lagging));
-        changed.extend(Vec::from_iter(changed.iter().flat_map(|it| chat.rooms.namesakes(*it))));
+        changed.extend(Vec::from_iter(
+            changed.iter().flat_map(|account| chat.rooms.namesakes(*account)),
+        ));
         let with_fingerprint = |profile| (fingerprint(&profile), profile);
         let (mut current, mut updates) = (BTreeMap::new(), Vec::new());
         for (id, watcher) in &mut self.sessions {
@@ -133,7 +136,7 @@ impl PeopleWatchers {
             let mut viewer = Viewer::new(chat, node, now_ms, own);
             let profiles = due
                 .into_iter()
-                .filter(|it| !chat.rooms.hides_user(own, *it))
+                .filter(|account| !chat.rooms.hides_user(own, *account))
                 .filter_map(|account| {
                     let key = (account, viewer.sees(account));
                     let (latest, profile) = current

@@ -53,15 +53,16 @@ impl FeatureHandler for OpenGroupConversation {
         }
         let room = RoomId::conversation(&members);
         let rooms = context.rooms();
-        let is_missing = |it: &AccountId| rooms.membership(room, *it).is_none();
+        let is_missing = |account: &AccountId| rooms.membership(room, *account).is_none();
         let missing = Vec::from_iter(members.iter().copied().filter(is_missing));
         if let Some(name) = rooms.name(room).filter(|_| missing.is_empty()) {
             context.open(name.to_owned());
             return Ok(());
         }
-        let is_available =
-            |it: AccountId| it == me || (context.can_add(it) && !rooms.is_visitor(it));
-        if let Some(account) = missing.iter().find(|it| !is_available(**it)) {
+        let is_available = |account: AccountId| {
+            account == me || (context.can_add(account) && !rooms.is_visitor(account))
+        };
+        if let Some(account) = missing.iter().find(|account| !is_available(**account)) {
             return Err(unavailable(context, *account));
         }
         for one in &members {
@@ -87,7 +88,7 @@ fn as_room(request: &OpenGroupConversation) -> CreateGroup {
 
 /// The name for clients that need one. Outsiders can't derive its number, so they can't try whether it is taken.
 fn name(context: &RequestContext<'_>, room: RoomId, members: &BTreeSet<AccountId>) -> String {
-    let nicks = BTreeSet::from_iter(members.iter().map(|it| context.nick_of(*it)));
+    let nicks = BTreeSet::from_iter(members.iter().map(|member| context.nick_of(*member)));
     let start = String::from_iter(name_of(&Vec::from_iter(nicks), 1).chars().take(NICKS_CHARS_MAX));
     let secret = context.token_key().sign("chatty 1 names of conversations", &room.to_bytes());
     let number =

@@ -26,7 +26,8 @@ pub(crate) fn export_step(cluster: ClusterId, rooms: &Rooms, room: Option<RoomId
     });
     let members = accounts.map(|account| (account, rooms.display_name(account)));
     let members: Vec<_> = members.chain(unassigned).collect();
-    let founder = rooms.founder(id).filter(|it| members.iter().any(|(member, _)| member == it));
+    let founder =
+        rooms.founder(id).filter(|founder| members.iter().any(|(member, _)| member == founder));
     let is_public = name.is_some() && access::is_public(rooms, id);
     let room =
         RoomOutlineFields { id, name, is_public, topic: rooms.topic(id).to_owned(), founder }

@@ -40,10 +40,10 @@ pub(crate) fn export_details(
     let group = group_members(rooms, room, AccountId::default());
     ExportDetailsFields {
         room,
-        is_direct: group.is_some_and(|it| !it.others.is_empty()) || is_direct(rooms, room),
+        is_direct: group.is_some_and(|group| !group.others.is_empty()) || is_direct(rooms, room),
         is_archived: is_archived(rooms, room),
         section: rooms.get(crate::chat::registers::section(room)).unwrap_or_default().to_owned(),
-        is_default: default_rooms(rooms).is_some_and(|it| it.rooms.contains(&room)),
+        is_default: default_rooms(rooms).is_some_and(|defaults| defaults.rooms.contains(&room)),
         restrictions: (
             RoomRules::of(rooms, room).writers != Writers::All,
             has_restricted_users(rooms, room),

@@ -167,7 +167,7 @@ pub(crate) fn group_members(
             .filter(|member| *member != account);
         return Some(GroupMembers::new(
             room,
-            others.map(|it| (it, rooms.display_name(it))).collect(),
+            others.map(|other| (other, rooms.display_name(other))).collect(),
         ));
     }
     let is_unnamed = match imported_direct::is_marked(rooms, room) {
@@ -181,7 +181,7 @@ pub(crate) fn group_members(
         return Some(GroupMembers::new(room, Vec::new()));
     }
     let others = rooms.members(room).filter(|member| *member != account);
-    let others = others.filter_map(|it| Some((it, rooms.nick(it)?)));
+    let others = others.filter_map(|other| Some((other, rooms.nick(other)?)));
     let others = others.chain(imported_direct::absent_members(rooms, room));
     Some(GroupMembers::new(room, others.take(GROUP_MAX).collect()))
 }

@@ -24,7 +24,7 @@ pub(crate) fn imported_direct(
         Some(peer) if peer.is_imported() => DirectState::Waiting,
         Some(peer) => {
             let members = rooms.imported_members(room).into_iter();
-            let identities = members.filter(|it| rooms.is_author(peer, *it)).collect();
+            let identities = members.filter(|member| rooms.is_author(peer, *member)).collect();
             DirectState::History { peer, nick: rooms.display_name(peer), identities }
         }
         None if is_direct(rooms, room) => DirectState::Group,

@@ -213,8 +213,8 @@ pub(crate) fn authors_named(
     within: &BTreeSet<RoomId>,
 ) -> Vec<AccountId> {
     let name = name.strip_suffix(NAME_SUFFIX).unwrap_or(name);
-    let named =
-        StoredWebhook::all(rooms).filter(|it| within.contains(&it.room) && fold(&it.name) == name);
+    let named = StoredWebhook::all(rooms)
+        .filter(|webhook| within.contains(&webhook.room) && fold(&webhook.name) == name);
     named.map(|webhook| webhook.account).collect()
 }
 
@@ -238,9 +238,9 @@ pub(crate) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
 /// Checks that the limits allow another webhook in a room.
 fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
     let (rooms, user) = (context.rooms(), context.account());
-    let counts = |it: &StoredWebhook| {
-        (!it.is_revoked(rooms) && !rooms.is_deleted(it.room))
-            || context.clock_ms().saturating_sub(it.created_ms(rooms)) < RECENT_MS
+    let counts = |webhook: &StoredWebhook| {
+        (!webhook.is_revoked(rooms) && !rooms.is_deleted(webhook.room))
+            || context.clock_ms().saturating_sub(webhook.created_ms(rooms)) < RECENT_MS
     };
     let creators = || StoredWebhook::all(rooms).filter(counts).map(|webhook| webhook.creator);
     let reason = if StoredWebhook::active_in(rooms, room).count() >= WEBHOOKS_PER_ROOM_MAX {

@@ -221,8 +221,9 @@ impl FeatureHandler for React {
         let reactions = details.annotations.unwrap_or_default().reactions;
         let same = reactions.iter().find(|reaction| reaction.emoji == self.emoji);
 
-        let same =
-            same.or_else(|| reactions.iter().find(|it| bare(&it.emoji) == bare(&self.emoji)));
+        let same = same.or_else(|| {
+            reactions.iter().find(|reaction| bare(&reaction.emoji) == bare(&self.emoji))
+        });
         if let Some(name) = custom_emoji_name(&self.emoji).filter(|_| self.add && same.is_none()) {
             emoji_named(context.rooms(), name)?;
         }
@@ -298,7 +299,7 @@ impl FeatureHandler for ClearReaction {
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         let mut reactions = details.annotations.unwrap_or_default().reactions.into_iter();
         let Some(Reaction { emoji, users, .. }) =
-            reactions.find(|it| bare(&it.emoji) == bare(&self.emoji))
+            reactions.find(|reaction| bare(&reaction.emoji) == bare(&self.emoji))
         else {
             context.done();
             return Ok(());

@@ -41,7 +41,9 @@ impl FeatureHandler for ListFiles {
             earlier.into_iter().map(Readable::room).chain([self.room]).map(|room| {
                 let cutoff_ms = rooms.cutoff_ms(room);
                 let files = broadcast.files.newest_in(room, self.before);
-                files.take_while(move |(it, _)| !is_before_cutoff(it.mid, cutoff_ms)).peekable()
+                files
+                    .take_while(move |(message, _)| !is_before_cutoff(message.mid, cutoff_ms))
+                    .peekable()
             }),
         );
         let mut files = std::iter::from_fn(move || {

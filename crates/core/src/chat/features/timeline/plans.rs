@@ -132,7 +132,7 @@ impl FeatureHandler for ScheduleMessage {
             context.chat.check_conversation_limit(context.node, context.id, message.room)?;
         }
         let Some(FoundPlans { scheduled, .. }) = own_plans(context, None) else { return Ok(()) };
-        let bytes: usize = scheduled.iter().map(|it| it.content.text.len()).sum();
+        let bytes: usize = scheduled.iter().map(|plan| plan.content.text.len()).sum();
         if scheduled.len() >= PLANS_MAX || bytes + self.text.len() > SCHEDULED_BYTES_MAX {
             return Err((
                 Why::Full,
@@ -214,7 +214,7 @@ impl FeatureHandler for CancelScheduled {
         if let Some(deleted) = found
             .lines
             .iter()
-            .find(|line| line.event.update().is_some_and(|it| it.message == message))
+            .find(|line| line.event.update().is_some_and(|update| update.message == message))
         {
             confirm(self, context, deleted.key().event());
             return Ok(());

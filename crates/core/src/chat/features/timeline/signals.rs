@@ -70,9 +70,10 @@ pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, event: &RawEphemeral) 
 
 fn deliver(chat: &mut Chat, node: &mut Node, received: &SignalReceived) {
     let audience: BTreeSet<_> = match received.to {
-        Some(to) => {
-            [received.from, to].iter().flat_map(|it| chat.sessions.taking_direct(*it)).collect()
-        }
+        Some(to) => [received.from, to]
+            .iter()
+            .flat_map(|account| chat.sessions.taking_direct(*account))
+            .collect(),
         None => chat.sessions_in(received.room),
     };
     let takes = |id: &_| chat.sessions.is_live_gateway(*id) && !chat.is_backlogged(node, *id);

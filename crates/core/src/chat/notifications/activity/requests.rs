@@ -218,7 +218,7 @@ fn respond_with_page(
         let root = roots.iter().find(|root| root.identity() == Some(item.message));
         let root = root
             .filter(|_| item.kind == ActivityKind::Thread)
-            .and_then(|it| can_show(context, it.clone()));
+            .and_then(|root| can_show(context, root.clone()));
         bytes += root.as_ref().map_or(0, |root| root.event.cost());
         page.roots.extend(root);
     }
@@ -274,8 +274,9 @@ fn apply_changes(
 ) -> Result<(), Refusal> {
     let (room, mut flags) = (set.room, Vec::new());
     for change in &set.changes {
-        let thread =
-            |root: MessageRef| found.threads.iter().find(move |it| it.root == root.in_room(room));
+        let thread = |root: MessageRef| {
+            found.threads.iter().find(move |thread| thread.root == root.in_room(room))
+        };
         match *change {
             FlagChange::Seen(message) => flags.push((message.in_room(room), Flag::Seen)),
             FlagChange::ThreadRead(root, upto) => {
@@ -296,11 +297,9 @@ fn apply_changes(
                 flags.push((root.in_room(room), Flag::Follows(mid, follows)));
                 // Replies from before they followed it are not new.
                 let newly_followed = thread(root).filter(|thread| follows && !thread.is_following);
-                flags.extend(
-                    newly_followed
-                        .into_iter()
-                        .flat_map(|it| thread_read(it.root, &it.newest_replies, Key::MAX, within)),
-                );
+                flags.extend(newly_followed.into_iter().flat_map(|thread| {
+                    thread_read(thread.root, &thread.newest_replies, Key::MAX, within)
+                }));
             }
             FlagChange::Save(message, is_saved) => {
                 flags.push((message.in_room(room), Flag::Saved(mid, is_saved)))

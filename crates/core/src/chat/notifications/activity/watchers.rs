@@ -75,7 +75,12 @@ struct Read {
 impl Activity {
     /// The sessions of an account that watch it.
     pub(crate) fn watchers_of(&self, account: AccountId) -> Vec<SessionId> {
-        self.watchers.get(&account).into_iter().flat_map(|it| &it.sessions).copied().collect()
+        self.watchers
+            .get(&account)
+            .into_iter()
+            .flat_map(|watcher| &watcher.sessions)
+            .copied()
+            .collect()
     }
 
     /// All such sessions, each with its account.
@@ -169,7 +174,7 @@ impl Activity {
         assert!(self.reads.len() <= READS_MAX, "too many reads of Activity");
         assert!(self.clearings.len() <= CLEARINGS_MAX, "too many markers wait to clear items");
         assert!(
-            self.watchers.values().all(|it| !it.sessions.is_empty()),
+            self.watchers.values().all(|watcher| !watcher.sessions.is_empty()),
             "a watcher has a session"
         );
     }
@@ -213,11 +218,13 @@ pub(crate) fn clear_upto(context: &mut RequestContext<'_>, shown: &[(RoomId, Key
 pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: &Committed) {
     for (account, room) in &committed.activity {
         if *account == EVERYONE {
-            let members =
-                chat.activity.watching_accounts().filter(|it| chat.rooms.is_member(*room, *it));
+            let members = chat
+                .activity
+                .watching_accounts()
+                .filter(|account| chat.rooms.is_member(*room, *account));
             Vec::from_iter(members)
                 .into_iter()
-                .for_each(|it| chat.activity.mark_stale(it, Some(*room)));
+                .for_each(|member| chat.activity.mark_stale(member, Some(*room)));
         }
         chat.activity.mark_stale(*account, Some(*room));
     }
@@ -231,7 +238,7 @@ pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: 
             (Floor::KIND, _) => {
                 Vec::from_iter(activity.watching_accounts())
                     .into_iter()
-                    .for_each(|it| activity.may_shrink(it, event.room));
+                    .for_each(|account| activity.may_shrink(account, event.room));
             }
             (_, kinds::FLAG) => {
                 event.flag().into_iter().for_each(|(message, flag)| {
@@ -294,8 +301,11 @@ pub(crate) fn on_read(chat: &mut Chat, node: &mut Node, now: Now, token: ReadTok
         (Rows::Activity(found), None) => send_updates(chat, node, now, account, room, &found),
         (Rows::Failed(error), _) => {
             node.log(Severity::Error, format!("could not read a user's Activity: {error}"));
-            let waiting =
-                chat.activity.watchers.get_mut(&account).map(|it| std::mem::take(&mut it.new));
+            let waiting = chat
+                .activity
+                .watchers
+                .get_mut(&account)
+                .map(|watcher| std::mem::take(&mut watcher.new));
             let nothing = ActivityUpdate::new(true, Vec::new());
             chat.send_update(node, waiting.into_iter().flatten().collect(), &nothing);
         }
@@ -344,7 +354,7 @@ fn send_updates(
     if !has_begun(chat) {
         rooms
             .values_mut()
-            .for_each(|it| it.unread.retain(|item| item.kind != ActivityKind::Mention));
+            .for_each(|state| state.unread.retain(|item| item.kind != ActivityKind::Mention));
     }
     rooms.retain(|room, _| {
         chat.access().may_read(now_ms, account, *room) || bug!(ActivityWithoutAccess)

@@ -70,7 +70,7 @@ impl Letter {
         };
         let (to, language, content) = match &self {
             Self::Confirmation { account, pending } => {
-                pending_address(rooms, now_ms, *account).filter(|it| it == pending)?;
+                pending_address(rooms, now_ms, *account).filter(|current| current == pending)?;
                 let (name, secret) =
                     (name_of(account)?, pending.secret(key, CONFIRMATIONS, *account));
                 let content = EmailContent::Confirmation { name, secret };

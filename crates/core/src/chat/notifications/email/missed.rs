@@ -98,8 +98,8 @@ impl Missed {
     /// The earlier of two checks counts, and plans the later one again.
     pub(super) fn plan(&mut self, account: AccountId, due: Time, failures: u32) {
         let planned = self.checks.get(&account).copied();
-        if planned.is_none_or(|it| due < it.due) {
-            let failures = planned.map_or(failures, |it| it.failures.max(failures));
+        if planned.is_none_or(|planned| due < planned.due) {
+            let failures = planned.map_or(failures, |planned| planned.failures.max(failures));
             self.insert(account, Check { due, next: due, failures });
         }
     }
@@ -180,8 +180,11 @@ impl Emails {
             return;
         }
         let now_ms = node.clock.client_time_ms(now);
-        for event in
-            batch.entries.iter().filter(|it| !it.log.origin.is_import()).map(|it| &it.event)
+        for event in batch
+            .entries
+            .iter()
+            .filter(|entry| !entry.log.origin.is_import())
+            .map(|entry| &entry.event)
         {
             let (accounts, wait_ms) = if event.identity().is_some() {
                 (addressees(rooms, event), (event.hlc.ms() + delay_ms(node)).saturating_sub(now_ms))
@@ -191,7 +194,9 @@ impl Emails {
             } else {
                 continue;
             };
-            for account in accounts.into_iter().filter(|it| subscriber(rooms, *it).is_some()) {
+            for account in
+                accounts.into_iter().filter(|account| subscriber(rooms, *account).is_some())
+            {
                 self.missed.plan_in(account, now, wait_ms);
             }
         }

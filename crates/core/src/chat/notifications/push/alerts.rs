@@ -128,8 +128,10 @@ impl Pushes {
             );
             matches!(reason, Some(Reason::Urgent | Reason::Activity))
         };
-        let sessions =
-            accounts.into_iter().filter(is_alerted).flat_map(|it| context.activity.watchers_of(it));
+        let sessions = accounts
+            .into_iter()
+            .filter(is_alerted)
+            .flat_map(|account| context.activity.watchers_of(account));
         let alert = Alert::new(line.clone(), context.rooms.name(room).map(str::to_owned), *round);
         Effect::Alert { sessions: sessions.collect(), alert }
     }

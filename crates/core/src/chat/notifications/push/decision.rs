@@ -40,8 +40,10 @@ impl Pushes {
             return Decision::Drop;
         };
         context.listeners.link_origin(&node.config.me.slot).clone_into(&mut push.web_address);
-        let access =
-            self.messages.get(&task.message).map(|it| it.entry.event.access_dependencies());
+        let access = self
+            .messages
+            .get(&task.message)
+            .map(|message| message.entry.event.access_dependencies());
         if !context.withheld.has_all(node, &access.unwrap_or_default()) && !bug!(PushWithheld) {
             return Decision::Wait(RECHECK_DELAY);
         }
@@ -74,7 +76,8 @@ impl Pushes {
         if is_superseded || self.notices.was_sent(task, keys) {
             return None;
         }
-        let mut all = subscriptions(context.rooms, recipient.account).map(|(_, it)| it);
+        let mut all =
+            subscriptions(context.rooms, recipient.account).map(|(_, subscription)| subscription);
         let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
         if subscription.is_ntfy() && urgent_round.is_none() {
             return None;

@@ -387,7 +387,7 @@ impl Pushes {
         if self.settings.is_some() && !self.interests.is_empty() {
             let accounts = self.interests.candidates(context.rooms, &message, &followers);
             let recipients =
-                accounts.into_iter().map(|it| message.recipient(it, &followers, round));
+                accounts.into_iter().map(|account| message.recipient(account, &followers, round));
             let recipients = recipients.filter(|recipient| !is_alert || recipient.round.is_none());
             self.schedule(context, node, now, &message, recipients);
         }
@@ -571,7 +571,9 @@ impl Pushes {
                     });
                 }
                 (None, None) => {
-                    for key in self.messages.get(&message).into_iter().flat_map(|it| &it.keys) {
+                    for key in
+                        self.messages.get(&message).into_iter().flat_map(|pending| &pending.keys)
+                    {
                         announce(Notice::Sent { subscription, room: message.room, key: *key });
                     }
                 }

@@ -155,7 +155,8 @@ impl Notices {
     /// Whether any server has pushed the task's round or a later one. Without a round: its message under one of these
     /// keys, or a later one of that log.
     pub(super) fn was_sent(&self, task: &Task, keys: &[Key]) -> bool {
-        let reaches = |scope, extent| self.get(task, scope).is_some_and(|it| it.extent() >= extent);
+        let reaches =
+            |scope, extent| self.get(task, scope).is_some_and(|notice| notice.extent() >= extent);
         if let Some((_, due_ms)) = task.recipient.plan {
             return reaches(Scope::Plan(task.message), due_ms);
         }

@@ -147,7 +147,8 @@ impl Pushes {
         }
         while self.reminders.due.first().is_some_and(|(at, _)| *at <= now.time) {
             let Reminders { due, messages, .. } = &mut self.reminders;
-            let Some((line, last)) = due.pop_first().and_then(|(_, it)| messages.remove(&it))
+            let Some((line, last)) =
+                due.pop_first().and_then(|(_, message)| messages.remove(&message))
             else {
                 continue;
             };
@@ -174,7 +175,10 @@ impl Pushes {
         };
         for mut line in lines.into_iter().filter(|line| !line.event.is_alert()) {
             line.refresh(|message| changes.get(message));
-            if line.identity().is_some_and(|it| !self.reminders.messages.contains_key(&it)) {
+            if line
+                .identity()
+                .is_some_and(|identity| !self.reminders.messages.contains_key(&identity))
+            {
                 let round = round_at(node.clock.client_time_ms(now), line.key());
                 self.notify_of_round(context, node, now, &line, round);
                 self.reminders.track(node, now, line, round);

@@ -147,7 +147,8 @@ impl RequestContext<'_> {
         }
         let Some(login) = self.login() else { return Ok(()) };
         // A token from a server that lacked the second factor must not be exchanged for one that names it.
-        let is_current = rooms.generation(account).is_some_and(|it| it.id == login.password);
+        let is_current =
+            rooms.generation(account).is_some_and(|generation| generation.id == login.password);
         if rooms.has_second_factor(account) && !is_current {
             return Err(credentials_not_here());
         }
@@ -295,7 +296,10 @@ impl Sessions {
     /// Gives its new credential to the session that set a password with this event.
     pub(crate) fn password_written(&mut self, event: &Event) {
         for id in self.index.of(event.actor) {
-            self.all.get_mut(&id).into_iter().for_each(|it| it.credentials.written(event.mid));
+            self.all
+                .get_mut(&id)
+                .into_iter()
+                .for_each(|session| session.credentials.written(event.mid));
         }
     }
 

@@ -31,7 +31,12 @@ impl RequestContext<'_> {
 
     /// Where the requester connects from.
     pub(crate) fn client_address(&self) -> AddressHash {
-        self.chat.sessions.all.get(&self.id).map(|it| it.client.admission.from).unwrap_or_default()
+        self.chat
+            .sessions
+            .all
+            .get(&self.id)
+            .map(|session| session.client.admission.from)
+            .unwrap_or_default()
     }
 
     /// The addresses that go into links.

@@ -76,7 +76,12 @@ impl Chat {
 
     /// Opens all of its account's rooms in a session, if it is an event stream.
     pub(super) fn start_stream(&mut self, now_ms: u64, id: SessionId) {
-        if self.sessions.all.get(&id).is_some_and(|it| it.is_api() && it.client.direct) {
+        if self
+            .sessions
+            .all
+            .get(&id)
+            .is_some_and(|session| session.is_api() && session.client.direct)
+        {
             for room in Vec::from_iter(self.rooms.memberships(self.sessions.account(id))) {
                 self.stream_room(now_ms, id, room);
             }
@@ -91,8 +96,9 @@ impl Chat {
         let sessions = &self.sessions;
         let lacks_room = |id: &SessionId| {
             let session = sessions.all.get(id);
-            session
-                .is_some_and(|it| it.is_api() && it.is_welcomed() && !it.rooms.contains_key(&room))
+            session.is_some_and(|session| {
+                session.is_api() && session.is_welcomed() && !session.rooms.contains_key(&room)
+            })
         };
         for id in Vec::from_iter(sessions.taking_direct(account).filter(lacks_room)) {
             self.stream_room(now.wall_ms, id, room);
@@ -106,8 +112,10 @@ impl Chat {
         if can_watch {
             let name = self.rooms.name(room).unwrap_or_default().to_owned();
             // Leaving closes the room only in sessions that opened it earlier.
-            let since =
-                self.rooms.membership(room, account).map_or_else(Hlc::default, |it| it.0.hlc);
+            let since = self
+                .rooms
+                .membership(room, account)
+                .map_or_else(Hlc::default, |membership| membership.0.hlc);
             self.enter_room(id, room, OpenRoom { name, since, newest: Key::MIN });
         }
         can_watch

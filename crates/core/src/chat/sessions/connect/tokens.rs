@@ -58,7 +58,7 @@ impl Chat {
             if self
                 .rooms
                 .external(account)
-                .and_then(|it| it.ends_ms)
+                .and_then(|external| external.ends_ms)
                 .is_some_and(|ends_ms| ends_ms <= now_ms)
             {
                 self.review_sessions(node, now_ms, account);

@@ -35,9 +35,11 @@ impl Checkpoints {
             checkpoints.note(register, value);
         }
         let mut all = checkpoints.incomplete.clone();
-        let durable = Vector::from_iter(loaded.logs.iter().map(|it| (it.log, it.upto)));
+        let durable = Vector::from_iter(loaded.logs.iter().map(|log| (log.log, log.upto)));
         checkpoints.resolve(|event| durable.covers(event));
-        if let Some(newest) = all.keys().copied().rfind(|it| !checkpoints.is_incomplete(*it)) {
+        if let Some(newest) =
+            all.keys().copied().rfind(|checkpoint| !checkpoints.is_incomplete(*checkpoint))
+        {
             let (mut covered, mut left) = (Vector::new(), vec![newest]);
             while let Some(event) = left.pop() {
                 covered.raise(event.log, event.seq);
@@ -60,11 +62,9 @@ impl Checkpoints {
 
     /// Finds the checkpoints that have become complete.
     pub(crate) fn resolve(&mut self, is_here: impl Fn(EventId) -> bool) {
-        while let Some((&complete, _)) = self
-            .incomplete
-            .iter()
-            .find(|(_, named)| named.iter().all(|it| is_here(*it) && !self.is_incomplete(*it)))
-        {
+        while let Some((&complete, _)) = self.incomplete.iter().find(|(_, named)| {
+            named.iter().all(|other| is_here(*other) && !self.is_incomplete(*other))
+        }) {
             self.incomplete.remove(&complete);
         }
     }

@@ -385,7 +385,11 @@ impl Chat {
             .rooms
             .memberships(account)
             // A deleted account is no longer a member.
-            .chain(self.rooms.identities_of(account).flat_map(|it| self.rooms.identity_rooms(it)))
+            .chain(
+                self.rooms
+                    .identities_of(account)
+                    .flat_map(|identity| self.rooms.identity_rooms(identity)),
+            )
             .filter(|room| is_named_by_members(&self.rooms, *room));
         let rooms: Vec<RoomId> = self.rooms.directs(account).chain(groups).collect();
         for room in rooms {

@@ -78,7 +78,8 @@ impl Chat {
             return;
         }
         let me = node.config.me.clone();
-        let others = node.members().others().filter(|it| node.members().links_with(&it.name));
+        let others =
+            node.members().others().filter(|server| node.members().links_with(&server.name));
         let links = others.map(|server| self.link_status(node, &server.name)).collect();
         let status = Status {
             request,
@@ -96,7 +97,8 @@ impl Chat {
             uptime_s: now.time.since(node.started).as_secs(),
             certificate_ends_ms: node.certificate_ends_ms,
         };
-        let is_new = self.sessions.all.get(&id).is_some_and(|it| matches!(it.phase, Phase::New));
+        let is_new =
+            self.sessions.all.get(&id).is_some_and(|session| matches!(session.phase, Phase::New));
         if is_new && let Some(files) = file_status(&node.broadcast.files) {
             self.answer(node, id, Item::Fact(files.to_fact()));
         }

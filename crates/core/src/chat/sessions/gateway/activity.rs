@@ -90,7 +90,8 @@ impl GatewayContext<'_> {
             }
             (RegisterKey::Feature(ASSIGNMENT, ..), _) => Before::Assignment,
             _ => {
-                let deleted = deleted_by(&register).filter(|it| !rooms.is_account_deleted(*it))?;
+                let deleted =
+                    deleted_by(&register).filter(|account| !rooms.is_account_deleted(*account))?;
                 let user = User {
                     nick: rooms.display_name(deleted),
                     online: false,
@@ -141,7 +142,8 @@ impl GatewayContext<'_> {
                 self.chat.gateways.users.public_rooms = None;
                 // Joins can be applied before their room.
                 let members = self.chat.rooms.members(room);
-                let sessions = Vec::from_iter(members.flat_map(|it| own_sessions(self.chat, it)));
+                let sessions =
+                    Vec::from_iter(members.flat_map(|member| own_sessions(self.chat, member)));
                 sessions.into_iter().for_each(|id| self.enter_missing_rooms(id));
                 if is_own {
                     self.on_founder_written(room);
@@ -171,7 +173,11 @@ impl GatewayContext<'_> {
                     );
                 }
                 let open = BTreeSet::from_iter(sessions_in(self.chat, room));
-                let all = self.chat.rooms.members(room).flat_map(|it| own_sessions(self.chat, it));
+                let all = self
+                    .chat
+                    .rooms
+                    .members(room)
+                    .flat_map(|member| own_sessions(self.chat, member));
                 for id in Vec::from_iter(all.filter(|id| !open.contains(id))) {
                     self.enter_room(id, room);
                 }

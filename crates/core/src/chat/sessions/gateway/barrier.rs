@@ -94,7 +94,10 @@ impl GatewayContext<'_> {
     /// Resumes the sessions of the oldest barrier if it is complete, and returns whether it was.
     pub(super) fn resume_synchronized(&mut self) -> bool {
         let (sent, now) = (&mut self.chat.gateways.barriers.sent, self.now);
-        if !sent.front().is_some_and(|it| it.silent.is_empty() || it.deadline <= now.time) {
+        if !sent
+            .front()
+            .is_some_and(|barrier| barrier.silent.is_empty() || barrier.deadline <= now.time)
+        {
             return false;
         }
         for id in sent.pop_front().into_iter().flat_map(|barrier| barrier.sessions) {

@@ -78,7 +78,7 @@ impl GatewayContext<'_> {
     /// Handles another server's notice.
     pub(crate) fn on_notice(&mut self, server_name: &Slot, event: &RawEphemeral) {
         let sender =
-            self.node.links.values().find(|peer| peer.slot == *server_name).map(|it| it.origin);
+            self.node.links.values().find(|peer| peer.slot == *server_name).map(|peer| peer.origin);
         if let (Some(sender), Ok((after, notice))) = (sender, postcard::from_bytes(&event.what)) {
             self.enqueue(sender, event.account, after, notice);
         }

@@ -147,7 +147,10 @@ mod tests {
         let log = |n| Log::of(Origin::new(n));
         let durable: Vector = (1..=200).map(|n| (log(n), 5)).collect();
         let behind = |n: u128, upto| -> Vector {
-            durable.iter().map(|(it, all)| (it, if it == log(n) { upto } else { all })).collect()
+            durable
+                .iter()
+                .map(|(other, all)| (other, if other == log(n) { upto } else { all }))
+                .collect()
         };
         let (events, floor) = compact(&behind(7, 4), &durable, &[log(3)].into());
         assert_eq!((events.len(), floor), (NAMED_LOGS + 2, Origin::new(137)));

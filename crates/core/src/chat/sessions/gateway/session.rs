@@ -70,7 +70,8 @@ impl GatewayContext<'_> {
     /// Makes the user of an attaching session known on the linked servers. Any other kind of
     /// session is done at once.
     pub(crate) fn introduce(&mut self, id: SessionId) -> Result<Progress, Refusal> {
-        let Some(session) = self.chat.sessions.all.get(&id).filter(|it| it.is_gateway()) else {
+        let Some(session) = self.chat.sessions.all.get(&id).filter(|session| session.is_gateway())
+        else {
             return Ok(Progress::Done);
         };
         let Phase::Attaching(attaching) = &session.phase else { return Ok(Progress::Done) };

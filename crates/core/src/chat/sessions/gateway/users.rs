@@ -104,7 +104,11 @@ pub(crate) fn user(chat: &Chat, account: AccountId) -> User {
         account,
         nick: rooms.nick(account).or(former).unwrap_or_else(|| rooms.display_name(account)),
         login: rooms.registered_name(account).map(str::to_owned),
-        profile: users.profiles.get(account).map(|(_, it)| it.clone()).unwrap_or_default(),
+        profile: users
+            .profiles
+            .get(account)
+            .map(|(_, profile)| profile.clone())
+            .unwrap_or_default(),
         away: chat.away_statuses.of(account).map(|(_, reason)| reason.to_owned()),
         online: online.is_some(),
         since_ms: online.or_else(|| chat.presence.gone_since(account)).unwrap_or(0),

@@ -109,7 +109,7 @@ impl GatewayContext<'_> {
         nick: Option<&str>,
     ) -> Result<AccountId, RequestRejection> {
         let nick = nick.ok_or_else(|| refusal(SESSION, Why::Invalid, "a visitor needs a nick"))?;
-        let admission = self.chat.sessions.all.get(&id).map(|it| it.client.admission);
+        let admission = self.chat.sessions.all.get(&id).map(|session| session.client.admission);
         let admission = admission.unwrap_or_default();
         let address = admission.identifying_address;
         let lost = self.lost_holder(nick).filter(|lost| self.chat.addresses.of(*lost) == address);
@@ -293,7 +293,8 @@ impl GatewayContext<'_> {
         let (rooms, homes) = (&self.chat.rooms, &self.chat.gateways.homes);
         // A server that runs 0.2.0 gives a visitor their ID back, even if their first connection
         // survives behind a partition.
-        let held = rooms.visitor(account).map(|it| it.connected).zip(self.server_of(account));
+        let held =
+            rooms.visitor(account).map(|visitor| visitor.connected).zip(self.server_of(account));
         let is_superseded = held > Some((visitor.connected, sender));
         let is_account = rooms.nick_request(account).is_some() || rooms.is_account_deleted(account);
         let is_surplus = held.is_none() && homes.of.len() >= VISITORS_MAX;
@@ -310,7 +311,9 @@ impl GatewayContext<'_> {
             self.chat.reject_session(self.node, id, refusal(SESSION, Why::NameTaken, cause));
         }
         // The sender has given up this visitor, or has restarted and never knew them.
-        if let Some(lost) = visitor.reserved.as_ref().and_then(|it| self.lost_holder(&it.nick)) {
+        if let Some(lost) =
+            visitor.reserved.as_ref().and_then(|reserved| self.lost_holder(&reserved.nick))
+        {
             self.end_lost_visitor(lost);
         }
         self.replace_visitor(account, visitor, reason);

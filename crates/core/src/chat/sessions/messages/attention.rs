@@ -141,7 +141,10 @@ impl Draft<'_> {
                 } else {
                     self.check_recipients(recipients.len())?;
                 }
-                let urgent_for = recipients.into_iter().map(|it| (it, chat.nick_of(it))).collect();
+                let urgent_for = recipients
+                    .into_iter()
+                    .map(|recipient| (recipient, chat.nick_of(recipient)))
+                    .collect();
                 let is_thread_only = extras.is_thread_only;
                 Ok((
                     mentioned,
@@ -174,9 +177,10 @@ impl Draft<'_> {
                 });
             }
             for member in &members {
-                mentioned.extend(Some(member).filter(|it| !mentioned.contains(it)));
+                mentioned.extend(Some(member).filter(|member| !mentioned.contains(member)));
                 recipients.extend(
-                    Some(member).filter(|it| self.extras.is_urgent && !recipients.contains(it)),
+                    Some(member)
+                        .filter(|member| self.extras.is_urgent && !recipients.contains(member)),
                 );
             }
             if !self.extras.is_urgent {

@@ -29,7 +29,7 @@ impl RequestContext<'_> {
             (Some(mid), Request::Feature(request)) if !AUTOMATIC.contains(&request.number) => mid,
             // A gateway never resends these, so it gives them no ID.
             (_, Request::Topic(_) | Request::Kick(_) | Request::Role(_) | Request::Nick(_))
-                if session.is_some_and(|it| it.is_gateway()) =>
+                if session.is_some_and(|session| session.is_gateway()) =>
             {
                 Mid::new(0)
             }
@@ -37,7 +37,9 @@ impl RequestContext<'_> {
         };
         let is_safe =
             self.node.members().others().next().is_none() || self.is_replicated(key.event());
-        if session.is_some_and(|it| it.client.change_status) && !is_safe && !bug!(ChangeUnreported)
+        if session.is_some_and(|session| session.client.change_status)
+            && !is_safe
+            && !bug!(ChangeUnreported)
         {
             report(self.chat, self.node, self.now, self.id, mid, key);
         }
@@ -117,7 +119,7 @@ pub(crate) fn poll(chat: &mut Chat, node: &mut Node, now: Now) {
             replicated
                 .into_iter()
                 .flat_map(|(_, waiters)| waiters)
-                .map(|it| (it, Level::Replicated)),
+                .map(|waiter| (waiter, Level::Replicated)),
         );
         stored.extend(
             acks.stored(log, durable.upto(log)).into_iter().map(|seq| EventId { log, seq }),
@@ -127,7 +129,7 @@ pub(crate) fn poll(chat: &mut Chat, node: &mut Node, now: Now) {
         stored
             .into_iter()
             .flat_map(|event| acks.take_stored_acks(event))
-            .map(|it| (it, Level::Stored)),
+            .map(|waiter| (waiter, Level::Stored)),
     );
     for (waiter, level) in due {
         send(chat, node, waiter.session, ChangeStatus::new(waiter.mid, waiter.key, Some(level)));

@@ -86,15 +86,15 @@ impl RequestContext<'_> {
 
     /// The servers that this one relies on and cannot reach.
     pub(crate) fn missing_servers(&self) -> Vec<Slot> {
-        self.unreachable().into_iter().filter(|it| self.node.members().relies_on(it)).collect()
+        self.unreachable().into_iter().filter(|name| self.node.members().relies_on(name)).collect()
     }
 
     /// Whether every server that this one relies on is known to have an event.
     pub(crate) fn is_everywhere(&self, event: crate::types::id::EventId) -> bool {
         let members = self.node.members();
-        members.all.iter().all(|it| {
-            !members.relies_on(&it.name)
-                || self.node.broadcast.on_disk_of(&it.name, event.log) >= event.seq
+        members.all.iter().all(|server| {
+            !members.relies_on(&server.name)
+                || self.node.broadcast.on_disk_of(&server.name, event.log) >= event.seq
         })
     }
 

@@ -204,7 +204,8 @@ impl<What> CommitContext<'_, What> {
 
     /// The same for every connected user.
     pub(crate) fn review_all_sessions(&mut self) {
-        let accounts = BTreeSet::from_iter(self.chat.sessions.index.all().map(|(it, _)| it));
+        let accounts =
+            BTreeSet::from_iter(self.chat.sessions.index.all().map(|(account, _)| account));
         accounts.into_iter().for_each(|account| self.review_sessions(account));
     }
 

@@ -177,7 +177,9 @@ impl Chat {
 
     fn dispatch(&mut self, node: &mut Node, now: Now, id: SessionId, request: Request, cost: u64) {
         let requested = request_id(&request);
-        if let Some(gateway) = self.sessions.all.get_mut(&id).and_then(|it| it.gateway.as_mut()) {
+        if let Some(gateway) =
+            self.sessions.all.get_mut(&id).and_then(|session| session.gateway.as_mut())
+        {
             gateway.is_synchronized &= is_inert(&request);
         }
         if cost > 0 && has_long_response(&request) && self.is_backlogged(node, id) {

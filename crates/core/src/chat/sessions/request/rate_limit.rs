@@ -143,7 +143,9 @@ impl RateLimits {
 
     /// Checks that an account can send an urgent message, or returns the milliseconds to wait.
     pub(crate) fn check_urgent(&self, now: Time, account: AccountId) -> Result<(), u32> {
-        self.urgent.get(&account).map_or(Ok(()), |it| it.check(now, URGENT_INTERVAL_S.into()))
+        self.urgent
+            .get(&account)
+            .map_or(Ok(()), |bucket| bucket.check(now, URGENT_INTERVAL_S.into()))
     }
 
     /// Counts an urgent message.

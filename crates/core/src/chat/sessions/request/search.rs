@@ -54,8 +54,9 @@ fn shown_as(context: &RequestContext<'_>, name: &str) -> Result<Option<AccountId
         [] => Ok(None),
         [user] => Ok(Some(user)),
         ref users => {
-            let nicks = Vec::from_iter(users.iter().take(NAMED_MAX).map(|it| context.nick_of(*it)))
-                .join(", ");
+            let nicks =
+                Vec::from_iter(users.iter().take(NAMED_MAX).map(|user| context.nick_of(*user)))
+                    .join(", ");
             let reason = text!(
                 "name-ambiguous",
                 "several people are named {name}; use one of their nicknames: {nicks}",

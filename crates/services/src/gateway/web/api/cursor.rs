@@ -63,7 +63,7 @@ impl LastEventId {
         }
         let hex = |digits| u64::from_str_radix(digits, 16).ok();
         let mut fields = id.split('.');
-        let (horizon, digest) = fields.next().filter(|it| it.len() == 28)?.split_at(12);
+        let (horizon, digest) = fields.next().filter(|field| field.len() == 28)?.split_at(12);
         let omitted = Omitted { horizon_ms: hex(horizon)?, digest: hex(digest)? };
         let listed = fields.map(|field| {
             let (origin, upto) = field.split_at_checked(32).filter(|(_, upto)| upto.len() <= 12)?;

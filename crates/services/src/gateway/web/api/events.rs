@@ -90,7 +90,7 @@ pub(super) async fn stream(
     let (durable, running) =
         inspect(&gateway, |replica| (replica.durable().clone(), replica.running_logs())).await?;
     let (vector, is_exact) =
-        last.map_or_else(|| ((*durable).clone(), true), |it| it.expand(&durable));
+        last.map_or_else(|| ((*durable).clone(), true), |cursor| cursor.expand(&durable));
     let (session, welcome) = attach(&gateway, &head, from, Some(vector.clone())).await?;
     let mut stream = EventStream {
         gateway,
@@ -208,7 +208,8 @@ impl EventStream {
             return Ok(name.clone());
         }
         let account = self.account;
-        let name = inspect(&self.gateway, move |it| it.conversation_name(account, room)).await?;
+        let name =
+            inspect(&self.gateway, move |context| context.conversation_name(account, room)).await?;
         self.names.insert(room, name.clone());
         Ok(name)
     }

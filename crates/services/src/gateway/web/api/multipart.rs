@@ -50,7 +50,7 @@ impl FileBody {
         let mut this =
             Self { body, buffer: BytesMut::new(), delimiter: None, has_ended: false, name: None };
         let media_type =
-            headers.get(CONTENT_TYPE).and_then(|it| it.to_str().ok()).unwrap_or_default();
+            headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
         if !media_type.to_ascii_lowercase().starts_with("multipart/form-data") {
             return Ok(this);
         }
@@ -79,7 +79,7 @@ impl FileBody {
 
     /// The next `length` bytes of the file or its rest, and whether the file ends with them.
     pub(super) async fn next(&mut self, length: usize) -> Result<(Bytes, bool), ApiError> {
-        let lookahead = self.delimiter.as_ref().map_or(1, |it| it.len() + "--".len());
+        let lookahead = self.delimiter.as_ref().map_or(1, |delimiter| delimiter.len() + "--".len());
         self.fill(length + lookahead).await?;
         let end = match &self.delimiter {
             None => Some(self.buffer.len()).filter(|end| *end <= length),

@@ -189,10 +189,10 @@ struct Reaction {
 }
 
 fn reactions(all: Vec<message::Reaction>) -> Vec<Reaction> {
-    let reaction = |it: message::Reaction| Reaction {
-        count: it.count(),
-        emoji: it.emoji,
-        nicks: it.users.into_iter().map(|(_, nick)| nick).collect(),
+    let reaction = |reaction: message::Reaction| Reaction {
+        count: reaction.count(),
+        emoji: reaction.emoji,
+        nicks: reaction.users.into_iter().map(|(_, nick)| nick).collect(),
     };
     all.into_iter().map(reaction).collect()
 }
@@ -222,8 +222,8 @@ impl Message {
         let file = details.file.map(|file| File {
             caption: file.caption(&text).to_owned(),
             hash: hex::encode(&file.hash),
-            width: file.dimensions.map(|it| it.width),
-            height: file.dimensions.map(|it| it.height),
+            width: file.dimensions.map(|size| size.width),
+            height: file.dimensions.map(|size| size.height),
             size: file.size,
             name: file.name,
             r#type: file.media_type,
@@ -277,7 +277,7 @@ impl Message {
             thread_only: attention.is_thread_only,
             room_mention: attention
                 .room_mention
-                .map(|it| if it == RoomMention::Here { "here" } else { "channel" }),
+                .map(|mention| if mention == RoomMention::Here { "here" } else { "channel" }),
             urgent: attention.is_urgent(),
             urgent_for,
         })

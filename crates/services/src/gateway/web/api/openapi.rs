@@ -16,7 +16,7 @@ pub(super) static DOCUMENT: LazyLock<String> = LazyLock::new(|| document().to_st
 
 fn document() -> Value {
     let settings = SchemaSettings::draft2020_12()
-        .with(|it| it.definitions_path = "/components/schemas".into());
+        .with(|settings| settings.definitions_path = "/components/schemas".into());
     let mut inputs = settings.clone().for_deserialize().into_generator();
     let mut outputs = settings.for_serialize().into_generator();
     let content = json!({"application/json": {"schema": outputs.subschema_for::<ApiError>()}});
@@ -111,8 +111,9 @@ mod tests {
             assert!(!route.summary.is_empty() && ids.insert(route.id), "{}", route.path);
             let operation = &document["paths"][route.path][route.method.as_str().to_lowercase()];
             for parameter in operation["parameters"].as_array().unwrap() {
-                let is_described =
-                    parameter["description"].as_str().is_some_and(|it| !it.is_empty());
+                let is_described = parameter["description"]
+                    .as_str()
+                    .is_some_and(|description| !description.is_empty());
                 assert!(is_described && parameter["schema"]["type"].is_string(), "{parameter}");
             }
         }

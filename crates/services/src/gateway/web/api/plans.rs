@@ -109,12 +109,16 @@ pub(super) async fn scheduled(
     _: NoQuery,
     (): (),
 ) -> Result<Json<Vec<Scheduled>>, ApiError> {
-    let describe = |it: plans::Scheduled| Scheduled {
-        room: if it.content.to.is_some() { format!("@{}", it.name) } else { it.name },
-        mid: it.message.mid.to_string(),
-        at: Timestamp(it.message.mid.unix_ms()).to_string(),
-        text: it.content.text,
-        failed: it.failure.map(NotSent::code),
+    let describe = |scheduled: plans::Scheduled| Scheduled {
+        room: if scheduled.content.to.is_some() {
+            format!("@{}", scheduled.name)
+        } else {
+            scheduled.name
+        },
+        mid: scheduled.message.mid.to_string(),
+        at: Timestamp(scheduled.message.mid.unix_ms()).to_string(),
+        text: scheduled.content.text,
+        failed: scheduled.failure.map(NotSent::code),
     };
     Ok(Json(list(&mut call).await?.scheduled.into_iter().map(describe).collect()))
 }
@@ -125,14 +129,16 @@ pub(super) async fn cancel(
     (): (),
 ) -> Result<Json<Cancelled>, ApiError> {
     let MessageId(mid) = MessageId::try_from(call.path_value("mid")).map_err(ApiError::invalid)?;
-    let found = list(&mut call).await?.scheduled.into_iter().find(|it| it.message.mid == mid);
+    let found =
+        list(&mut call).await?.scheduled.into_iter().find(|scheduled| scheduled.message.mid == mid);
     let found = found.ok_or_else(|| {
         ApiError::not_found("no-such-message", "no such message waits; it may have been sent")
     })?;
     let request = CancelScheduled::new(found.message, found.content.site);
     for pause_ms in CONFIRMATION_PAUSES_MS {
         tokio::time::sleep(Duration::from_millis(pause_ms)).await;
-        if updates::<Cancellation>(&call.feature(request.clone()).await?).any(|it| it.is_confirmed)
+        if updates::<Cancellation>(&call.feature(request.clone()).await?)
+            .any(|cancellation| cancellation.is_confirmed)
         {
             return Ok(Json(Cancelled { confirmed: true }));
         }
@@ -145,12 +151,15 @@ pub(super) async fn reminders(
     _: NoQuery,
     (): (),
 ) -> Result<Json<Vec<Reminder>>, ApiError> {
-    let all = list(&mut call).await?.reminders.into_iter().filter_map(|it| {
-        let message =
-            Message::of(&it.line, it.room_name.as_deref().unwrap_or_default(), call.account())?;
+    let all = list(&mut call).await?.reminders.into_iter().filter_map(|reminder| {
+        let message = Message::of(
+            &reminder.line,
+            reminder.room_name.as_deref().unwrap_or_default(),
+            call.account(),
+        )?;
         Some(Reminder {
-            at: Timestamp(it.at_ms).to_string(),
-            due: it.at_ms <= call.now_ms(),
+            at: Timestamp(reminder.at_ms).to_string(),
+            due: reminder.at_ms <= call.now_ms(),
             message,
         })
     });

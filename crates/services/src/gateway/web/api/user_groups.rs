@@ -38,10 +38,10 @@ pub(super) async fn list(
         .next()
         .ok_or_else(ApiError::unexpected)?;
     let nicks = |users: Vec<(_, String)>| users.into_iter().map(|(_, nick)| nick).collect();
-    let groups = list.groups.into_iter().map(|it| UserGroup {
-        name: it.name,
-        members: nicks(it.members),
-        editors: nicks(it.editors),
+    let groups = list.groups.into_iter().map(|group| UserGroup {
+        name: group.name,
+        members: nicks(group.members),
+        editors: nicks(group.editors),
     });
     Ok(Json(groups.collect()))
 }

@@ -87,7 +87,8 @@ pub(super) async fn list(
     query: UsersQuery,
     (): (),
 ) -> Result<Json<Users>, ApiError> {
-    let (words, after) = (query.q.map(|it| it.0).unwrap_or_default(), query.after.map(|it| it.0));
+    let (words, after) =
+        (query.q.map(|words| words.0).unwrap_or_default(), query.after.map(|cursor| cursor.0));
     let response = call.feature(SearchPeople::new(words, after, limit(query.limit))).await?;
     let page: PeoplePage = updates(&response).next().ok_or_else(ApiError::unexpected)?;
     let next = page.next.map(|next| UserPosition(next).to_string());
@@ -146,11 +147,11 @@ pub(super) async fn update(
     Json(change): Json<ProfileChange>,
 ) -> Result<Level, ApiError> {
     let mut update = UpdateProfile::default();
-    update.name = change.name.map(|it| it.0);
-    update.title = change.title.map(|it| it.0);
+    update.name = change.name.map(|name| name.0);
+    update.title = change.title.map(|title| title.0);
     update.time_zone = change.time_zone;
     update.status = change.status.map(|NewStatus { emoji, text, expires_ms }| {
-        UserStatus::new(emoji, text.map(|it| it.0).unwrap_or_default(), expires_ms)
+        UserStatus::new(emoji, text.map(|text| text.0).unwrap_or_default(), expires_ms)
     });
     call.change(update).await
 }

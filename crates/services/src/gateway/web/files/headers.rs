@@ -73,7 +73,8 @@ mod tests {
     use super::*;
 
     fn selected(size: u64, headers: &[(HeaderName, &'static str)]) -> Selection {
-        let headers = headers.iter().map(|(name, it)| (name.clone(), HeaderValue::from_static(it)));
+        let headers =
+            headers.iter().map(|(name, value)| (name.clone(), HeaderValue::from_static(value)));
         select(&headers.collect(), "\"a\"", size)
     }
 

@@ -107,7 +107,8 @@ impl TerminalApp {
                 {
                     let entry = self.entry(id);
                     let selected = entry.as_ref().map(|entry| Selected { entry, screen });
-                    match selected.and_then(|it| selection::on_key(key, it, self.focus)) {
+                    match selected.and_then(|selected| selection::on_key(key, selected, self.focus))
+                    {
                         Some(action) => return vec![UiAction::Selection(action)],
                         None => (self.focus, self.command_target) = (Focus::Composer, Some(id)),
                     }

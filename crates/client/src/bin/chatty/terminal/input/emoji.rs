@@ -77,11 +77,15 @@ impl EmojiPicker {
         let named = |emoji: &str, name: &str| (emoji.to_owned(), format!("{emoji} :{name}:"));
         let typed = self.query.text().trim().replace(' ', "_");
         if typed.is_empty() {
-            let used = self.reactions.iter().map(|it| {
-                (it.emoji.clone(), format!("{}  {}", reaction_label(it), reactor_names(it)))
+            let used = self.reactions.iter().map(|reaction| {
+                (
+                    reaction.emoji.clone(),
+                    format!("{}  {}", reaction_label(reaction), reactor_names(reaction)),
+                )
             });
             let common = COMMON.iter().filter_map(|name| Some(named(lookup(name)?, name)));
-            let is_unused = |emoji: &String| self.reactions.iter().all(|it| it.emoji != *emoji);
+            let is_unused =
+                |emoji: &String| self.reactions.iter().all(|reaction| reaction.emoji != *emoji);
             return used.chain(common.filter(|(emoji, _)| is_unused(emoji))).collect();
         }
         match lookup(&typed) {

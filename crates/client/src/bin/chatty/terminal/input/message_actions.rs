@@ -55,15 +55,15 @@ impl TerminalApp {
             SelectionAction::Previous => {
                 self.cleared = None;
                 let above = self.entries(SKIPPED_MAX, Some(entry.id));
-                match above.iter().rev().skip(1).find(|it| is_selectable(it)) {
+                match above.iter().rev().skip(1).find(|candidate| is_selectable(candidate)) {
                     Some(previous) => self.focus = Focus::Line(previous.id),
                     None => self.load_older(),
                 }
             }
             SelectionAction::Next => {
                 let below = self.entries(SKIPPED_MAX + 1, self.below(Some(entry.id), SKIPPED_MAX));
-                let mut below = below.iter().skip_while(|it| it.id != entry.id).skip(1);
-                match below.find(|it| is_selectable(it)) {
+                let mut below = below.iter().skip_while(|other| other.id != entry.id).skip(1);
+                match below.find(|candidate| is_selectable(candidate)) {
                     Some(next) => self.focus = Focus::Line(next.id),
                     None => self.focus = Focus::Composer,
                 }

@@ -25,10 +25,9 @@ impl TerminalApp {
         match scroll {
             Scroll::Newest => {
                 self.scroll_position = None;
-                if screen
-                    .active
-                    .is_some_and(|it| it.has_unloaded_newer || it.focus.is_some() || it.unread > 0)
-                {
+                if screen.active.is_some_and(|active| {
+                    active.has_unloaded_newer || active.focus.is_some() || active.unread > 0
+                }) {
                     self.view.act(match self.thread {
                         Some(_) => Action::Attention(AttentionAction::JumpToLatestReply),
                         None => Action::JumpToLatest,
@@ -48,7 +47,8 @@ impl TerminalApp {
             }
             Scroll::FirstUnread => {
                 self.seeks_unread = true;
-                if self.thread.is_none() || screen.active.is_none_or(|it| it.first_unread.is_none())
+                if self.thread.is_none()
+                    || screen.active.is_none_or(|active| active.first_unread.is_none())
                 {
                     self.view.act(Action::CloseThread);
                     self.view.act(Action::LoadFirstUnread);
@@ -83,7 +83,7 @@ impl TerminalApp {
         // Following the end of an old page would load and skip all the pages after it.
         if let Some(active) = screen.active.as_ref().filter(|active| active.has_unloaded_newer) {
             let last =
-                active.entries.last().map(|it| ScrollPosition { line: it.id, rows_below: 0 });
+                active.entries.last().map(|entry| ScrollPosition { line: entry.id, rows_below: 0 });
             self.scroll_position = self.scroll_position.or(last);
         }
         screen
@@ -111,7 +111,8 @@ impl TerminalApp {
     /// opens, once it is loaded.
     fn follow_jump(&mut self) {
         let Some(target) = self.snapshot(0).active.and_then(|active| active.focus) else { return };
-        let last_jump = self.thread.as_mut().map_or(&mut self.last_jump, |it| &mut it.last_jump);
+        let last_jump =
+            self.thread.as_mut().map_or(&mut self.last_jump, |thread| &mut thread.last_jump);
         if last_jump.replace(target.serial) == Some(target.serial) {
             return;
         }

@@ -78,8 +78,11 @@ pub const MESSAGE_KEYS: [MessageKey; 14] = [
         key: 'a',
         label: "acknowledge",
         description: "acknowledge the selected urgent message",
-        action: |it| {
-            it.attention(needs_acknowledgement(it.entry), AttentionAction::Acknowledge(it.entry.id))
+        action: |selected| {
+            selected.attention(
+                needs_acknowledgement(selected.entry),
+                AttentionAction::Acknowledge(selected.entry.id),
+            )
         },
     },
     MessageKey {
@@ -129,31 +132,36 @@ pub const MESSAGE_KEYS: [MessageKey; 14] = [
         key: 'f',
         label: "follow",
         description: "in a thread, follow it",
-        action: |it| it.set_following(true),
+        action: |selected| selected.set_following(true),
     },
     MessageKey {
         key: 'f',
         label: "unfollow",
         description: "in a thread that you follow, unfollow it",
-        action: |it| it.set_following(false),
+        action: |selected| selected.set_following(false),
     },
     MessageKey {
         key: 'u',
         label: "unread",
         description: "mark the conversation as unread from it on",
-        action: |it| it.attention(it.thread().is_none(), AttentionAction::MarkUnread(it.entry.id)),
+        action: |selected| {
+            selected.attention(
+                selected.thread().is_none(),
+                AttentionAction::MarkUnread(selected.entry.id),
+            )
+        },
     },
     MessageKey {
         key: 'b',
         label: "later",
         description: "save it for later",
-        action: |it| it.set_saved(true),
+        action: |selected| selected.set_saved(true),
     },
     MessageKey {
         key: 'b',
         label: "unsave",
         description: "if it is saved, remove it from your saved messages",
-        action: |it| it.set_saved(false),
+        action: |selected| selected.set_saved(false),
     },
     MessageKey {
         key: 'p',

@@ -19,7 +19,7 @@ pub fn state_note(file: &FileSummary, theme: &Theme) -> Option<StyledSpan<'stati
         }
         (FileStatus::Uploading, None) => ("uploading".to_owned(), theme.dim),
         (FileStatus::Incomplete, upload) => {
-            match upload.as_ref().and_then(|it| it.error.as_ref()) {
+            match upload.as_ref().and_then(|upload| upload.error.as_ref()) {
                 Some(reason) => (format!("upload failed: {reason}; {RESUME_HINT}"), theme.alert),
                 None => ("upload not finished".to_owned(), theme.dim),
             }

@@ -98,7 +98,9 @@ fn selection_hints(selected: Selected<'_>, focus: Focus) -> Vec<SelectionHint> {
         hints.push(leave("Del", "discard", Some(Action::Dismiss(entry.id))));
     } else {
         let keys = MESSAGE_KEYS.iter();
-        hints.extend(keys.filter_map(|it| Some((it.key.into(), it.label, (it.action)(selected)?))));
+        hints.extend(keys.filter_map(|binding| {
+            Some((binding.key.into(), binding.label, (binding.action)(selected)?))
+        }));
     }
     hints.push(leave("Esc", "back", None));
     hints

@@ -209,7 +209,9 @@ mod tests {
             assert_eq!(words(Help::for_command(keys, None))[0], "Ctrl-K", "{keys}");
         }
         assert!(
-            ["/help join", "help", "hello"].iter().all(|it| Help::for_command(it, None).is_none())
+            ["/help join", "help", "hello"]
+                .iter()
+                .all(|input| Help::for_command(input, None).is_none())
         );
     }
 

@@ -32,7 +32,9 @@ pub fn status_line(
         let names = own.emoji.iter().map(|found| format!("{} :{}:", found.emoji, found.name));
         Some(line(&names.collect::<Vec<_>>().join("  "), Style::new()))
     } else if !reactions.is_empty() {
-        let names = reactions.iter().map(|it| format!("{} {}", it.emoji, reactor_names(it)));
+        let names = reactions
+            .iter()
+            .map(|reaction| format!("{} {}", reaction.emoji, reactor_names(reaction)));
         Some(line(&names.collect::<Vec<_>>().join("  "), Style::new()))
     } else if is_scrolled_back(active, own) {
         let text = match active.newer {

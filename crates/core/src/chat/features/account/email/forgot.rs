@@ -52,7 +52,8 @@ pub(crate) fn minute_of(secret: &Secret) -> Option<u32> {
 
 fn accounts_matching(rooms: &Rooms, name: &str) -> BTreeSet<AccountId> {
     let has_address = |account: &AccountId| {
-        confirmed_address(rooms, *account).is_some_and(|it| it.address.eq_ignore_ascii_case(name))
+        confirmed_address(rooms, *account)
+            .is_some_and(|confirmed| confirmed.address.eq_ignore_ascii_case(name))
     };
     let by_address = rooms.features_everywhere(EMAIL).map(|(.., by)| by).filter(has_address);
     by_address.chain(rooms.login_candidates(name)).collect()

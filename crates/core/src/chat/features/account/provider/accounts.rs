@@ -47,7 +47,7 @@ impl Resolution {
             let account = rooms.author(registers::linked_account(derived)).unwrap_or(derived);
             predecessors.push(derived);
             if !rooms.is_account_deleted(account)
-                && rooms.link(account).is_none_or(|it| it == Some(subject))
+                && rooms.link(account).is_none_or(|linked| linked == Some(subject))
             {
                 return Self { subject, derived, account, predecessors };
             }
@@ -83,7 +83,8 @@ pub(crate) fn check_linkable(
         );
         return Err((Why::Conflict, reason));
     }
-    let is_other = |it: Subject| it.issuer == found.subject.issuer && it != found.subject;
+    let is_other =
+        |subject: Subject| subject.issuer == found.subject.issuer && subject != found.subject;
     if rooms.link(account).flatten().is_some_and(is_other) {
         let reason = text!(
             "provider-account-linked",
@@ -147,7 +148,7 @@ pub(super) fn confirm(
     proof: &Proof,
 ) -> Result<(), Refusal> {
     let Proof { identity, issued_ms, email } = proof;
-    for earlier in found.predecessors.iter().filter(|it| **it != account) {
+    for earlier in found.predecessors.iter().filter(|predecessor| **predecessor != account) {
         inherit_restrictions(context, *earlier, account)?;
     }
     let previous_name = context.rooms().confirmation(account).full_name;
@@ -224,7 +225,7 @@ fn nick_candidates(identity: &ProviderIdentity) -> impl Iterator<Item = String> 
         String::from_iter(allowed.take(NICK_CHARS_MAX - NUMBER_CHARS))
     };
     let mut names = [&identity.user_name, &identity.full_name].map(simplify).into_iter();
-    let base = names.find(|it| !it.is_empty()).unwrap_or_else(|| "user".into());
+    let base = names.find(|name| !name.is_empty()).unwrap_or_else(|| "user".into());
     (1_u32..).map(move |n| if n == 1 { base.clone() } else { format!("{base}{n}") })
 }
 
@@ -240,8 +241,8 @@ impl RequestContext<'_> {
         }
         let own = self.rooms().wanted_nick(account).map(str::to_owned);
         let mut candidates = own.clone().into_iter().chain(candidates);
-        let name =
-            candidates.find(|it| self.chat.require_free_nick(self.node, account, it).is_ok());
+        let name = candidates
+            .find(|candidate| self.chat.require_free_nick(self.node, account, candidate).is_ok());
         let name = name.unwrap_or_default();
         if own.as_ref() != Some(&name) || self.rooms().is_freed(account) {
             self.write_nick_of(account, &name)?;

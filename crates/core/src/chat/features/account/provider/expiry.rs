@@ -46,7 +46,10 @@ pub(crate) fn renew_by_ms(rooms: &Rooms, account: AccountId) -> Option<u64> {
 }
 
 fn client_settings(rooms: &Rooms) -> u128 {
-    hash(&[SSO_ISSUER, SSO_CLIENT_ID, SSO_CLIENT_SECRET].map(|it| rooms.cluster_setting(it)))
+    hash(
+        &[SSO_ISSUER, SSO_CLIENT_ID, SSO_CLIENT_SECRET]
+            .map(|setting| rooms.cluster_setting(setting)),
+    )
 }
 
 /// Whether the last login, at any server, failed because of the current client settings.
@@ -68,7 +71,8 @@ pub(crate) fn on_checked(chat: &mut Chat, node: &mut Node, now: Now, is_reachabl
     let now_ms = node.clock.client_time_ms(now);
     let outage_since_ms = &mut chat.logins.outage_since_ms;
     *outage_since_ms = outage_since_ms.or(Some(now_ms)).filter(|_| !is_reachable);
-    let is_long_outage = outage_since_ms.is_some_and(|it| now_ms.saturating_sub(it) >= OUTAGE_MS);
+    let is_long_outage =
+        outage_since_ms.is_some_and(|since_ms| now_ms.saturating_sub(since_ms) >= OUTAGE_MS);
     if node.state() != ServerState::Ready {
         return;
     }

@@ -240,7 +240,7 @@ fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
         kinds::CLUSTER_SETTING => {
             let setting = setting_table::ALL
                 .iter()
-                .find(|it| kinds::cluster_setting(**it).key.about == about)?;
+                .find(|setting| kinds::cluster_setting(**setting).key.about == about)?;
             match (kinds::cluster_setting(*setting).decode(value)?, setting.kind) {
                 (None, _) => draft(Action::SettingReset).detail(setting.key),
                 (Some(value), Kind::Switch | Kind::Number(..) | Kind::Size(_)) => {

@@ -285,7 +285,8 @@ fn add_mask(
         if context.is_caught_up() {
             return Ok(());
         }
-    } else if masks::listed(rooms, room).filter(|(_, it)| it.list == list).count() >= MASKS_MAX {
+    } else if masks::listed(rooms, room).filter(|(_, mask)| mask.list == list).count() >= MASKS_MAX
+    {
         let reason = text!(
             "limit-mask-list",
             "this list has reached the limit of {max} masks; remove one first",

@@ -241,7 +241,9 @@ fn candidates(
     }
     // These may have other IDs, because of retention or another start.
     let open = &context.chat.pushes.open_alerts;
-    messages.extend(open.unread_in_room(webhook.room).filter(|it| it.account == webhook.account));
+    messages.extend(
+        open.unread_in_room(webhook.room).filter(|message| message.account == webhook.account),
+    );
     for (message, alert) in open.in_room(webhook.room) {
         let is_named =
             reports.iter().any(|report| report.fingerprint == alert.content.report.fingerprint);

@@ -209,14 +209,14 @@ fn text(value: &Value) -> String {
 
 fn buttons(payload: &Value) -> Vec<Button> {
     let blocks = list(payload, "blocks")
-        .chain(list(payload, "attachments").flat_map(|it| list(it, "blocks")));
+        .chain(list(payload, "attachments").flat_map(|attachment| list(attachment, "blocks")));
     let current = blocks.flat_map(|block| {
         list(block, "elements")
             .chain([&block["accessory"]])
-            .map(move |it| (it, &block["block_id"], false))
+            .map(move |element| (element, &block["block_id"], false))
     });
     let legacy = list(payload, "attachments")
-        .flat_map(|of| list(of, "actions").map(move |it| (it, &of["callback_id"], true)));
+        .flat_map(|of| list(of, "actions").map(move |action| (action, &of["callback_id"], true)));
     // One with a URL is a link in the text.
     let all = current
         .chain(legacy)

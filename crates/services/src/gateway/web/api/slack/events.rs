@@ -72,7 +72,7 @@ pub(super) async fn of(
     first["event_ts"] = first["ts"].clone();
     let is_mentioned = user.is_none()
         && event.actor != app
-        && event.details().mentioned.iter().any(|(_, it)| it == app);
+        && event.details().mentioned.iter().any(|(_, mentioned)| mentioned == app);
     let mention = is_mentioned.then(|| first.clone()).map(|mut mention| {
         mention["type"] = "app_mention".into();
         mention

@@ -30,7 +30,7 @@ pub(super) fn encode(kind: char, bits: u128) -> String {
 
 pub(super) fn decode(kind: char, id: &str) -> Option<u128> {
     let digits = id.strip_prefix(kind).filter(|digits| digits.len() == ID_DIGITS)?;
-    let value = |digit| DIGITS.iter().position(|it| *it == digit).map(|at| at as u128);
+    let value = |digit| DIGITS.iter().position(|known| *known == digit).map(|at| at as u128);
     digits.bytes().try_fold(0_u128, |bits, digit| bits.checked_mul(32)?.checked_add(value(digit)?))
 }
 
@@ -92,7 +92,7 @@ fn parse_ts(ts: &str) -> Option<(u128, u128)> {
     let (seconds, decimals) = ts.split_once('.').unwrap_or((ts, ""));
     let unit = 10_u128.pow(DECIMALS.checked_sub(decimals.len())? as u32);
     let is_number = seconds.len() <= 11
-        && seconds.bytes().chain(decimals.bytes()).all(|it| it.is_ascii_digit());
+        && seconds.bytes().chain(decimals.bytes()).all(|byte| byte.is_ascii_digit());
     Some((format!("{seconds}{decimals}").parse::<u128>().ok().filter(|_| is_number)? * unit, unit))
 }
 

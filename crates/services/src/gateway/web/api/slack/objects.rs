@@ -89,7 +89,7 @@ fn message(event: &Event, Reader { origin, team, room }: &Reader) -> Option<Valu
             elements
                 .iter_mut()
                 .filter_map(Value::as_object_mut)
-                .for_each(|it| _ = it.remove("block_id"));
+                .for_each(|element| _ = it.remove("block_id"));
             json!({ "type": "actions", "block_id": group[0].block_id, "elements": elements })
         });
         message["blocks"] = [section].into_iter().chain(actions).collect();
@@ -111,9 +111,9 @@ fn message(event: &Event, Reader { origin, team, room }: &Reader) -> Option<Valu
         message["edited"] = json!({ "user": user_id(event.actor), "ts": ts(edit.mid) });
     }
     if !state.reactions.is_empty() {
-        let reactions = state.reactions.iter().map(|it| {
-            let users = Vec::from_iter(it.users.iter().map(|(user, _)| user_id(*user)));
-            json!({ "name": reaction_name(&it.emoji), "count": it.count(), "users": users })
+        let reactions = state.reactions.iter().map(|reaction| {
+            let users = Vec::from_iter(reaction.users.iter().map(|(user, _)| user_id(*user)));
+            json!({ "name": reaction_name(&reaction.emoji), "count": reaction.count(), "users": users })
         });
         message["reactions"] = reactions.collect();
     }

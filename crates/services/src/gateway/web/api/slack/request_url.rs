@@ -70,7 +70,8 @@ async fn send(client: &Client, request: &AppRequest) -> Outcome {
     let (host, is_secure) = (url.host().unwrap_or_default(), url.scheme_str() == Some("https"));
     let port = url.port_u16().unwrap_or(if is_secure { 443 } else { 80 });
     let mut listed = request.private_hosts.split(',').filter_map(Authority::parse);
-    let is_listed = listed.any(|it| it.host.eq_ignore_ascii_case(host) && it.port == port);
+    let is_listed =
+        listed.any(|allowed| allowed.host.eq_ignore_ascii_case(host) && allowed.port == port);
     let allowed = addresses::allowed(
         tokio::net::lookup_host((host, port)).await.map_err(unreachable)?,
         is_listed,

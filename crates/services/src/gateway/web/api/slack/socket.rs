@@ -146,7 +146,7 @@ impl<'a> Socket<'a> {
         });
         let (mut state, durable, running) = read.await?;
         let (vector, _) = LastEventId::parse(&state.cursor)
-            .map_or_else(|| ((*durable).clone(), true), |it| it.expand(&durable));
+            .map_or_else(|| ((*durable).clone(), true), |cursor| cursor.expand(&durable));
         let (session, welcome) =
             attach(&client.gateway, &client.head()?, client.from, Some(vector.clone())).await?;
         let (cursor, now) = (Cursor::new(vector, &durable, running), Instant::now());
@@ -300,8 +300,8 @@ impl<'a> Socket<'a> {
             }
             Ok(Item::Gap(_)) => (self.state.missed, self.has_news) = (self.state.missed + 1, true),
             Ok(Item::Fact(update)) => {
-                if let Some(interaction) =
-                    Interaction::read(&update).filter(|it| it.socket == self.state.id)
+                if let Some(interaction) = Interaction::read(&update)
+                    .filter(|interaction| interaction.socket == self.state.id)
                 {
                     self.on_interaction(interaction).await?;
                 }
@@ -342,7 +342,7 @@ impl<'a> Socket<'a> {
             return Ok(());
         };
         let now_ms = self.now_ms();
-        self.unacknowledged.retain(|_, it| now_ms < it.deadline_ms + INTERACTION_MS);
+        self.unacknowledged.retain(|_, envelope| now_ms < envelope.deadline_ms + INTERACTION_MS);
         if now_ms <= interaction.deadline_ms {
             let kind = match interaction.input {
                 InteractionInput::Command(..) => "slash_commands",
