@@ -180,7 +180,8 @@ fn directed(seeds: u64) -> ExitCode {
 }
 
 fn run_scripts(scripts: &[Script], selection: &Selection) -> ExitCode {
-    let (only, seeds) = (selection.script.as_deref(), selection.seeds);
+    let only = selection.script.as_deref();
+    let seeds = selection.seeds;
     std::panic::set_hook(Box::new(|_| {})); // a failed seed prints its own line
     let mut code = ExitCode::SUCCESS;
     for script in scripts.iter().filter(|script| only.is_none_or(|only| only == script.name)) {
@@ -239,8 +240,10 @@ fn compare_reductions(wanted: &[&(Size, Scope)]) -> ExitCode {
         let full = model::explore_all(&Scope { reduced: false, ..scope.clone() });
         let reduced = model::explore_all(scope);
         let same = reduced.is_same(&full);
-        let (states, fewer) = (full.states, reduced.states);
-        let (disks, ends) = (reduced.disks.len(), reduced.final_states.len());
+        let states = full.states;
+        let fewer = reduced.states;
+        let disks = reduced.disks.len();
+        let ends = reduced.final_states.len();
         let verdict = match (same, &reduced.broken) {
             (true, None) => "the same",
             (true, Some(_)) => "BROKEN",

@@ -138,7 +138,8 @@ impl World {
 
     /// Starts a command on a server, and returns its index.
     pub(crate) fn command(&mut self, at: usize, change: RosterChange, cause: Cause) -> usize {
-        let (at, nth) = ((at, self.servers[at].id), self.operator.commands.len());
+        let at = (at, self.servers[at].id);
+        let nth = self.operator.commands.len();
         self.operator.commands.push(Command { at, change, joiner: None, cause, outcome: None });
         self.repeat_command(nth);
         nth
@@ -176,7 +177,8 @@ impl World {
         if !self.faults_active {
             self.complete_cluster();
         }
-        let (now, is_healed) = (self.time, !self.faults_active);
+        let now = self.time;
+        let is_healed = !self.faults_active;
         for (n, at) in self.operator.adoptions.clone() {
             if at <= now || is_healed {
                 self.adopt(n);
@@ -196,7 +198,8 @@ impl World {
         let healed_at = *self.operator.healed_at.get_or_insert(self.time);
         self.plan_adoption(|_| Duration::ZERO);
         for n in 0..self.swarm.servers {
-            let (id, addr) = (self.servers[n].id, self.servers[n].addr());
+            let id = self.servers[n].id;
+            let addr = self.servers[n].addr();
             let others = newest(self.insiders().filter(|server| server.index != n));
             if self.servers[n].is_outside() {
                 self.operator.joins.entry(n).or_insert((healed_at, None));
@@ -244,7 +247,8 @@ impl World {
             return;
         };
         let now = self.now_of(n);
-        let (command, server) = (&mut self.operator.commands[nth], &mut self.servers[n]);
+        let command = &mut self.operator.commands[nth];
+        let server = &mut self.servers[n];
         if server.id != disk {
             command.outcome = Some(Err("its server is gone".into()));
             return;

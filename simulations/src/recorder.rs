@@ -23,7 +23,9 @@ use crate::world::{self, World};
 /// request instead.
 pub(crate) fn seen_message(event: &Event, key: Key) -> Option<SeenMessage> {
     let identity = event.identity()?;
-    let (mut body, mut details, besides) = (event.body(), event.details(), event.besides());
+    let mut body = event.body();
+    let mut details = event.details();
+    let besides = event.besides();
     if let Some(Body::Msg(message)) = &mut body {
         message.text.clear();
     }
@@ -31,13 +33,15 @@ pub(crate) fn seen_message(event: &Event, key: Key) -> Option<SeenMessage> {
     let mut hash = DefaultHasher::new();
     let body = body.map(|body| body.encode());
     (event.kind, body, besides.mentions, besides.access, details, event.wall_ms).hash(&mut hash);
-    let (account, mid): (AccountId, _) = (identity.account, identity.mid);
+    let account: AccountId = identity.account;
+    let mid = identity.mid;
     Some(SeenMessage { account, mid, key, body: hash.finish() })
 }
 
 /// The operation for a received timeline entry.
 pub(crate) fn line(message: &Line, late: bool) -> Option<ClientOp> {
-    let (room, key) = (message.event.room, message.key());
+    let room = message.event.room;
+    let key = message.key();
     match message.event.body() {
         Some(Body::Msg(_)) => {
             Some(ClientOp::Saw { room, line: seen_message(&message.event, key)?, late })
@@ -75,13 +79,17 @@ pub(crate) fn attached(attached: &Attached) -> ClientOp {
 /// The operation for a message that reached a durability level.
 pub(crate) fn answered(state: &MessageState) -> ClientOp {
     let server = (0..).take(64).find(|n| slot_of(*n) == state.server).unwrap_or(usize::MAX);
-    let (ticket, mid, key, level) = (state.ticket.0, state.mid, state.key, state.level);
+    let ticket = state.ticket.0;
+    let mid = state.mid;
+    let key = state.key;
+    let level = state.level;
     ClientOp::Answered { ticket, mid, key, level, server }
 }
 
 /// The operation for a message that failed, definitely or not.
 pub(crate) fn failed(ticket: Ticket, failure: &Failure) -> ClientOp {
-    let (ticket, reason) = (ticket.0, failure.to_string());
+    let ticket = ticket.0;
+    let reason = failure.to_string();
     match failure {
         Failure::Refused(..) => ClientOp::Refused { ticket, why: reason },
         Failure::Unsure(..) | Failure::TimedOut | Failure::Ended => {
@@ -169,8 +177,10 @@ impl World {
             (0..self.servers.len()).filter(|n| !self.servers[*n].is_retired()).collect();
         for a in &there {
             for b in &there {
-                let (a, b) = (*a, *b);
-                let (from, to) = (side[self.servers[a].index], side[self.servers[b].index]);
+                let a = *a;
+                let b = *b;
+                let from = side[self.servers[a].index];
+                let to = side[self.servers[b].index];
                 if from != to && !self.is_blocked(a, b) {
                     side.iter_mut().filter(|of| **of == from).for_each(|of| *of = to);
                 }

@@ -178,10 +178,14 @@ impl Server {
     pub(crate) fn clone_of(original: &Self) -> Option<Self> {
         let mut clone = Self::copy_of(original);
         clone.replica = Some(original.replica.clone()?);
-        (clone.origin, clone.disk_health) = (original.origin, original.disk_health);
-        (clone.run, clone.inbox) = (original.run, original.inbox.clone());
-        (clone.tick_at, clone.saving) = (original.tick_at, original.saving.clone());
-        (clone.unsynced, clone.drift_ms) = (original.unsynced.clone(), original.drift_ms);
+        clone.origin = original.origin;
+        clone.disk_health = original.disk_health;
+        clone.run = original.run;
+        clone.inbox = original.inbox.clone();
+        clone.tick_at = original.tick_at;
+        clone.saving = original.saving.clone();
+        clone.unsynced = original.unsynced.clone();
+        clone.drift_ms = original.drift_ms;
         clone.forked_from = original.forked_from;
         clone.orphaned_files.clone_from(&original.orphaned_files);
         Some(clone)
@@ -207,12 +211,14 @@ impl Server {
         self.life = Lifecycle::Outside;
         self.id = ServerId::new(rng.bits128());
         self.last_origin = None;
-        (self.disk.roster, self.disk.standing) = (None, Standing::Sound);
+        self.disk.roster = None;
+        self.disk.standing = Standing::Sound;
     }
 
     /// Lets it start again, with a certificate of this generation.
     pub(crate) const fn enter(&mut self, generation: Generation) {
-        (self.life, self.generation) = (Lifecycle::Restarts, generation);
+        self.life = Lifecycle::Restarts;
+        self.generation = generation;
     }
 
     /// How many events of a log were on a disk that it has lost.

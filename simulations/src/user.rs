@@ -198,7 +198,8 @@ impl SimUser {
         if rng.one_in(2) {
             rooms.insert(BUSY_ROOM.into());
         }
-        let (seed, own) = (rng.bits(), Rng::new(rng.bits()));
+        let seed = rng.bits();
+        let own = Rng::new(rng.bits());
         if edition == Edition::Current && rng.one_in(2) {
             config.journal = Some(Journal::default());
         }
@@ -293,7 +294,8 @@ impl SimUser {
 
     /// Restarts the front end with its saved state.
     fn restart_front_end(&mut self, seed: u64) {
-        let (client, saved) = (self.config.clone(), self.ui_state.saved());
+        let client = self.config.clone();
+        let saved = self.ui_state.saved();
         let has_view = self.front_end.view().is_some();
         self.front_end = FrontEnd::new(has_view, client, seed, default_room(&self.rooms), saved);
         self.program = self.program.is_some().then(Program::default);

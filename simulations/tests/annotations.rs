@@ -21,7 +21,8 @@ fn every_annotation_script_ends_with_servers_and_screens_in_agreement() {
 /// A check that never meets an annotation has proven nothing.
 #[test]
 fn random_runs_write_every_kind_of_annotation_and_compare_screens() {
-    let (mut written, mut compared) = (BTreeMap::<&str, u64>::new(), 0);
+    let mut written = BTreeMap::<&str, u64>::new();
+    let mut compared = 0;
     for seed in (1..).filter(|seed| Schedule::annotates(*seed)).take(12) {
         let report = run(seed).expect("a good seed");
         compared += report.compared;

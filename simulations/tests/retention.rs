@@ -55,9 +55,11 @@ fn is_erased(disk: &Disk, log: u128, seq: u64) -> bool {
 #[test]
 fn message_arriving_below_unreplicated_cutoff_is_erased_later() {
     let mut disk = Disk::default();
-    let (none, cutoffs): (RetentionCutoffs, RetentionCutoffs) =
-        (RetentionCutoffs::default(), Arc::new([(room(), CUTOFF_MS)].into()));
-    let (old, alone, retained) = (Mid::at(50, 1), Mid::at(60, 2), Mid::at(200, 3));
+    let none: RetentionCutoffs = RetentionCutoffs::default();
+    let cutoffs: RetentionCutoffs = Arc::new([(room(), CUTOFF_MS)].into());
+    let old = Mid::at(50, 1);
+    let alone = Mid::at(60, 2);
+    let retained = Mid::at(200, 3);
     assert_eq!(receive_message(&mut disk, 1, old, &none).0, Outcome::New);
     assert_eq!(receive_message(&mut disk, 1, retained, &none).0, Outcome::New);
     let nobody = Mid::new(0);

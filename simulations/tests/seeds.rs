@@ -66,7 +66,7 @@ fn regression_schedules_pass() {
             ScheduleFile::parse(&text).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
         assert_eq!(written.fails, None, "{}: a saved schedule must pass", path.display());
         if let Err(failure) = run_world(&mut World::of(&written.schedule)) {
-            panic!("{} ({}): {} at {:?}", path.display(), written.why, failure.what, failure.at);
+            panic!("{} ({}): {} at {:?}", path.display(), written.reason, failure.what, failure.at);
         }
         replayed += 1;
     }
@@ -97,7 +97,7 @@ fn realized_schedule_reproduces_the_run() {
         let report = run_world(&mut world).expect("a good seed");
         let schedule = world.realized_schedule();
         assert_eq!(schedule.redraws, Redraws::Never);
-        let written = ScheduleFile { schedule, why: String::new(), fails: None };
+        let written = ScheduleFile { schedule, reason: String::new(), fails: None };
         let read = ScheduleFile::parse(&written.write()).expect("a file of our own").schedule;
         let again = run_world(&mut World::of(&read)).expect("the same run");
         assert_eq!(again.faults, report.faults, "seed {seed}");
@@ -110,10 +110,12 @@ fn realized_schedule_reproduces_the_run() {
 /// A front end that nobody looks at or types into has tested nothing.
 #[test]
 fn users_view_and_type_into_front_ends() {
-    let (mut looks, mut typed) = (0, 0);
+    let mut looks = 0;
+    let mut typed = 0;
     for seed in 1..=10 {
         let report = run(seed).expect("a good seed");
-        (looks, typed) = (looks + report.looks, typed + report.typed);
+        looks = looks + report.looks;
+        typed = typed + report.typed;
     }
     assert!(looks > 100 && typed > 20, "{looks} looks, and {typed} things said");
 }
@@ -137,7 +139,10 @@ fn with_single_fault(fault: Fault, strength: u8, duration: Duration) -> Schedule
     schedule.redraws = Redraws::Never;
     schedule.swarm.fault_period = Duration::from_secs(4);
     schedule.entries.retain(|entry| matches!(entry.what, Planned::Act(_)));
-    let (server, other, client, seed) = (0, 1, 0, 1);
+    let server = 0;
+    let other = 1;
+    let client = 0;
+    let seed = 1;
     let injection = Injection { fault, server, other, client, duration, strength, seed };
     let at = Duration::from_millis(500);
     schedule.entries.push(Entry { at, what: Planned::Injection(injection) });
@@ -196,7 +201,7 @@ fn later_fault_kinds_happen_without_changing_other_draws() {
     assert!((20..60).contains(&with), "{with} of 100 seeds draw one");
     for fault in Fault::ALL[Fault::SECOND..Fault::THIRD].iter().copied() {
         let schedule = with_single_fault(fault, 60, Duration::from_secs(3));
-        let written = ScheduleFile { schedule, why: String::new(), fails: None };
+        let written = ScheduleFile { schedule, reason: String::new(), fails: None };
         let read = ScheduleFile::parse(&written.write()).expect("a file of our own").schedule;
         let report = run_world(&mut World::of(&read)).expect("a run that keeps all rules");
         assert_eq!(report.faults, Counts::from([(fault, 1)]), "{fault:?}");
@@ -209,12 +214,16 @@ fn two_of_five_disks_lost_at_once_lose_nothing_that_was_replicated() {
     let mut pairs = 0;
     for seed in 1..=20 {
         let mut schedule = Schedule::draw(seed);
-        (schedule.swarm.servers, schedule.swarm.founding) = (5, None);
+        schedule.swarm.servers = 5;
+        schedule.swarm.founding = None;
         schedule.swarm.fault_period = Duration::from_secs(8);
         schedule.entries.retain(|entry| matches!(entry.what, Planned::Act(_)));
         for nth in 1..=7 {
-            let (server, other, client) = (2 * nth % 5, (2 * nth + 1) % 5, 0);
-            let (strength, random_seed) = (100, seed * 100 + nth as u64);
+            let server = 2 * nth % 5;
+            let other = (2 * nth + 1) % 5;
+            let client = 0;
+            let strength = 100;
+            let random_seed = seed * 100 + nth as u64;
             let duration = Duration::from_millis(200);
             let injection = Injection {
                 fault: Fault::Wipe,

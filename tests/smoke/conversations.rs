@@ -64,8 +64,10 @@ fn three_users_on_three_servers_share_conversation() {
 #[test]
 fn rooms_are_independent() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s2"));
-    let (tea, coffee) = (bob.tail("tea"), cluster.user("cyn").on("s3").tail("coffee"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob").on("s2");
+    let tea = bob.tail("tea");
+    let coffee = cluster.user("cyn").on("s3").tail("coffee");
 
     // All go through one server, in order, so a message in the wrong room would appear before the
     // next one.
@@ -273,7 +275,8 @@ fn topics_replicate_between_servers() {
 #[test]
 fn kick_shows_reason_and_lasts_until_rejoin() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s2"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob").on("s2");
     ann.ok(&["join", "lobby"]); // creates the room, with ann as founder
     cluster.wait_converged(); // or bob's server would create it too
     bob.ok(&["join", "lobby"]);
@@ -346,7 +349,8 @@ fn direct_message_is_visible_only_to_recipient() {
 #[test]
 fn direct_message_reaches_offline_user_later() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob");
     bob.on("s2").ok(&["join", "lobby"]); // and goes away
     cluster.wait_converged();
     ann.ok(&["dm", "bob", "call me"]);

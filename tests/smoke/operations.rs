@@ -28,8 +28,8 @@ fn backup_brings_the_messages_to_an_empty_machine() {
     cluster.run_server_command_on("s1", "backup", &["--out", &backup]).unwrap();
     cluster.ok(&["kill", "s1"]);
 
-    let (server, address) =
-        (Server::in_folder(cluster.folder().join("new")), cluster.address("s1"));
+    let server = Server::in_folder(cluster.folder().join("new"));
+    let address = cluster.address("s1");
     let recover = ["recover", "--new-keys", "--from", &backup, "--address", &address];
     output(&mut server.command(&recover)).unwrap();
 
@@ -39,7 +39,8 @@ fn backup_brings_the_messages_to_an_empty_machine() {
 
 #[test]
 fn slack_history_moves_in_and_on_to_another_cluster() {
-    let (first, second) = (TestCluster::up(1), TestCluster::up(1));
+    let first = TestCluster::up(1);
+    let second = TestCluster::up(1);
     let slack = repository().join("tests/fixtures/slack-export").display().to_string();
     let export = first.folder().join("export").display().to_string();
 

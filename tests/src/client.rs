@@ -105,7 +105,8 @@ impl TestUser {
     #[must_use]
     #[track_caller]
     pub fn on_computer(&self, computer: &str) -> Self {
-        let (home, program) = (self.folder.join(computer), self.programs.join("chatty"));
+        let home = self.folder.join(computer);
+        let program = self.programs.join("chatty");
         fs::create_dir(&home).expect("a new folder");
         let script = format!(
             "#!/bin/sh\nexport XDG_STATE_HOME='{}/state'\n\

@@ -202,7 +202,8 @@ impl TestCluster {
     #[track_caller]
     fn make(&self, command: &str, first_port: &str) -> Output {
         self.wait_for_killed();
-        let (servers, port) = (self.servers.to_string(), self.base_port().to_string());
+        let servers = self.servers.to_string();
+        let port = self.base_port().to_string();
         let dir = self.dir();
         let dir = dir.to_str().expect("a readable path");
         let arguments = [command, "--dir", dir, "--servers", &servers, first_port, &port];
@@ -487,8 +488,8 @@ impl Drop for TestCluster {
 /// If the command failed.
 #[track_caller]
 fn succeeded(program: &str, arguments: &[&str], done: &Output) -> String {
-    let (reported, errors) =
-        (String::from_utf8_lossy(&done.stdout), String::from_utf8_lossy(&done.stderr));
+    let reported = String::from_utf8_lossy(&done.stdout);
+    let errors = String::from_utf8_lossy(&done.stderr);
     assert!(done.status.success(), "{program} {arguments:?}: {}\n{reported}{errors}", done.status);
     reported.into_owned()
 }

@@ -172,7 +172,8 @@ impl IrcClient {
     /// The lines up to and including the first that matches.
     #[track_caller]
     pub fn read_until(&mut self, what: &str, matches: impl Fn(&IrcLine) -> bool) -> Vec<IrcLine> {
-        let (start, began) = (self.transcript.len(), std::time::Instant::now());
+        let start = self.transcript.len();
+        let began = std::time::Instant::now();
         while let Some(line) = self.read() {
             assert!(began.elapsed() < 3 * crate::LONG, "no {what}, after:\n{}", self.last_lines());
             if matches(&line) {

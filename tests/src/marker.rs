@@ -89,7 +89,8 @@ impl Marker {
     fn scan(&self, folder: &Path, found: &mut BTreeSet<(PathBuf, Encoding)>) -> io::Result<()> {
         for entry in fs::read_dir(folder)? {
             let entry = entry?;
-            let (path, kind) = (entry.path(), entry.file_type()?);
+            let path = entry.path();
+            let kind = entry.file_type()?;
             if kind.is_dir() {
                 self.scan(&path, found)?;
             } else if kind.is_file() {

@@ -111,14 +111,17 @@ pub fn recorded(name: &str) -> Vec<Step> {
 /// If it never does. The message shows both.
 #[track_caller]
 pub fn assert_snapshot(name: &str, look: impl Fn() -> String) {
-    let (file, look) = (recording_path(name), || normalize(&look()));
+    let file = recording_path(name);
+    let look = || normalize(&look());
     if std::env::var_os("CHATTY_SNAPSHOTS").is_some_and(|wish| wish == "write") {
-        let (mut screen, mut since) = (look(), Instant::now());
+        let mut screen = look();
+        let mut since = Instant::now();
         while since.elapsed() < SETTLE_TIME {
             std::thread::sleep(Duration::from_millis(50));
             let now = look();
             if now != screen {
-                (screen, since) = (now, Instant::now());
+                screen = now;
+                since = Instant::now();
             }
         }
         return std::fs::write(file, screen).expect("the repository can be written");

@@ -265,7 +265,8 @@ impl TestCluster {
     /// Creates this cluster and runs its servers with the programs in this folder.
     #[track_caller]
     pub fn start_all_of(&self, programs: &Path) -> Vec<Server> {
-        let (servers, port) = (self.names().len().to_string(), self.base_port().to_string());
+        let servers = self.names().len().to_string();
+        let port = self.base_port().to_string();
         let created = Command::new(programs.join("chatty-server"))
             .args(["init", "--servers", &servers, "--base-port", &port, "--dir"])
             .arg(self.dir())

@@ -41,7 +41,8 @@ impl Server {
 
     /// The server whose own folder this is.
     pub fn in_folder(home: PathBuf) -> Self {
-        let (log_file, programs) = (home.join("log"), programs().into());
+        let log_file = home.join("log");
+        let programs = programs().into();
         Self { home, log_file, programs, wrapper: Command::new("env"), process: None, logged: 0 }
     }
 

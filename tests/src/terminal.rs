@@ -244,7 +244,8 @@ impl Terminal {
     /// Gives the window another size.
     #[track_caller]
     pub fn resize(&self, columns: u16, rows: u16) {
-        let (columns, rows) = (columns.to_string(), rows.to_string());
+        let columns = columns.to_string();
+        let rows = rows.to_string();
         self.tmux(&["resize-window", "-x", &columns, "-y", &rows], "");
     }
 

@@ -19,7 +19,8 @@ const PROBE_MAX: Duration = Duration::from_secs(3);
 /// probes.
 fn probe(user: &TestUser, over: &AtomicBool, answered: &AtomicUsize) -> (Duration, usize) {
     let mut sender = user.sender("probe");
-    let (mut longest, mut count) = (Duration::ZERO, 0);
+    let mut longest = Duration::ZERO;
+    let mut count = 0;
     while !over.load(Ordering::Relaxed) {
         let started = Instant::now();
         let line = sender.send_line("?");
@@ -58,7 +59,8 @@ fn clients_of_killed_server_spread_over_responsive_survivors() {
         .into_iter()
         .map(|server| {
             let user = cluster.user(&format!("prober-{server}")).on(server);
-            let (over, answered) = (over.clone(), Arc::new(AtomicUsize::new(0)));
+            let over = over.clone();
+            let answered = Arc::new(AtomicUsize::new(0));
             let count = answered.clone();
             (std::thread::spawn(move || probe(&user, &over, &answered)), count)
         })

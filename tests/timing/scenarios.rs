@@ -119,7 +119,8 @@ pub fn frozen_server_failover() -> Duration {
 /// Suspends a user, and returns how long their session on another server lasted.
 pub fn suspension() -> Duration {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob");
     ann.ok(&["own", &cluster.owner_link()]);
     let mut tail = bob.on("s2").tail(ROOM);
     bob.send(ROOM, "buy my tea");

@@ -40,7 +40,8 @@ async fn main() -> Result<(), Failure> {
     let counts = Arc::new(Counts::default());
     for nth in 0..clients {
         let server = cluster.servers.get(nth % cluster.servers.len()).ok_or("no servers")?;
-        let (addr, authority) = (server.addr.parse()?, cluster.authority);
+        let addr = server.addr.parse()?;
+        let authority = cluster.authority;
         let counts = counts.clone();
         tokio::spawn(async move {
             loop {
@@ -99,9 +100,13 @@ async fn flood(
     let trust = Trust::pinned(authority)?;
     let connection = endpoint.dial_server(addr, &trust, Duration::from_secs(10)).await?;
     let (to, from) = connection.open_bi().await?;
-    let (mut to, mut from) = (FrameWriter::new(to), FrameReader::new(from));
-    let (token, nick) = (Vec::new(), Some(format!("flood-{nth}")));
-    let (cursor, rooms, direct) = (Vector::new(), Vec::new(), Direct::Ignore);
+    let mut to = FrameWriter::new(to);
+    let mut from = FrameReader::new(from);
+    let token = Vec::new();
+    let nick = Some(format!("flood-{nth}"));
+    let cursor = Vector::new();
+    let rooms = Vec::new();
+    let direct = Direct::Ignore;
     let attach = Attach { minor: CLIENT_MINOR, token, nick, cursor, rooms, direct };
     push(&mut to, &Request::Attach(attach))?;
     to.flush().await?;
@@ -118,8 +123,10 @@ async fn flood(
     for n in 0.. {
         let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis();
         let mid = Mid::at(u64::try_from(now)?, (nth as u128) << 40 | n);
-        let (request, room) = (RequestId(u64::try_from(n)?), format!("flood-{}", nth % 100));
-        let (to_room, text) = (Target::Room(room), "x".repeat(128));
+        let request = RequestId(u64::try_from(n)?);
+        let room = format!("flood-{}", nth % 100);
+        let to_room = Target::Room(room);
+        let text = "x".repeat(128);
         let send = Send { request, to: to_room, mid, text, level: Level::Stored };
         push(&mut to, &Request::Send(send))?;
         if n % 16 == 15 {

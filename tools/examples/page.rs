@@ -112,7 +112,8 @@ fn drawn(page: &Page<'_>, what: &str) -> u64 {
 /// Prints the measurements in milliseconds and returns the median.
 fn median(what: &str, mut all: Vec<u64>) -> u64 {
     all.sort_unstable();
-    let (median, most) = (all[all.len() / 2], all[all.len() - 1]);
+    let median = all[all.len() / 2];
+    let most = all[all.len() - 1];
     println!("{what}: {median} ms (median of {}), {most} at most", all.len());
     median
 }

@@ -80,8 +80,11 @@ impl Window {
         // Unlike the originals, the copies are not inherited by child processes.
         let copy =
             |of: &OwnedFd| of.try_clone().map_err(|reason| failed("a pseudo-terminal", &reason));
-        let (keys, drawn) = (copy(&pty.master)?, copy(&pty.master)?);
-        let (input, output, errors) = (copy(&pty.slave)?, copy(&pty.slave)?, copy(&pty.slave)?);
+        let keys = copy(&pty.master)?;
+        let drawn = copy(&pty.master)?;
+        let input = copy(&pty.slave)?;
+        let output = copy(&pty.slave)?;
+        let errors = copy(&pty.slave)?;
         drop(pty);
 
         // The program must get the size of its own terminal, not of the one that runs this.
@@ -108,7 +111,8 @@ impl Window {
         };
         let seen = Arc::new(SharedScreen { state: Mutex::new(state), changed: Condvar::new() });
         std::thread::spawn({
-            let (seen, mut drawn) = (Arc::clone(&seen), File::from(drawn));
+            let seen = Arc::clone(&seen);
+            let mut drawn = File::from(drawn);
             move || {
                 let mut bytes = vec![0; 64 * 1024];
                 // An error says that the program is gone.

@@ -20,8 +20,8 @@ fn run(arguments: &[&str]) -> Output {
         .stdin(Stdio::null())
         .output()
         .expect("it runs");
-    let (out, errors) =
-        (String::from_utf8_lossy(&done.stdout), String::from_utf8_lossy(&done.stderr));
+    let out = String::from_utf8_lossy(&done.stdout);
+    let errors = String::from_utf8_lossy(&done.stderr);
     println!("{errors}{out}");
     assert!(done.status.success(), "see {}", folder.display());
     assert!(!folder.exists(), "nothing stays of a run that kept every promise");
@@ -45,9 +45,11 @@ fn assert_guarantees(done: &Output) {
         assert_eq!(total(done, heading), "0", "{heading}");
     }
     let count = |heading| total(done, heading).parse::<usize>().expect("a number");
-    let (sent, replicated) = (count("sent"), count("replicated"));
+    let sent = count("sent");
+    let replicated = count("replicated");
     assert!(replicated > 100, "only {replicated} messages were replicated");
-    let (refused, not_known) = (count("refused"), count("not known"));
+    let refused = count("refused");
+    let not_known = count("not known");
     assert_eq!(sent, replicated + refused + not_known, "all that was taken is replicated");
     // Only users removed from a room are rejected, and the outcome is only unknown if their server
     // dies at that moment.
@@ -129,7 +131,8 @@ fn assert_both_sides_chat(seconds: &str) {
         counts.map_while(|count| count.parse().ok()).collect()
     };
     // Columns: sent, replicated, stored, rejected, unacknowledged before the partition healed.
-    let (majority, minority) = (side("majority (s1 s2)"), side("minority (s3)"));
+    let majority = side("majority (s1 s2)");
+    let minority = side("minority (s3)");
     assert!(majority[0] > 300 && majority[1] > 300, "the majority keeps chatting: {out}");
     assert!(minority[0] > 150 && minority[2] > 50, "the minority accepts messages: {out}");
     assert_eq!((minority[1], minority[3]), (0, 0), "replicated and refused in a minority");

@@ -28,8 +28,8 @@ fn torture(folder: &Path, arguments: &[&str]) -> Command {
 fn rounds(name: &str, arguments: &[&str]) -> Vec<String> {
     let folder = folder(name);
     let done = torture(&folder, arguments).output().expect("it runs");
-    let (out, errors) =
-        (String::from_utf8_lossy(&done.stdout), String::from_utf8_lossy(&done.stderr));
+    let out = String::from_utf8_lossy(&done.stdout);
+    let errors = String::from_utf8_lossy(&done.stderr);
     println!("{errors}{out}");
     assert!(done.status.success(), "see {}", folder.display());
     assert!(out.contains("PASSED: every guarantee held"), "{out}");

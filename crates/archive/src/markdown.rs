@@ -15,7 +15,8 @@ pub(crate) fn simplify(text: &str) -> String {
     let mut edits: Vec<(Range<usize>, &str)> = Vec::new();
     for (event, range) in Parser::new_ext(text, Options::ENABLE_TASKLISTS).into_offset_iter() {
         let typed = text[range.clone()].trim_end();
-        let (start, end) = (range.start, range.start + typed.len());
+        let start = range.start;
+        let end = range.start + typed.len();
         match event {
             Event::TaskListMarker(is_ticked) => {
                 edits
@@ -47,7 +48,8 @@ pub(crate) fn simplify(text: &str) -> String {
     }
     edits.extend(sized_images(text).into_iter().map(|range| (range, "")));
     edits.sort_by_key(|(range, _)| (range.start, range.end));
-    let (mut out, mut copied) = (String::with_capacity(text.len()), 0);
+    let mut out = String::with_capacity(text.len());
+    let mut copied = 0;
     for (range, replacement) in edits {
         if let Some(before) = text.get(copied..range.start) {
             out.extend([before, replacement]);
@@ -60,7 +62,8 @@ pub(crate) fn simplify(text: &str) -> String {
 /// The `!` and the size of each `![label](url =200x100)`, which only Mattermost knows.
 fn sized_images(text: &str) -> Vec<Range<usize>> {
     const IMAGE_BYTES_MAX: usize = 4096;
-    let (mut code, mut ranges) = (code_ranges(text).peekable(), Vec::new());
+    let mut code = code_ranges(text).peekable();
+    let mut ranges = Vec::new();
     for (at, _) in text.match_indices("![") {
         while code.next_if(|range| range.end <= at).is_some() {}
         let near = &text[at..text.floor_char_boundary(at + IMAGE_BYTES_MAX)];

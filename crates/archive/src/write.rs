@@ -59,7 +59,8 @@ pub struct ExportSummary {
 impl fmt::Display for ExportSummary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let count = |n: u64, what: &str| format!("{n} {what}{}", if n == 1 { "" } else { "s" });
-        let (messages, files) = (count(self.messages, "message"), count(self.files, "file"));
+        let messages = count(self.messages, "message");
+        let files = count(self.files, "file");
         write!(f, "{messages} and {files} from {}", count(self.rooms, "conversation"))?;
         for (missing, what) in [(self.missing_files, "file"), (self.missing_reactions, "reaction")]
         {
@@ -336,7 +337,8 @@ impl Writer {
         self.summary.files += u64::from(path.is_some());
         self.summary.missing_files += u64::from(path.is_none());
         let (width, height) = file.dimensions.map(|size| (size.width, size.height)).unzip();
-        let (name, hash) = (file.name.clone(), Some(hex::encode(&file.hash)));
+        let name = file.name.clone();
+        let hash = Some(hex::encode(&file.hash));
         record::File {
             name,
             size: file.size,

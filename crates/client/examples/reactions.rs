@@ -34,9 +34,11 @@ fn room_of(user: usize) -> String {
 }
 
 async fn connect(cluster: &str) -> Outcome<Vec<Chat>> {
-    let (cluster, mut users) = (Cluster::open(cluster)?, Vec::new());
+    let cluster = Cluster::open(cluster)?;
+    let mut users = Vec::new();
     for user in 0..USERS {
-        let (nick, timeout) = (Some(format!("user-{user}")), Duration::from_mins(1));
+        let nick = Some(format!("user-{user}"));
+        let timeout = Duration::from_mins(1);
         let options = Options { nick, patience: timeout, ..Options::default() };
         let (chat, mut events) = Chat::connect(&cluster, options).await?;
         tokio::spawn(async move { while events.next().await.is_some() {} });
@@ -67,7 +69,9 @@ async fn react(users: &[Chat]) -> Outcome {
         let numbers: Vec<u128> = line?.split(' ').map(str::parse).collect::<Result<_, _>>()?;
         let [user, room, account, mid] = numbers[..] else { return Err("invalid line".into()) };
         let chat = users.get(usize::try_from(user)?).ok_or("unknown user")?.clone();
-        let (room, account, mid) = (RoomId::new(room), AccountId::new(account), Mid::new(mid));
+        let room = RoomId::new(room);
+        let account = AccountId::new(account);
+        let mid = Mid::new(mid);
         Ok(async move { Ok(chat.react(MessageId { room, account, mid }, "👍").await?) })
     });
     run_all(requests, |()| Ok(())).await

@@ -238,7 +238,8 @@ impl Chat {
             prepare(cluster, &options).await?;
         if matches!(entry, SignIn::Login(_) | SignIn::Approval(_) | SignIn::Reset { .. }) {
             // The previously stored account is not used, even if the password is rejected.
-            (config.token, config.nick) = (Vec::new(), None);
+            config.token = Vec::new();
+            config.nick = None;
         }
         let waiting = config.journal.iter().flat_map(Journal::messages);
         let left: Vec<Left> = waiting.map(|(nth, message)| left(*nth, message)).collect();
@@ -442,7 +443,8 @@ impl Chat {
 }
 
 fn left(nth: u64, message: &Waiting) -> Left {
-    let (to, text) = (message.to.clone(), message.text.clone());
+    let to = message.to.clone();
+    let text = message.text.clone();
     Left { ticket: Ticket::restored(nth), to, text }
 }
 
@@ -472,7 +474,8 @@ mod tests {
     #[test]
     fn restored_messages_with_id_do_not_count_against_window() {
         let message = |nth| {
-            let (to, text) = (Target::Nick("bob".into()), "hello".into());
+            let to = Target::Nick("bob".into());
+            let text = "hello".into();
             Note::Said { nth, to, text, level: Level::Stored }
         };
         let named = Note::Named { nth: 1, mid: Mid::new(1) };

@@ -251,7 +251,8 @@ impl<M: Machine> Driver<M> {
 
     /// Makes later connections fit for [`Client::set_background`].
     pub fn allow_background(&mut self) {
-        (self.trust, self.allows_background) = (self.trust.clone().quiet(), true);
+        self.trust = self.trust.clone().quiet();
+        self.allows_background = true;
     }
 
     /// Whether the connection survives rare pings. Over TCP, the server expects frequent ones.
@@ -368,7 +369,8 @@ impl<M: Machine> Driver<M> {
             Output::Dial(conn, addr) => {
                 let mut upgrade = None;
                 if self.link.is_none() {
-                    (self.last_unconnected_dial, upgrade) = (conn.0, self.quic_upgrade.take(&addr));
+                    self.last_unconnected_dial = conn.0;
+                    upgrade = self.quic_upgrade.take(&addr);
                 }
                 let dial: Dial = match (&self.custom_transport, upgrade) {
                     (Some(transport), _) => {
@@ -538,7 +540,8 @@ impl<M: Machine> Driver<M> {
             }
             Wakeup::Frame(none) => {
                 let Some(link) = &self.link else { return };
-                let (conn, reason) = (link.conn, link.describe_close(none));
+                let conn = link.conn;
+                let reason = link.describe_close(none);
                 self.disconnect(conn, reason);
             }
             Wakeup::SideFrame(conn, Ok(frame)) => self.on_side_frame(conn, &frame),

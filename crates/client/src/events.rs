@@ -197,7 +197,8 @@ impl Happening {
             Body::Join(body) => (body.nick, What::Joined),
             Body::Leave(body) => (body.nick, What::Left),
             Body::Kick(body) => {
-                let (account, nick) = (body.account, body.account_nick);
+                let account = body.account;
+                let nick = body.account_nick;
                 (body.nick, What::Kicked { account, nick, reason: body.reason })
             }
             Body::Role(body) => {

@@ -305,7 +305,8 @@ pub(crate) fn state_folder_of(cluster: &Cluster) -> Option<PathBuf> {
 /// lowercase name. An existing file with another spelling is still found.
 fn find_in(folder: &Path, nick: &str) -> PathBuf {
     let name = file_name(&nick.to_lowercase());
-    let (file, as_spelt) = (folder.join(&name), folder.join(file_name(nick)));
+    let file = folder.join(&name);
+    let as_spelt = folder.join(file_name(nick));
     if as_spelt.exists() || file.exists() {
         return if as_spelt.exists() { as_spelt } else { file };
     }

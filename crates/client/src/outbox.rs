@@ -234,7 +234,8 @@ fn lock(path: &Path) -> Result<(PathBuf, File), OutboxError> {
         };
         let path = path.canonicalize().map_err(error)?;
         // Another process may have replaced the file between the open and the lock.
-        let (mine, named) = (file.metadata().map_err(error)?, path.metadata().map_err(error)?);
+        let mine = file.metadata().map_err(error)?;
+        let named = path.metadata().map_err(error)?;
         if (mine.dev(), mine.ino()) == (named.dev(), named.ino()) {
             return Ok((path, file));
         }

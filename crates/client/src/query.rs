@@ -78,7 +78,9 @@ pub async fn full_status(
     route: Route<'_>,
     limit: Duration,
 ) -> Result<FullStatus, String> {
-    let (mut rooms, mut files, mut network) = (Vec::new(), None, None);
+    let mut rooms = Vec::new();
+    let mut files = None;
+    let mut network = None;
     let request = Request::Status(Plain { request: RequestId(1) });
     send_request(cluster, route, limit, &[request], |item| {
         if let Item::Fact(update) = &item {
@@ -231,7 +233,9 @@ fn ask_all<T: Send + 'static>(
 ) -> JoinSet<Result<T, String>> {
     let mut answers = JoinSet::new();
     for addr in cluster.servers.iter().map(|server| &server.addr).chain(&cluster.seeds) {
-        let (cluster, addr, requests) = (cluster.clone(), addr.clone(), requests.to_vec());
+        let cluster = cluster.clone();
+        let addr = addr.clone();
+        let requests = requests.to_vec();
         answers.spawn(async move {
             send_request(&cluster, Route::Direct(&addr), NAME_CHECK_LIMIT, &requests, take).await
         });

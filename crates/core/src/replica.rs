@@ -397,7 +397,8 @@ impl Replica {
 
     /// What a drain still waits for, based on the peers' announcements and never on what was sent.
     pub fn drain(&self) -> DrainStatus {
-        let (node, all) = (&self.node, self.node.drain_target());
+        let node = &self.node;
+        let all = self.node.drain_target();
         let missing = |peer: &Peer| match node.broadcast.missing_on(&peer.slot, &all) {
             0 => None,
             events => Some((peer.slot.clone(), events)),

@@ -23,7 +23,9 @@ fn code(text: &str) -> String {
 fn paths(code: &str) -> Vec<String> {
     let code = code.replace("::", "/");
     let is_end = |c: char| !(c.is_alphanumeric() || c == '_' || c == '/');
-    let (mut paths, mut above, mut before) = (Vec::new(), Vec::<String>::new(), "");
+    let mut paths = Vec::new();
+    let mut above = Vec::<String>::new();
+    let mut before = "";
     for piece in code.split_inclusive(is_end) {
         let word = piece.trim_end_matches(is_end);
         let path = format!("{}{word}", above.last().map_or("", String::as_str));
@@ -124,7 +126,8 @@ fn find_cycle(mut uses: Uses) -> Vec<String> {
 
 #[test]
 fn every_folder_uses_only_those_above_it() {
-    let (mut wrong, mut arrows) = (Vec::new(), 0);
+    let mut wrong = Vec::new();
+    let mut arrows = 0;
     for folder in ["protocol/src", "replication/src", "core/src"] {
         let sources = sources(folder).unwrap();
         let (_, lib) = sources.iter().find(|(file, _)| file == "lib.rs").unwrap();

@@ -37,8 +37,11 @@ fn first_word(text: &str) -> String {
 
 /// Splits the code after an opening parenthesis at its commas, and removes whitespace and backslashes.
 fn split_arguments(code: &str) -> Vec<String> {
-    let (mut all, mut current) = (Vec::new(), String::new());
-    let (mut depth, mut is_quoted, mut is_escaped) = (0, false, false);
+    let mut all = Vec::new();
+    let mut current = String::new();
+    let mut depth = 0;
+    let mut is_quoted = false;
+    let mut is_escaped = false;
     for c in code.chars() {
         match c {
             '"' if !is_escaped => is_quoted = !is_quoted,
@@ -99,7 +102,8 @@ fn messages() -> io::Result<BTreeMap<String, Message>> {
 
 #[test]
 fn macros_and_messages_agree() {
-    let (calls, messages) = (calls().unwrap(), messages().unwrap());
+    let calls = calls().unwrap();
+    let messages = messages().unwrap();
     let mut problems: Vec<String> = Vec::new();
     let mut templates: BTreeMap<&str, &str> = BTreeMap::new();
     for Call { id, english, args } in &calls {

@@ -92,7 +92,8 @@ impl<H: Host> Connection<H> {
         let deadline = deadlines.into_iter().flatten().fold(self.keep_alive_deadline(), Ord::min);
         match self.wait(true, deadline).await? {
             Some(Input::Bytes(bytes)) => {
-                (self.received_at, self.is_pinged) = (self.host.elapsed(), false);
+                self.received_at = self.host.elapsed();
+                self.is_pinged = false;
                 self.reader.push(&bytes);
             }
             Some(Input::Disconnected) => return Box::pin(self.close("Connection closed")).await,

@@ -82,11 +82,14 @@ impl Output {
         if replies.len() == 1 {
             return self.push_tagged("label", &label, &rest);
         }
-        let (batch, offset, mut copied) = (self.new_batch(), first.start, 0);
+        let batch = self.new_batch();
+        let offset = first.start;
+        let mut copied = 0;
         let open = Message::new(server, "BATCH").tag("label", &label);
         self.send(&open.param(format!("+{batch}")).param("labeled-response"));
         for reply in replies {
-            let (start, end) = (reply.start - offset, reply.end - offset);
+            let start = reply.start - offset;
+            let end = reply.end - offset;
             self.bytes.extend_from_slice(&rest[copied..start]);
             // Of an inner batch, only the opening and closing lines belong to the outer one.
             let last = rest[start..end - 1].iter().rposition(|byte| *byte == b'\n');

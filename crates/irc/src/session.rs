@@ -112,8 +112,9 @@ impl<H: Host> Connection<H> {
     pub(crate) fn close_session(&mut self) {
         self.host.close_session();
         self.messages = Messages::default();
-        (self.session.batch, self.session.held, self.session.is_unsynchronized) =
-            (None, None, false);
+        self.session.batch = None;
+        self.session.held = None;
+        self.session.is_unsynchronized = false;
     }
 
     pub(crate) const fn next_request(&mut self) -> RequestId {
@@ -123,7 +124,8 @@ impl<H: Host> Connection<H> {
 
     /// An ID for a message or a change. Each is greater than the one before.
     pub(crate) fn next_mid(&mut self) -> Mid {
-        let (last, step) = (self.session.last_mid.bits(), 1 << MID_SUFFIX_BITS);
+        let last = self.session.last_mid.bits();
+        let step = 1 << MID_SUFFIX_BITS;
         let fresh = Mid::at(self.client.now_ms, self.host.random()).bits();
         let suffix = if last == 0 { fresh } else { last } % step;
         self.session.last_mid = Mid::new((fresh - fresh % step + suffix).max(last + step));
@@ -222,7 +224,8 @@ impl<H: Host> Connection<H> {
     /// the ID 0, and is not retried.
     pub(crate) async fn exchange(&mut self, id: RequestId, request: Request) -> Outcome<Response> {
         let deadline = self.host.elapsed() + REQUEST_LIMIT;
-        let (mut parts, mut retry_at) = (Vec::new(), None);
+        let mut parts = Vec::new();
+        let mut retry_at = None;
         self.host.submit(request.clone()).await;
         loop {
             let Some(received) = self.receive(retry_at.unwrap_or(deadline)).await? else {
@@ -269,7 +272,8 @@ impl<H: Host> Connection<H> {
 
     /// Sends a feature's request.
     pub(crate) async fn request<F: Feature + Sync>(&mut self, feature: &F) -> Outcome<Response> {
-        let (mid, what) = (self.next_mid(), to_bytes(feature));
+        let mid = self.next_mid();
+        let what = to_bytes(feature);
         self.call(|request| Request::Feature(Asked { request, mid, number: F::NUMBER, what })).await
     }
 

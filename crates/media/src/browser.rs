@@ -234,7 +234,8 @@ impl Browser {
         match event {
             Event::Connected => {
                 self.is_connected = true;
-                let ((packets, age, share), mut api) = (RESENDING, self.rtc.direct_api());
+                let (packets, age, share) = RESENDING;
+                let mut api = self.rtc.direct_api();
                 for mid in self.sections.iter().skip(SENT_TRACKS.len() + VOICE_SLOTS) {
                     if let Some(stream) = api.stream_tx_by_mid(*mid, None) {
                         stream.set_rtx_cache(packets, age, Some(share));
@@ -317,7 +318,8 @@ impl Browser {
         };
         self.deadline = now;
         self.guard(|browser| {
-            let (mid, mut api) = (browser.sections[section], browser.rtc.direct_api());
+            let mid = browser.sections[section];
+            let mut api = browser.rtc.direct_api();
             let request = |rid: &Option<Rid>| {
                 api.stream_rx_by_mid(mid, *rid)
                     .map(|stream| stream.request_keyframe(KeyframeRequestKind::Pli))
@@ -328,7 +330,8 @@ impl Browser {
 
     /// Chooses each video slot's stream. Returns those that wait for a keyframe.
     pub(crate) fn choose_videos(&mut self, is_flowing: impl Fn(StreamId) -> bool) -> Vec<StreamId> {
-        let (throttle, mut waiting) = (self.pace.throttle(), Vec::new());
+        let throttle = self.pace.throttle();
+        let mut waiting = Vec::new();
         for (at, (numbering, chosen)) in self.video_slots.iter_mut().enumerate() {
             let wanted = self.plan.videos.get(at).copied().flatten().filter(|_| self.is_connected);
             let possible = wanted.map(|stream| match stream.track() {

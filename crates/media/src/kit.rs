@@ -74,7 +74,8 @@ impl Participant {
             );
         }
         let (offer, pending) = change.apply().ok_or(io::ErrorKind::InvalidData)?;
-        let (pending, heard) = (Some(pending), BTreeMap::new());
+        let pending = Some(pending);
+        let heard = BTreeMap::new();
         Ok((
             Self {
                 rtc,
@@ -111,7 +112,8 @@ impl Participant {
     /// # Errors
     /// The connection has failed.
     pub fn poll(&mut self) -> io::Result<()> {
-        let (now, mut buffer) = (Instant::now(), [0; 2000]);
+        let now = Instant::now();
+        let mut buffer = [0; 2000];
         while let Ok((length, from)) = self.socket.recv_from(&mut buffer) {
             if let Ok(packet) =
                 Receive::new(Protocol::Udp, from, self.socket.local_addr()?, &buffer[..length])
@@ -120,7 +122,8 @@ impl Participant {
             }
         }
         while let Some(at) = self.send_at.filter(|at| *at <= now) {
-            (self.sent, self.send_at) = (self.sent + 1, Some(at + PACKET_TIME));
+            self.sent = self.sent + 1;
+            self.send_at = Some(at + PACKET_TIME);
             let payload = [&self.sent.to_be_bytes()[..], &[self.name; PAYLOAD_BYTES - 4]].concat();
             let opus = payload_type(&self.rtc, Codec::Opus).ok_or(io::ErrorKind::Unsupported)?;
             let level = ExtensionValues {
@@ -165,8 +168,10 @@ impl Participant {
                         longest_gap: Duration::ZERO,
                     };
                     let heard = self.heard.entry(*name).or_insert(first);
-                    (heard.packets, heard.span.1) = (heard.packets + 1, heard.span.1.max(number));
-                    (heard.longest_gap, heard.at) = (heard.longest_gap.max(now - heard.at), now);
+                    heard.packets = heard.packets + 1;
+                    heard.span.1 = heard.span.1.max(number);
+                    heard.longest_gap = heard.longest_gap.max(now - heard.at);
+                    heard.at = now;
                 }
                 Output::Event(_) => {}
             }

@@ -110,7 +110,8 @@ impl Media {
     ) -> std::io::Result<(Self, MediaThread)> {
         let (inputs, receiver) = mpsc::channel();
         let media = Self { inputs, waiting: Arc::default(), statistics: statistics.clone() };
-        let (handle, waiting) = (media.clone(), media.waiting.clone());
+        let handle = media.clone();
+        let waiting = media.waiting.clone();
         socket.on_datagram(move |datagram| handle.offer(Incoming::Udp(datagram)));
         let router = Router::new(socket, statistics, Box::new(report));
         let thread = std::thread::Builder::new()

@@ -48,7 +48,8 @@ impl Media {
         let (video, packets) = mpsc::channel(VIDEO_PACKETS_MAX);
         let is_video_late = Arc::<AtomicBool>::default();
         tokio::spawn(write_video(connection.clone(), packets, is_video_late.clone()));
-        let (pace, voices) = (Pace::new(Instant::now()), BTreeMap::new());
+        let pace = Pace::new(Instant::now());
+        let voices = BTreeMap::new();
         let link = Link {
             connection: connection.clone(),
             video,
@@ -97,8 +98,8 @@ async fn write_video(
         let Ok(mut stream) = connection.open_uni().await else { return };
         // These fail only if the link has closed.
         let _ = stream.set_priority(-1);
-        let (end, limit) =
-            (tokio::time::Instant::now() + STREAM_TIME, connection.min_rtt() * 2 + VIDEO_LATE);
+        let end = tokio::time::Instant::now() + STREAM_TIME;
+        let limit = connection.min_rtt() * 2 + VIDEO_LATE;
         let mut next = Some(first);
         while let Some(bytes) = next.take() {
             let framed = [&(bytes.len() as u16).to_be_bytes()[..], &bytes].concat();
@@ -136,7 +137,8 @@ impl Link {
         packet: &Packet,
         loudness: u8,
     ) -> bool {
-        let (throttle, message) = (self.throttle(), LinkMessage::Packet(packet.clone()));
+        let throttle = self.throttle();
+        let message = LinkMessage::Packet(packet.clone());
         match packet.stream.track() {
             track if !throttle.allows(track) => false,
             Track::Voice => {

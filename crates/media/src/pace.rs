@@ -59,7 +59,8 @@ impl Pace {
             if std::mem::take(&mut self.is_probing) {
                 self.calm = (self.calm * 2).min(CALM_MAX);
             }
-            (self.level, self.changed_at) = (level, now);
+            self.level = level;
+            self.changed_at = now;
         }
     }
 
@@ -92,7 +93,8 @@ impl Resends {
 
     /// Takes the totals of all packets and of new ones. Returns whether too many were sent again since the last sample.
     pub(crate) fn are_many(&mut self, sent: u64, new: u64) -> bool {
-        let (more_sent, more_new) = (sent.saturating_sub(self.sent), new.saturating_sub(self.new));
+        let more_sent = sent.saturating_sub(self.sent);
+        let more_new = new.saturating_sub(self.new);
         if more_new < Self::SAMPLE_MIN {
             return false;
         }
@@ -108,7 +110,8 @@ mod tests {
     #[test]
     fn browser_loses_its_video_only_if_loss_goes_on_and_soon_tries_again() {
         let start = Instant::now();
-        let (mut pace, at) = (Pace::new(start), |seconds| start + Duration::from_secs(seconds));
+        let mut pace = Pace::new(start);
+        let at = |seconds| start + Duration::from_secs(seconds);
         let mut resends = Resends::default();
         let samples = [(20, 10), (105, 100), (230, 200)];
         assert_eq!(samples.map(|(sent, new)| resends.are_many(sent, new)), [false, false, true]);
@@ -130,7 +133,8 @@ mod tests {
     #[test]
     fn video_goes_before_audio_and_a_failed_probe_waits_longer() {
         let start = Instant::now();
-        let (mut pace, at) = (Pace::new(start), |seconds| start + Duration::from_secs(seconds));
+        let mut pace = Pace::new(start);
+        let at = |seconds| start + Duration::from_secs(seconds);
         (1..6).for_each(|second| pace.on_late_video(at(second)));
         assert_eq!(pace.throttle(), Throttle::NoVideo);
         (6..9).for_each(|second| pace.on_late_audio(at(second)));

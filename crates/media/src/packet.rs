@@ -83,13 +83,16 @@ impl LinkMessage {
     }
 
     pub(crate) fn decode(mut bytes: &[u8]) -> Option<Self> {
-        let (kind, stream) = (bytes.try_get_u8().ok()?, StreamId(bytes.try_get_u64().ok()?));
+        let kind = bytes.try_get_u8().ok()?;
+        let stream = StreamId(bytes.try_get_u64().ok()?);
         if kind != PACKET {
             return (kind == KEYFRAME_REQUEST).then_some(Self::KeyframeRequest(stream));
         }
-        let (sequence, time, bits) =
-            (bytes.try_get_u32().ok()?, bytes.try_get_u32().ok()?, bytes.try_get_u8().ok()?);
-        let (marker, loudness) = (bits >> 7 == 1, bits & 0x7f);
+        let sequence = bytes.try_get_u32().ok()?;
+        let time = bytes.try_get_u32().ok()?;
+        let bits = bytes.try_get_u8().ok()?;
+        let marker = bits >> 7 == 1;
+        let loudness = bits & 0x7f;
         Some(Self::Packet(Packet {
             stream,
             sequence,

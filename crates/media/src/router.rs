@@ -227,7 +227,8 @@ impl Router {
     }
 
     fn receive_from_browser(&mut self, now: Instant, protocol: Protocol, datagram: &Datagram) {
-        let (Datagram { from, to, bytes }, mut outcomes) = (datagram, Vec::new());
+        let Datagram { from, to, bytes } = datagram;
+        let mut outcomes = Vec::new();
         let mut takes =
             |browser: &mut Browser| browser.receive(now, protocol, datagram, &mut outcomes);
         let known = self
@@ -293,8 +294,8 @@ impl Router {
         else {
             return;
         };
-        (stream.loudness, stream.arrived_at) =
-            (stream.loudness.saturating_sub(1).max(packet.loudness), Some(now));
+        stream.loudness = stream.loudness.saturating_sub(1).max(packet.loudness);
+        stream.arrived_at = Some(now);
         let to_browser = |id: &&ConnectionId| {
             self.browsers
                 .get_mut(id)

@@ -150,7 +150,8 @@ mod tests {
 
     #[test]
     fn loud_voice_takes_the_quietest_slot_and_a_quiet_one_waits_for_silence() {
-        let (mut voices, now) = (Voices::default(), Instant::now());
+        let mut voices = Voices::default();
+        let now = Instant::now();
         let mut slot = |now, stream, loudness| voices.slot(now, StreamId(stream), loudness, 2);
         assert_eq!(
             [slot(now, 0, 90), slot(now, 4, 60), slot(now, 8, 62)],
@@ -164,7 +165,8 @@ mod tests {
 
     #[test]
     fn thinned_video_has_no_gaps_and_gets_its_layers_back_at_a_keyframe() {
-        let (mut slot, now) = (Numbering::default(), Instant::now());
+        let mut slot = Numbering::default();
+        let now = Instant::now();
         let mut number = |sequence, layer, is_keyframe: bool, is_thinned| {
             let packet = Packet {
                 stream: StreamId(1),
@@ -191,7 +193,8 @@ mod tests {
 
     #[test]
     fn switch_leaves_no_gap_and_keeps_late_packets_in_their_place() {
-        let (mut slot, now) = (Numbering::default(), Instant::now());
+        let mut slot = Numbering::default();
+        let now = Instant::now();
         let mut number = |stream, sequence| {
             let packet = Packet {
                 stream: StreamId(stream),

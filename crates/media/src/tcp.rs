@@ -22,7 +22,8 @@ impl Media {
 
     /// Serves a connection until it closes, or no call uses it.
     pub async fn serve_tcp(&self, mut stream: TcpStream, from: SocketAddr) {
-        let (from, (writer, mut packets)) = (canonical(from), mpsc::channel(WAITING_MAX));
+        let from = canonical(from);
+        let (writer, mut packets) = mpsc::channel(WAITING_MAX);
         self.send(Input::TcpOpened(from, writer));
         let (reader, mut writer) = stream.split();
         let mut reader = BufReader::new(reader);

@@ -94,7 +94,7 @@ struct Server {
     tls: Arc<RwLock<Arc<ServerTls>>>,
     accepted: Mutex<mpsc::Receiver<Accepted>>,
     acceptor: AbortHandle,
-    slots: HandshakeLimiter,
+    name_holders: HandshakeLimiter,
     /// The runtime for incoming file transfers.
     transfers: Arc<OnceLock<Handle>>,
 }
@@ -127,7 +127,7 @@ impl Endpoint {
         let (acceptor, accepted) =
             accept::spawn(quinn.clone(), tls.clone(), limiter.clone(), transfers.clone());
         let accepted = Mutex::new(accepted);
-        let server = Server { tls, accepted, acceptor, slots: limiter, transfers };
+        let server = Server { tls, accepted, acceptor, name_holders: limiter, transfers };
         let role = Role::Server(Box::new(server));
         Ok(Self::new(quinn, socket, role))
     }
@@ -241,7 +241,7 @@ impl Endpoint {
     /// client.
     pub fn expect_peer(&self, name: &str, address: SocketAddr) {
         if let Role::Server(server) = &self.0.role {
-            server.slots.expect(name, address);
+            server.name_holders.expect(name, address);
         }
     }
 
@@ -288,7 +288,8 @@ impl Endpoint {
         limit: Duration,
     ) -> Result<(SocketAddr, Connection), DialError> {
         let dial = |address| {
-            let (endpoint, trust) = (self.clone(), trust.clone());
+            let endpoint = self.clone();
+            let trust = trust.clone();
             async move { endpoint.dial_server(address, &trust, limit).await }
         };
         resolve::dial_any(name, addresses, dial).await
@@ -347,8 +348,8 @@ impl Endpoint {
             std::future::pending().await
         };
         let handshake = async {
-            let (began, lost) =
-                (Instant::now(), |error| DialError::from_connection(address, error));
+            let began = Instant::now();
+            let lost = |error| DialError::from_connection(address, error);
             with_timeout(address, limit, async {
                 connecting.handshake_data().await.map(drop).map_err(lost)
             })

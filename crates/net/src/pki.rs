@@ -363,7 +363,8 @@ impl Authority {
         validity: Duration,
     ) -> Result<String, PkiError> {
         if identity.cluster != self.cluster {
-            let (authority, requested) = (self.cluster, identity.cluster);
+            let authority = self.cluster;
+            let requested = identity.cluster;
             return Err(PkiError::OtherCluster { authority, asked: requested });
         }
         let mut params = params(&format!("chatty server {}", identity.slot), validity);

@@ -322,11 +322,13 @@ mod tests {
     #[tokio::test]
     async fn no_datagram_is_stranded_by_a_partial_batch_or_an_error() {
         let bind = || UdpSocket::bind("127.0.0.1:0").unwrap();
-        let (socket, sender) = (HintSocket::new(bind()).unwrap(), bind());
+        let socket = HintSocket::new(bind()).unwrap();
+        let sender = bind();
         // A connected socket holds its port, but refuses everyone else's datagrams.
         let closed = bind();
         closed.connect(sender.local_addr().unwrap()).unwrap();
-        let (mut buffers, mut meta) = ([[0; 8]; 4], [RecvMeta::default(); 4]);
+        let mut buffers = [[0; 8]; 4];
+        let mut meta = [RecvMeta::default(); 4];
         let mut buffers = buffers.each_mut().map(|buffer| IoSliceMut::new(buffer));
         for (burst, has_error) in (1..10).flat_map(|burst| [(burst, false), (burst, true)]) {
             for _ in 0..burst {

@@ -613,7 +613,8 @@ impl Machine {
     fn save_outbox(&mut self) {
         if let Some(outbox) = &mut self.outbox {
             let number = outbox.start_saving(self.view.changes_version());
-            let (messages, changes) = (outbox::encode(&outbox.journal), self.view.queued_changes());
+            let messages = outbox::encode(&outbox.journal);
+            let changes = self.view.queued_changes();
             self.todo.push_back(HostCommand::KeepOutbox(number, messages, changes));
         }
     }

@@ -96,7 +96,8 @@ mod tests {
 
     fn left(account: u128, texts: &[&str]) -> Vec<u8> {
         let said = texts.iter().zip(1..).flat_map(|(text, nth)| {
-            let (to, level) = (Target::Room("deck".into()), Level::Stored);
+            let to = Target::Room("deck".into());
+            let level = Level::Stored;
             let said = Note::Said { nth, to, text: (*text).to_owned(), level };
             [said, Note::Named { nth, mid: Mid::new(nth.into()) }]
         });

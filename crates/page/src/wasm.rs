@@ -112,7 +112,9 @@ impl Machine {
         // A panic ends the state machine, so at least log it.
         std::panic::set_hook(Box::new(|panic| log_error(&panic.to_string())));
         let copy = |all: Vec<Uint8Array>| all.iter().map(Uint8Array::to_vec).collect();
-        let (left, changes, cache) = (left.map(copy), copy(changes), copy(cache));
+        let left = left.map(copy);
+        let changes = copy(changes);
+        let cache = copy(cache);
         let visitor = read(visitor).map_err(|error| JsError::new(&error.to_string()))?;
         let config = Config { pages, seed, token, drafts, left, changes, cache, visitor };
         Ok(Self(machine::Machine::new(config)))

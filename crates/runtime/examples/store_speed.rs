@@ -60,7 +60,8 @@ fn measure(
     size: usize,
     batches: usize,
 ) -> Result<(), Box<dyn std::error::Error>> {
-    let (cpu, written) = (cpu_ticks(), bytes_written());
+    let cpu = cpu_ticks();
+    let written = bytes_written();
     let mut times: Vec<Duration> = Vec::new();
     for _ in 0..batches {
         let batch = writer.batch(size);

@@ -45,7 +45,8 @@ async fn accept(
             Accepted::Peer { connection, identity } => {
                 let greeter = greeter.clone();
                 tokio::spawn(async move {
-                    let (slot, dialled_by) = (identity.slot.clone(), identity.server);
+                    let slot = identity.slot.clone();
+                    let dialled_by = identity.server;
                     match greeter.introduce(connection, identity, dialled_by).await {
                         Ok(()) => {}
                         // This is the loser of two simultaneous dials, or it was already logged.

@@ -222,7 +222,8 @@ mod tests {
     #[test]
     fn only_a_large_write_is_an_event() {
         let (sender, mut inbox) = inbox();
-        let (small, large) = (SMALL_WRITE_BYTES - 1, SMALL_WRITE_BYTES);
+        let small = SMALL_WRITE_BYTES - 1;
+        let large = SMALL_WRITE_BYTES;
         for bytes in [small, large] {
             sender.report_written(Input::Drained(SessionId(1), bytes), bytes);
         }

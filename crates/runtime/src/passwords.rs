@@ -169,14 +169,16 @@ mod tests {
             passwords.submit(ReadToken(2), work);
             assert_eq!(done(&mut inbox).await, (2, known));
         }
-        let (given, new) = (secret("wrong horse"), secret("battery staple"));
+        let given = secret("wrong horse");
+        let new = secret("battery staple");
         passwords.submit(ReadToken(3), PasswordWork::Change { given, hash, new });
         assert_eq!(done(&mut inbox).await, (3, PasswordDone::Wrong));
     }
 
     #[test]
     fn a_hash_from_before_normalisation_still_accepts_its_password() {
-        let (composed, decomposed) = ("caf\u{e9} horse", "cafe\u{301} horse");
+        let composed = "caf\u{e9} horse";
+        let decomposed = "cafe\u{301} horse";
         let no_break = "cafe\u{a0}horse";
         for (hashed, typed, is_accepted) in [
             (composed, decomposed, true),
@@ -248,7 +250,8 @@ mod tests {
                     });
                     took.min().unwrap()
                 };
-                let (nobody, wrong) = (takes(Vec::new()), takes(vec![stored]));
+                let nobody = takes(Vec::new());
+                let wrong = takes(vec![stored]);
                 assert!(nobody * 2 > wrong, "{nobody:?}, and {wrong:?} for a wrong one");
             }
         }

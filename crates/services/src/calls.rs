@@ -31,7 +31,8 @@ pub(crate) fn start(
 ) -> std::io::Result<(Media, MediaThread)> {
     let report = move |event| inbox.submit(move |replica, _| replica.on_media(event));
     let (media, thread) = Media::start(endpoint.media_socket(), statistics, report)?;
-    let (listen, web) = (config.listen, config.web.listen.clone());
+    let listen = config.listen;
+    let web = config.web.listen.clone();
     media.set_addresses_at(move |ip| addresses_at(listen, &web, ip));
     tasks.spawn(follow_address(config.clone(), cluster, announcements, media.clone()));
     Ok((media, thread))

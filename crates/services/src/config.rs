@@ -492,7 +492,9 @@ fn servers_of(
 ) -> Result<(Vec<ServerAddr>, Vec<ListedServer>), ConfigError> {
     let example = "servers = [{ name = \"s1\", addr = \"10.0.0.1:7400\" }]";
     let sections = top.sections("servers", keys::SERVERS, example)?;
-    let (mut raw, mut positions, mut listed) = (Vec::new(), Vec::new(), Vec::new());
+    let mut raw = Vec::new();
+    let mut positions = Vec::new();
+    let mut listed = Vec::new();
     for mut section in sections {
         let (name, _) = section.text("name", "s1")?;
         let (addr, _) = section.text("addr", "10.0.0.1:7400")?;
@@ -507,7 +509,8 @@ fn servers_of(
     let wrong = |at: Option<usize>, what: String| match at.and_then(|at| positions.get(at)) {
         Some(position) => position.error(what),
         None => {
-            let (file, key) = (top.file().to_owned(), "servers".to_owned());
+            let file = top.file().to_owned();
+            let key = "servers".to_owned();
             ConfigError::Value { file, line: None, key, what }
         }
     };

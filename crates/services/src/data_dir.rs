@@ -378,14 +378,16 @@ mod tests {
 
     #[test]
     fn a_roster_raises_the_format_and_must_then_be_there() {
-        let (cluster, server) = (ClusterId::new(1), ServerId::new(5));
+        let cluster = ClusterId::new(1);
+        let server = ServerId::new(5);
         let identity = Identity { cluster, slot: Slot::new("s1").unwrap(), generation: 0, server };
         let folder = TempDir::new().unwrap();
         let format = || IdentityFile::read(folder.path()).unwrap().format;
         let data = DataDir::open(folder.path(), &identity).unwrap();
         assert_eq!((data.roster().unwrap(), format()), (None, 1), "releases still open it");
 
-        let (name, first_address) = (identity.slot.clone(), "old:1".into());
+        let name = identity.slot.clone();
+        let first_address = "old:1".into();
         let member =
             Member { name, generation: 0, disk: server, stage: Stage::Full, first_address };
         let view = ClusterView::of(Roster::first(vec![member], None));
@@ -407,7 +409,8 @@ mod tests {
             generation,
             server: ServerId::new(server),
         };
-        let (former, new) = (identity(0, 5), identity(1, 6));
+        let former = identity(0, 5);
+        let new = identity(1, 6);
         let folder = TempDir::new().unwrap();
         drop(DataDir::open(folder.path(), &former).unwrap());
 

@@ -39,7 +39,8 @@ impl Placement {
     /// That of a member.
     pub fn in_view(view: &ClusterView, disk: ServerId) -> Option<Self> {
         let member = view.roster.member(disk)?;
-        let (address, for_clients) = (view.address(member), view.client_address(member));
+        let address = view.address(member);
+        let for_clients = view.client_address(member);
         Some(Self {
             address: address.to_owned(),
             client_address: (for_clients != address).then(|| for_clients.to_owned()),

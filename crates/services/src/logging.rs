@@ -43,7 +43,8 @@ type SetFilter = Box<dyn Fn(EnvFilter) -> bool + Send + Sync>;
 /// # Errors
 /// The writer thread cannot be created.
 pub(crate) fn start(name: &Slot, config: &LogConfig) -> io::Result<()> {
-    let (server, format) = (name.clone(), config.format);
+    let server = name.clone();
+    let format = config.format;
     let queue = Queue::start(move |entry| write_entry(&server, format, entry))?;
     let lines = tracing_subscriber::fmt()
         .with_env_filter(filter(&config.level))

@@ -364,7 +364,8 @@ impl RunningServer {
         )?;
         let irc = config.irc.as_ref();
         let irc = irc.map(|irc| {
-            let (config, cluster) = (config.clone(), cluster.clone());
+            let config = config.clone();
+            let cluster = cluster.clone();
             IrcGateway::new(irc, sessions.clone(), monitor.irc_connections(), move || {
                 web::own_origin(&config, &cluster.borrow())
             })
@@ -425,7 +426,8 @@ impl RunningServer {
         };
         let emails = mailer.clone();
         let store = data.with_rosters(disk(store));
-        let (apps, mut previews) = (web.clone(), Previews::new(inbox_sender.clone()));
+        let apps = web.clone();
+        let mut previews = Previews::new(inbox_sender.clone());
         let services = DriverServices {
             disk: Disk::start(store, search, &inbox_sender)?,
             attachments: files.clone(),
@@ -451,7 +453,8 @@ impl RunningServer {
         sources.spawn(web::serve_monitoring(config.monitoring.clone(), web.clone()));
         let certificates = web.certificates();
         sources.spawn(monitor.clone().run(move || web_certificate(&certificates)));
-        let (name, listen) = (config.name.clone(), config.listen);
+        let name = config.name.clone();
+        let listen = config.listen;
         let reloader = CertificateReloader::new(
             config,
             endpoint.clone(),

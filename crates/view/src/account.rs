@@ -217,7 +217,8 @@ impl Account {
         if !state.chat.can_administer {
             state.problems.clear();
             state.email_addresses.clear();
-            (state.accounts, state.audit) = (AccountList::default(), AuditLog::default());
+            state.accounts = AccountList::default();
+            state.audit = AuditLog::default();
         }
     }
 
@@ -402,7 +403,8 @@ impl Account {
             AccountAction::LoadUsers => refresh(Refresh::People, conversations, session),
             AccountAction::LoadRooms => refresh(Refresh::Rooms, conversations, session),
             AccountAction::LoadCredentials(room) => {
-                (self.state.credentials, self.state.new_credential) = (None, None);
+                self.state.credentials = None;
+                self.state.new_credential = None;
                 // Not in the background, because the user must learn why the list is missing.
                 credentials::load(room, RequestPurpose::AccountRequest(Refresh::Nothing), session);
             }

@@ -225,7 +225,8 @@ impl Apps {
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        let (id, time_ms) = (conversations.next_entry_id(), session.clock_ms());
+        let id = conversations.next_entry_id();
+        let time_ms = session.clock_ms();
         let conv = conversations.in_room(reply.room, session);
         let Some(timeline) = conv
             .and_then(|conv| conversations.get_mut(&conv))
@@ -242,7 +243,8 @@ impl Apps {
         let earlier = timeline.newest_first().find(is_earlier).map(|entry| entry.id);
         earlier.into_iter().for_each(|id| _ = timeline.remove(id));
         if !reply.text.is_empty() {
-            let (who, buttons) = (Some((reply.app, reply.nick.clone())), reply.buttons.clone());
+            let who = Some((reply.app, reply.nick.clone()));
+            let buttons = reply.buttons.clone();
             let mut entry = RawEntry {
                 id,
                 who,
@@ -304,7 +306,8 @@ impl Apps {
             }
             Some(AppInput::Command(apps, command, text)) => match apps[..] {
                 [app] => {
-                    let (account, name) = (app.app, app.name.clone());
+                    let account = app.app;
+                    let name = app.name.clone();
                     let room = room_of(conv, session.me());
                     let text = text.to_owned();
                     let request = |trigger| UseCommand::new(trigger, account, room, command, text);

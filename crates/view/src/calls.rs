@@ -107,8 +107,8 @@ impl Calls {
             !list.is_complete || list.calls.iter().any(|call| call.room == *room)
         });
         for call in list.calls {
-            let (room, has_me) =
-                (call.room, call.participants.iter().any(|participant| participant.account == me));
+            let room = call.room;
+            let has_me = call.participants.iter().any(|participant| participant.account == me);
             if let Some((_, started_ms)) =
                 self.own.as_mut().filter(|(own, _)| *own == room && has_me)
             {
@@ -168,7 +168,8 @@ impl Calls {
     }
 
     pub(crate) fn act(&mut self, action: CallAction, session: &mut Session) {
-        let (me, background) = (session.me(), RequestPurpose::Background);
+        let me = session.me();
+        let background = RequestPurpose::Background;
         match action {
             CallAction::Join { conversation, device, media, attempt, offer, .. } => {
                 let room = room_of(conversation, me);
@@ -190,7 +191,8 @@ impl Calls {
                 self.response
                     .take_if(|response| matches!(response.outcome, CallOutcome::Answer(_)));
                 let mut viewing = Viewing::default();
-                (viewing.screen, viewing.is_large) = (screen, is_large);
+                viewing.screen = screen;
+                viewing.is_large = is_large;
                 viewing.cameras.iter_mut().zip(cameras).for_each(|(slot, account)| *slot = account);
                 session.request_feature(
                     NO_CONVERSATION,
@@ -199,7 +201,8 @@ impl Calls {
                 );
             }
             CallAction::Leave => {
-                (self.own, self.response) = (None, None);
+                self.own = None;
+                self.response = None;
                 session.request_feature(NO_CONVERSATION, background, &LeaveCall::default());
             }
             CallAction::Decline(conversation) => {

@@ -152,9 +152,11 @@ impl Composer {
             _ => None,
         });
         let rooms = rooms.collect();
-        let (me, people) = (session.my_name().to_owned(), recent_partners(conversations));
+        let me = session.my_name().to_owned();
+        let people = recent_partners(conversations);
         let names = SavedNames { me, people, rooms };
-        let (mut closed_directs, mut closed_groups) = (Vec::new(), Vec::new());
+        let mut closed_directs = Vec::new();
+        let mut closed_groups = Vec::new();
         for conv in conversations.closed() {
             match *conv {
                 ConversationId::Person(account) => closed_directs.push(account),
@@ -163,7 +165,8 @@ impl Composer {
         }
         let opened_groups = conversations.opened_groups().iter().copied().collect();
         let replies = conversations.iter().filter_map(|(conv, c)| {
-            let (reply, threads) = (c.lasting_reply(), c.thread_drafts.filter(is_saved));
+            let reply = c.lasting_reply();
+            let threads = c.thread_drafts.filter(is_saved);
             let is_needed = reply.is_some() || !threads.is_empty();
             is_needed.then(|| SavedReplies {
                 conversation: (*conv).into(),

@@ -58,7 +58,8 @@ impl ConnectionTracker {
     pub(crate) fn on_event(&mut self, now: Time, event: &ClientEvent) {
         match event {
             ClientEvent::Attached(_) => {
-                (self.is_attached, self.dial_failed) = (true, false);
+                self.is_attached = true;
+                self.dial_failed = false;
                 self.errors.clear();
             }
             ClientEvent::Lost { server, why: reason } => self.lost(now, server.as_str(), reason),

@@ -128,14 +128,16 @@ impl Follower {
                 ..
             } = &listing.with
             {
-                (conversation.join_policy, conversation.rank) = (*join_policy, Some(*rank));
+                conversation.join_policy = *join_policy;
+                conversation.rank = Some(*rank);
                 conversation.read_only_reason =
                     translate_reason(session.client(), read_only_reason, Some(Why::CannotWrite));
             }
             let counts = &mut conversation.counts;
             let has_more = listing.mentions > counts.mentions;
-            (counts.unread, counts.mentions, counts.first) =
-                (listing.unread, listing.mentions, listing.first_unread);
+            counts.unread = listing.unread;
+            counts.mentions = listing.mentions;
+            counts.first = listing.first_unread;
             let last = listing.newest.as_ref().map(|newest| newest.key);
             counts.newest = last.or(counts.newest);
             conversation.read_upto =
@@ -212,7 +214,9 @@ impl Follower {
     /// still loading keep their known counts, and open rooms stay even if this server does not list
     /// them.
     fn unlist_stale(&self, conversations: &mut Conversations, session: &Session) {
-        let (follow, me, awaited) = (self.request, session.me(), self.awaited.clone());
+        let follow = self.request;
+        let me = session.me();
+        let awaited = self.awaited.clone();
         conversations.unlist(|conv, c| {
             let is_open =
                 matches!(conv, ConversationId::Room(_)) && c.status == ConversationStatus::Open;

@@ -46,7 +46,8 @@ impl Navigation {
     }
 
     pub(crate) fn reset(&mut self) {
-        (self.jump, self.focus) = (None, None);
+        self.jump = None;
+        self.focus = None;
         self.awaits_room = false;
     }
 

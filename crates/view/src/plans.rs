@@ -210,13 +210,14 @@ impl Plans {
         session: &mut Session,
     ) {
         let item = |Reminder { at_ms, line, room_name, .. }: Reminder| {
-            let (message, conversation) = (line.identity()?, session.conversation_of(&line)?);
+            let message = line.identity()?;
+            let conversation = session.conversation_of(&line)?;
             let entry = entry_text::entry(EntryId::default(), &line, None)?;
-            let (name, author) = (
-                conversations.name_or(room_name, conversation, &line, session),
-                session.author_of(&entry)?,
-            );
-            let (link, time_ms, text) = (link::format(message), entry.time_ms, entry.preview());
+            let name = conversations.name_or(room_name, conversation, &line, session);
+            let author = session.author_of(&entry)?;
+            let link = link::format(message);
+            let time_ms = entry.time_ms;
+            let text = entry.preview();
             Some((
                 message,
                 ReminderItem {
@@ -261,7 +262,8 @@ impl Plans {
         preferences: &Preferences,
         session: &mut Session,
     ) -> bool {
-        let (now, now_ms) = (session.now(), session.clock_ms());
+        let now = session.now();
+        let now_ms = session.clock_ms();
         self.repeat_cancellation(now, session);
         if self.check_at.is_none_or(|at| now < at) {
             return false;
@@ -369,7 +371,8 @@ impl Plans {
             ));
             return;
         };
-        let (conv, content) = (conversation_of(&old), &old.content);
+        let conv = conversation_of(&old);
+        let content = &old.content;
         let next = replacement.map(|(text, at_ms)| {
             Box::new(marked(
                 ScheduleMessage::new(

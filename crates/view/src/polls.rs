@@ -59,12 +59,10 @@ impl Polls {
         session: &Session,
     ) {
         let Some(poll) = poll_of(entry) else { return };
-        let (message, notes) =
-            (entry.message().map(|message| session.identity(conv, message)), &entry.notes);
-        let (choices, listed) = (
-            own_choices(conv, entry, session),
-            self.voters.as_ref().filter(|voters| Some(voters.message) == message),
-        );
+        let message = entry.message().map(|message| session.identity(conv, message));
+        let notes = &entry.notes;
+        let choices = own_choices(conv, entry, session);
+        let listed = self.voters.as_ref().filter(|voters| Some(voters.message) == message);
         let option = |(nth, text): (usize, &&str)| {
             let current = notes.votes.get(nth);
             let is_current = |list: &&Reaction| {

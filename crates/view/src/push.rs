@@ -49,7 +49,8 @@ impl Push {
     }
 
     pub(crate) const fn load_key(&mut self) {
-        (self.wants_key, self.sent_for) = (true, None);
+        self.wants_key = true;
+        self.sent_for = None;
     }
 
     pub(crate) fn subscribe(&mut self, endpoint: &Secret, p256dh: &Secret, auth: &Secret) {
@@ -57,7 +58,9 @@ impl Push {
         let decode = |key: &Secret| hex::decode(key.reveal()).unwrap_or_default();
         let new = Some(Subscription::new(endpoint.reveal().into(), decode(p256dh), decode(auth)));
         if self.subscription != new {
-            (self.subscription, self.status, self.sent_for) = (new, RequestStatus::Pending, None);
+            self.subscription = new;
+            self.status = RequestStatus::Pending;
+            self.sent_for = None;
         }
     }
 
@@ -68,14 +71,16 @@ impl Push {
             .map(|subscription| subscription.endpoint.clone())
             .unwrap_or_default();
         session.request_feature(NO_CONVERSATION, RequestPurpose::Push, &TestPush(endpoint));
-        (self.test, self.test_ticket) = (RequestStatus::Pending, session.last_ticket());
+        self.test = RequestStatus::Pending;
+        self.test_ticket = session.last_ticket();
     }
 
     pub(crate) fn unsubscribe(&mut self, endpoint: &Secret, session: &mut Session) {
         let request = UnsubscribePush::new(endpoint.reveal().into());
         session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &request);
         if self.subscription.take().is_some() {
-            (self.status, self.latest) = (RequestStatus::Idle, Ticket::default());
+            self.status = RequestStatus::Idle;
+            self.latest = Ticket::default();
         }
     }
 

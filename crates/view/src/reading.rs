@@ -180,7 +180,8 @@ impl Reading {
         };
         let Some(conversation) = conversations.get_mut(&active) else { return };
         if conversation.has_late(key) {
-            (conversation.late, conversation.marked) = (None, None);
+            conversation.late = None;
+            conversation.marked = None;
         }
         let is_news =
             conversation.read.is_none_or(|read| read < key) || conversation.marked.is_none();
@@ -265,7 +266,8 @@ pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Sessio
     if session.client().server().is_none() {
         return; // sent on the next connection
     }
-    let (me, now) = (session.me(), session.now());
+    let me = session.me();
+    let now = session.now();
     let has_activity = session.has_activity();
     let mut shown = Vec::new();
     for (conv, conversation) in conversations.iter_mut() {
@@ -287,7 +289,8 @@ pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Sessio
         conversation.marked = conversation.read.map(|read| (read, now));
     }
     for shown in shown.chunks(chatty_protocol::session::MARKS_MAX) {
-        let (conv, shown) = (ConversationId::Room(RoomId::new(0)), shown.to_vec());
+        let conv = ConversationId::Room(RoomId::new(0));
+        let shown = shown.to_vec();
         if has_activity {
             session.request_feature(conv, RequestPurpose::Background, &MarkPosition::new(shown));
         } else {

@@ -171,8 +171,8 @@ mod tests {
 
     #[test]
     fn saved_state_round_trips() {
-        let (room, person) =
-            (ConversationId::Room(RoomId::new(1)), ConversationId::Person(AccountId::new(2)));
+        let room = ConversationId::Room(RoomId::new(1));
+        let person = ConversationId::Person(AccountId::new(2));
         let saved = SavedState {
             active: Some((room, "deck".into())),
             drafts: vec![(person, "cook".into(), "is there".into())],

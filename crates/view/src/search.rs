@@ -119,8 +119,10 @@ impl Searcher {
     fn request_hits(&mut self, before: Option<Key>, session: &mut Session) {
         let ticket = session.next_ticket();
         let Some(search) = &mut self.open else { return };
-        (search.ticket, search.status) = (ticket, RequestStatus::Pending);
-        (search.request.id, search.request.before) = (ticket.0, before);
+        search.ticket = ticket;
+        search.status = RequestStatus::Pending;
+        search.request.id = ticket.0;
+        search.request.before = before;
         let purpose = RequestPurpose::Messages(MessageRequest::Search);
         session.request_feature(ConversationId::default(), purpose, &search.request);
     }
@@ -140,7 +142,8 @@ impl Searcher {
         let search = self.open.as_mut().filter(|search| search.ticket.0 == results.id);
         let Some(search) = search else { return };
         if search.request.before.is_none() {
-            (search.hits, search.is_incomplete) = (Vec::new(), false);
+            search.hits = Vec::new();
+            search.is_incomplete = false;
         }
         // A request is repeated after a failover, so the same page may arrive twice.
         for hit in hits {
@@ -246,7 +249,8 @@ fn excerpt(text: &str, matches: &[Range<usize>]) -> Vec<TextSpan> {
     let end =
         text[start..].char_indices().nth(EXCERPT_CHARS).map_or(text.len(), |(at, _)| start + at);
     let line = |range: Range<usize>| plain(&text[range]).replace('\n', " ");
-    let (mut spans, mut at) = (Vec::new(), start);
+    let mut spans = Vec::new();
+    let mut at = start;
     let mut lead = if start > 0 { "…" } else { "" };
     for range in matches.take_while(|range| range.start < end) {
         if at <= range.start {

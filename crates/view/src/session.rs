@@ -307,7 +307,8 @@ impl Session {
         let mut was_leaving = false;
         for (of, purpose) in self.requests.values_mut() {
             if *of == conv && *purpose == RequestPurpose::Leave {
-                (*purpose, was_leaving) = (RequestPurpose::Nothing, true);
+                *purpose = RequestPurpose::Nothing;
+                was_leaving = true;
             }
         }
         was_leaving

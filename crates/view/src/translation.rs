@@ -87,7 +87,8 @@ pub(crate) fn translate_event(client: &Client, event: &ClientEvent) -> ClientEve
 }
 
 fn lookup(text: &Text) -> Option<String> {
-    let (translator, id) = (TRANSLATOR.get()?, text.code()?);
+    let translator = TRANSLATOR.get()?;
+    let id = text.code()?;
     let args = text.args().iter().map(|(name, value)| match value {
         Arg::Text(nested) => (name.as_str(), Arg::String(translate(nested))),
         _ => (name.as_str(), value.clone()),

@@ -167,7 +167,8 @@ impl Explorer {
     fn import_room(&mut self) -> Option<RoomId> {
         let users = IMPORTED_USERS.map(|name| ImportedUser::new(name.into(), name.into(), false));
         let mut room = ImportedRoom::new("C1".into(), ImportedRoomKind::Private, "hold".into());
-        (room.owner, room.members) = (Some(IMPORTED_USERS[0].into()), users.to_vec());
+        room.owner = Some(IMPORTED_USERS[0].into());
+        room.members = users.to_vec();
         for user in &users {
             self.cluster.operate(0, |it, now| it.import_user(now, IMPORT_SOURCE, user)).ok()?;
         }

@@ -43,7 +43,8 @@ impl Explorer {
 
         let all = 0..self.model.credentials.len();
         let has_token = |index: &usize| self.credential(*index).holder.kind != Kind::Visitor;
-        let (tried, mut working) = (Vec::from_iter(all.filter(has_token)), Vec::new());
+        let tried = Vec::from_iter(all.filter(has_token));
+        let mut working = Vec::new();
         let story = self.story.take();
         for index in tried {
             let session = self.attach_as(index, 0, None);
@@ -105,14 +106,16 @@ impl Explorer {
     fn check_owners_lists(&mut self, owner: Session) {
         let reply = self.ask(owner, &ListInvitations {});
         let listed = reply.updates::<InvitationList>().flat_map(|it| it.invitations);
-        let (listed, now) = (Vec::from_iter(listed.map(|it| it.id)), self.cluster.servers.now);
+        let listed = Vec::from_iter(listed.map(|it| it.id));
+        let now = self.cluster.servers.now;
         let mut unlisted = self.model.links.iter().filter(|(_, link)| !listed.contains(&link.id));
         let preview = |secret| self.cluster.replica(0).preview_link(now, secret);
         if unlisted.any(|(_, link)| matches!(preview(&link.secret), LinkPreview::Valid { .. })) {
             self.report(Rule::Credentials, "an invitation works, but is not listed");
         }
 
-        let (mut shown, mut before) = (BTreeSet::<(String, Option<AccountId>)>::new(), None);
+        let mut shown = BTreeSet::<(String, Option<AccountId>)>::new();
+        let mut before = None;
         loop {
             let reply = self.ask(owner, &ReadAuditLog::new(None, None, before));
             let Some(page) = reply.updates::<AuditPage>().next() else { break };

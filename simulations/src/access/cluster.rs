@@ -76,7 +76,8 @@ pub(super) struct Cluster {
 fn config(n: usize) -> Config {
     let mut config = kit::config(n as u8 + 1, SERVERS as u8);
     let limits = &mut config.limits;
-    (limits.rooms, limits.rooms_founded) = (ROOMS_MAX, ROOMS_FOUNDED_MAX);
+    limits.rooms = ROOMS_MAX;
+    limits.rooms_founded = ROOMS_FOUNDED_MAX;
     limits.account_file_bytes = ACCOUNT_FILE_BYTES_MAX;
     limits.session_rate = 1_000_000;
     config
@@ -85,7 +86,8 @@ fn config(n: usize) -> Config {
 fn roster(era: Era) -> Option<Arc<StoredRoster>> {
     let member = |n| {
         let me = config(n).me;
-        let (name, disk) = (me.slot, me.server);
+        let name = me.slot;
+        let disk = me.server;
         Member { name, generation: 0, disk, stage: Stage::Full, first_address: me.addr }
     };
     let mut roster = Roster::first((0..SERVERS).map(member).collect(), None);
@@ -98,7 +100,9 @@ impl Cluster {
         let backup = Disk { roster: roster(Era::default()), ..Disk::default() };
         let mut servers = Servers::new((0..SERVERS).map(config).collect(), &backup);
         servers.rounds_max = 300;
-        let (pushes, emails, open) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let pushes = Vec::new();
+        let emails = Vec::new();
+        let open = BTreeSet::new();
         let mut cluster =
             Self { servers, isolated: None, pushes, emails, backup, open, last_id: 0 };
         (0..SERVERS).for_each(|n| cluster.configure(n));

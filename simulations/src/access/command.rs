@@ -31,7 +31,8 @@ impl Explorer {
             let own = (first..first + seeds).skip(nth).step_by(threads);
             Vec::from_iter(own.map(|seed| (seed, self.explore(seed))))
         };
-        let (mut all, mut first_seeds) = (Findings::default(), BTreeMap::new());
+        let mut all = Findings::default();
+        let mut first_seeds = BTreeMap::new();
         thread::scope(|scope| {
             let shares = Vec::from_iter((0..threads).map(|nth| scope.spawn(move || share(nth))));
             for share in shares {

@@ -216,7 +216,8 @@ impl Draw<'_> {
 
     /// The room's name, which after a deletion may lead to another room. That one then becomes the subject.
     pub(super) fn name(&mut self) -> String {
-        let (name, rooms) = (self.room_name(), self.explorer.cluster.rooms(self.server));
+        let name = self.room_name();
+        let rooms = self.explorer.cluster.rooms(self.server);
         self.room = rooms.find(&name).unwrap_or_else(|| rooms.next_id_for(&name));
         name
     }
@@ -287,7 +288,8 @@ impl Draw<'_> {
     pub(super) fn proof(&mut self) -> Secret {
         let name = self.among(&PROVIDER_USERS);
         let mut identity = ProviderIdentity::new(ISSUER, name);
-        (identity.user_name, identity.is_admin) = (name.into(), self.one_in(4));
+        identity.user_name = name.into();
+        identity.is_admin = self.one_in(4);
         self.intent.provider_user = Some(name);
         self.intent.login_facts.extend::<[LoginFact; 3]>([
             (Subject::Linked, 1),
@@ -317,7 +319,8 @@ impl Draw<'_> {
     /// The user, as the one whom the request adds to the room.
     pub(super) fn newcomer(&mut self) -> UserRef {
         let whom = self.whom();
-        (self.intent.grants_to, self.intent.adds) = (Some(self.user), true);
+        self.intent.grants_to = Some(self.user);
+        self.intent.adds = true;
         whom
     }
 

@@ -55,7 +55,8 @@ impl Explorer {
 
 impl Draw<'_> {
     pub(super) fn address_change(&mut self) -> SetEmail {
-        let (number, me) = (self.number(), self.me);
+        let number = self.number();
+        let me = self.me;
         let address = (!self.one_in(4)).then(|| format!("a{number}@example.org"));
         if let Some((address, by)) = address.clone().zip(self.holder.clone()) {
             self.explorer.model.addresses.insert(address, Address { number, by });
@@ -78,7 +79,8 @@ impl Draw<'_> {
     pub(super) fn emailed_reset(&mut self) -> Option<ResetPassword> {
         let Explorer { dice, model, .. } = &mut *self.explorer;
         let link = dice.pick(&model.email_links.resets).filter(|_| dice.flip())?.1.clone();
-        let (known, account) = (self.knowledge(), link.to.by.account);
+        let known = self.knowledge();
+        let account = link.to.by.account;
         let objections = [
             (
                 known.value(Subject::Address(account)) != link.to.number,

@@ -43,7 +43,8 @@ type Difference = (&'static str, [Vec<Item>; 2]);
 
 /// The rooms that a user has nothing to do with, and the users who have nothing to do with the others.
 fn hidden(explorer: &Explorer, viewer: AccountId) -> (BTreeSet<RoomId>, BTreeSet<AccountId>) {
-    let (known, model) = (explorer.knowledge(0), &explorer.model);
+    let known = explorer.knowledge(0);
+    let model = &explorer.model;
     let rooms = known.rooms();
     let is_own = |room: &RoomId| {
         rooms.membership(*room, viewer).is_some()
@@ -95,7 +96,9 @@ fn remove(cluster: &mut Cluster, rooms: &BTreeSet<RoomId>, users: &BTreeSet<Acco
 }
 
 fn attach(token: &[u8], rooms: Vec<Opened>) -> Request {
-    let (token, cursor, direct) = (token.to_vec(), Vector::new(), Direct::Take);
+    let token = token.to_vec();
+    let cursor = Vector::new();
+    let direct = Direct::Take;
     Request::Attach(Attach { minor: CLIENT_MINOR, token, nick: None, cursor, rooms, direct })
 }
 
@@ -158,7 +161,8 @@ impl Explorer {
         self.close_to_strangers(server);
         // A newcomer presents any link of the model.
         let link = self.model.links.last()?.clone();
-        let (secret, name) = (link.1.secret.clone(), format!("xan{}", self.dice.number() % 1000));
+        let secret = link.1.secret.clone();
+        let name = format!("xan{}", self.dice.number() % 1000);
         let links = std::mem::replace(&mut self.model.links, vec![link]);
         self.tell(|_| format!("s{}: {name} arrives with that link", server + 1));
         let index = self.add_newcomer(server, Kind::Guest, &name);
@@ -180,7 +184,8 @@ impl Explorer {
         let Some(difference) = self.clone().compare(server, index) else { return false };
         if let Err((name, [with, without])) = difference {
             let same = with.iter().zip(&without).take_while(|(one, other)| one == other).count();
-            let (with, without) = (with.get(same), without.get(same));
+            let with = with.get(same);
+            let without = without.get(same);
             self.tell(|_| {
                 format!(
                     "s{}: an external member receives {with:?} instead of {without:?}",
@@ -195,7 +200,8 @@ impl Explorer {
     /// Returns the first request after which the two chats differ, or `None` if the user can't take part.
     fn compare(mut self, server: usize, index: usize) -> Option<Result<(), Difference>> {
         let credential = self.credential(index).clone();
-        let (me, holder) = (credential.holder.account, credential.holder);
+        let me = credential.holder.account;
+        let holder = credential.holder;
         self.cluster.partition(None);
         self.cluster.advance(Duration::from_secs(2));
         if !self.cluster.is_converged() || !self.knowledge(0).is_external(me) {
@@ -204,7 +210,8 @@ impl Explorer {
         let (rooms, users) = hidden(&self, me);
         let mut chats = [self.cluster.clone(), self.cluster.clone()];
         remove(&mut chats[1], &rooms, &users);
-        let (is_cut_off, is_gateway) = (self.dice.flip(), self.dice.one_in(3));
+        let is_cut_off = self.dice.flip();
+        let is_gateway = self.dice.one_in(3);
         let since = Hlc::at_ms(self.cluster.now_ms());
         let open = Vec::from_iter(
             self.model.rooms.iter().map(|(_, it)| Opened { room: it.1.clone(), since }),
@@ -258,11 +265,14 @@ impl Explorer {
                 continue;
             }
             self.cluster.servers.now = chats[0].servers.now;
-            let (room, user) =
-                (self.dice.pick(&self.model.rooms)?.1.0, self.dice.pick(&self.model.users)?.1.0);
-            let (request, mid) = (self.cluster.request_id(), self.new_mid());
-            let (holder, scope, need, intent) =
-                (Some(holder.clone()), kind.scope, kind.need, Intent::default());
+            let room = self.dice.pick(&self.model.rooms)?.1.0;
+            let user = self.dice.pick(&self.model.users)?.1.0;
+            let request = self.cluster.request_id();
+            let mid = self.new_mid();
+            let holder = Some(holder.clone());
+            let scope = kind.scope;
+            let need = kind.need;
+            let intent = Intent::default();
             let mut draw = Draw {
                 explorer: &mut self,
                 server,

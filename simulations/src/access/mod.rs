@@ -127,7 +127,8 @@ impl Explorer {
         let mut steps = steps::story(seed);
         let mut size = steps.len() / 2;
         while size > 0 {
-            let (mut start, length) = (0, steps.len());
+            let mut start = 0;
+            let length = steps.len();
             while start < steps.len() {
                 let rest = [&steps[..start], &steps[steps.len().min(start + size)..]].concat();
                 if fails(&rest) {

@@ -346,7 +346,8 @@ impl<'a> Knowledge<'a> {
     }
 
     pub(super) fn inactivity(self, account: AccountId) -> Option<Inactivity> {
-        let (is_owner, soon_ms) = (self.is_owner(account), self.cluster.now_ms() + 60_000);
+        let is_owner = self.is_owner(account);
+        let soon_ms = self.cluster.now_ms() + 60_000;
         // Sessions end within a second.
         let has_ended = (FULL_MEMBER + 1..self.cluster.now_ms() - 2000)
             .contains(&self.value(Subject::External(account)));

@@ -64,7 +64,8 @@ impl Explorer {
 
     /// Sends a request that the model needn't know about.
     pub(super) fn ask(&mut self, session: Session, request: &impl Feature) -> Reply {
-        let (id, mid) = (self.cluster.request_id(), self.new_mid());
+        let id = self.cluster.request_id();
+        let mid = self.new_mid();
         self.cluster.exchange(session, id, &feature_request(id, mid, request))
     }
 
@@ -119,7 +120,8 @@ impl Explorer {
         let session = self.cluster.connect(server);
         self.model.credentials[index].1.session = Some(session);
         if holder.kind == Kind::Visitor || self.dice.one_in(3) {
-            let (profile, device) = (Profile::default(), "irc".into());
+            let profile = Profile::default();
+            let device = "irc".into();
             self.ask(session, &StartGateway { profile, device, fetches_history: false });
         } else if self.dice.one_in(8) {
             self.cluster.send(session, Request::Unattended(Plain { request: RequestId(0) }));
@@ -134,7 +136,8 @@ impl Explorer {
         let rooms = self.cluster.rooms(server).rooms();
         let rooms = rooms.map(|(_, name)| Opened { room: name.to_owned(), since }).collect();
         let nick = nick.or((holder.kind == Kind::Visitor).then_some("vic")).map(str::to_owned);
-        let (cursor, direct) = (Vector::new(), Direct::Take);
+        let cursor = Vector::new();
+        let direct = Direct::Take;
         let attach = Attach { minor: CLIENT_MINOR, token, nick, cursor, rooms, direct };
         let reply = self.cluster.exchange(session, RequestId(u64::MAX), &Request::Attach(attach));
         let welcome = reply.items.iter().find_map(|item| match &**item {
@@ -145,7 +148,9 @@ impl Explorer {
         credential.has_failed = welcome.is_none();
         let Some(welcome) = welcome else {
             self.cluster.disconnect(session);
-            let (account, kind, reason) = (holder.account, holder.kind, reply.refusal?);
+            let account = holder.account;
+            let kind = holder.kind;
+            let reason = reply.refusal?;
             self.tell(|_| {
                 format!("s{}: {account:?} can't attach with {kind}: {reason}", server + 1)
             });
@@ -195,7 +200,8 @@ impl Explorer {
             Need::App => AccountId::is_app(account),
             Need::Impossible => false,
         };
-        let (takes_anyone, takes_failed) = (self.dice.one_in(5), self.dice.one_in(8));
+        let takes_anyone = self.dice.one_in(5);
+        let takes_failed = self.dice.one_in(8);
         let takes_limited = self.dice.flip();
         let candidates = self.model.credentials.iter().filter(|(_, it)| {
             (takes_anyone || has_role(it.holder.account))
@@ -243,7 +249,8 @@ impl Explorer {
             None => self.cluster.connect(server),
         };
         self.check_deliveries();
-        let (server, request) = (session.server, self.cluster.request_id());
+        let server = session.server;
+        let request = self.cluster.request_id();
         let holder = actor.map(|index| self.credential(index).holder.clone());
         let login = actor.and_then(|index| claims(&self.credential(index).token));
         let me = holder.as_ref().map(|it| it.account).unwrap_or_default();
@@ -252,7 +259,9 @@ impl Explorer {
         let mid = reused.unwrap_or_else(|| self.new_mid());
         self.model.last_mids.extend(actor.map(|_| (me, mid)));
         let RequestKind { name, scope, need, .. } = kind;
-        let (entries, intent, explorer) = (None, Intent::default(), &mut *self);
+        let entries = None;
+        let intent = Intent::default();
+        let explorer = &mut *self;
         let mut draw = Draw {
             explorer,
             server,
@@ -347,7 +356,8 @@ impl Explorer {
         }
         let (Some(index), Some(number)) = (outcome.actor, intent.password) else { return };
         let Credential { holder, token, .. } = self.credential(index);
-        let (account, login) = (holder.account, claims(token));
+        let account = holder.account;
+        let login = claims(token);
         if login != before || !outcome.reply.is_ok() {
             if !holder.kind.is_full()
                 && holder.kind != Kind::Visitor
@@ -384,7 +394,8 @@ impl Explorer {
     /// Adds the credentials, links and messages in a response.
     fn collect(&mut self, outcome: &Outcome<'_>, intent: Intent) {
         let Outcome { server, reply, room, user, .. } = *outcome;
-        let (id, event) = (self.dice.number(), self.cluster.position(server));
+        let id = self.dice.number();
+        let event = self.cluster.position(server);
         for LoggedIn { account, token } in reply.updates() {
             let index = self.add_credential(self.new_login(server, account, claims(&token)), token);
             self.attach_as(index, server, None);
@@ -454,7 +465,8 @@ impl Explorer {
         }
         for CreatedWebhook { room, info, urls, .. } in reply.updates() {
             let secret = urls.iter().find_map(|url| url.reveal().rsplit('/').next());
-            let (secret, creator) = (Secret::new(secret.unwrap_or_default()), by.account);
+            let secret = Secret::new(secret.unwrap_or_default());
+            let creator = by.account;
             let rooms = self.cluster.rooms(server);
             let is_by_identity = rooms.is_member(room, creator)
                 && rooms.written_by(&RegisterKey::Member(room, creator)).is_none();
@@ -489,7 +501,8 @@ impl Explorer {
         let name = self.model.name(by.account).to_owned();
         let mut logins: Vec<(Kind, LoggedIn)> = Vec::new();
         for created in reply.updates::<CreatedApiToken>() {
-            let (account, token) = (by.account, created.secret.reveal().into());
+            let account = by.account;
+            let token = created.secret.reveal().into();
             logins.push((Kind::ApiToken(created.info.id), LoggedIn { account, token }));
         }
         for AppPassword { password, .. } in reply.updates() {

@@ -405,7 +405,7 @@ generators! { d;
 
     // Paging.
     Stored Moderator CreatePagingWebhook => {
-        let group = d.knowledge().rooms().user_group(USER_GROUP);
+        let group = d.knowledge().state().user_group(USER_GROUP);
         if group.is_none_or(|(_, editors)| !editors.contains(&d.me)) {
             d.need = Need::Administrator;
         }
@@ -519,7 +519,7 @@ generators! { d;
     // User groups.
     Lasting Administrator SetUserGroup => {
         let (members, editors) = (Some(vec![d.whom()]), d.flip().then(|| vec![d.whom()]));
-        let group = d.knowledge().rooms().user_group(USER_GROUP);
+        let group = d.knowledge().state().user_group(USER_GROUP);
         if editors.is_none() && group.is_some_and(|(_, editors)| editors.contains(&d.me)) {
             d.need = Need::Internal;
         }
@@ -883,7 +883,8 @@ impl Draw<'_> {
     }
 
     fn setting(&mut self) -> ChangeSetting {
-        let (me, to) = (self.me, self.switch());
+        let me = self.me;
+        let to = self.switch();
         if self.flip() {
             self.sets(Subject::Blocks(me, self.user), to == Switch::On);
             return ChangeSetting { what: Setting::Ignored(self.user), to };
@@ -911,7 +912,8 @@ impl Draw<'_> {
             4 | 5 => RoomMode::Key(is_on.then(|| self.canary(Canary::Key(self.room)))),
             6 => RoomMode::Limit(is_on.then_some(2)),
             7 => {
-                (self.need, self.intent.changes_room) = (Need::RoomRole, false);
+                self.need = Need::RoomRole;
+                self.intent.changes_room = false;
                 RoomMode::Moderator(self.nick(), self.gives_role())
             }
             8 => RoomMode::Voice(self.nick(), self.gives_role()),

@@ -100,7 +100,8 @@ impl Snapshot {
 
 impl Knowledge<'_> {
     fn has_role(self, holder: &Holder, need: Need, room: RoomId) -> bool {
-        let (account, is_full) = (holder.account, holder.kind.is_full());
+        let account = holder.account;
+        let is_full = holder.kind.is_full();
         let is_owner = is_full && self.is_owner(account);
         let has_room_role = self.has_room_role(room, account, Rank::Op);
         match need {
@@ -170,7 +171,9 @@ impl Knowledge<'_> {
 
     /// Whether nothing has happened to a webhook's creator that could pause it.
     fn is_undisturbed(self, webhook: &Webhook) -> bool {
-        let (room, creator, rooms) = (webhook.room, webhook.creator, self.rooms());
+        let room = webhook.room;
+        let creator = webhook.creator;
+        let rooms = self.rooms();
         let has = |kind, room| rooms.feature(kind, room, creator.bits()).is_some();
         !(has(stored::SUSPENSIONS, RoomId::cluster())
             || has(stored::BANS, room)
@@ -217,8 +220,9 @@ impl Draw<'_> {
             && self.holder.as_ref().is_some_and(|it| it.kind != Kind::Visitor);
         let kept_room =
             Some(self.room).filter(|it| is_probed && self.explorer.can_manage(session, *it));
-        let (known, mut objections, mut change_objections) =
-            (self.knowledge(), Vec::new(), Vec::new());
+        let known = self.knowledge();
+        let mut objections = Vec::new();
+        let mut change_objections = Vec::new();
         let mut protected = BTreeSet::new();
         if let Some(holder) = &self.holder {
             let kind = holder.kind;
@@ -272,7 +276,8 @@ impl Draw<'_> {
     }
 
     fn grant_objection(&self, name: &str) -> Option<(Rule, String)> {
-        let (known, user) = (self.knowledge(), self.intent.grants_to.filter(|it| *it != self.me)?);
+        let known = self.knowledge();
+        let user = self.intent.grants_to.filter(|it| *it != self.me)?;
         let makes_administrator = self.intent.facts.contains(&(Subject::Administrator(user), 1));
         let (rule, who) = match known.inactivity(user) {
             Some(
@@ -431,7 +436,9 @@ impl Explorer {
     /// Judges what clients and push services have received since the last check.
     pub(super) fn check_deliveries(&mut self) {
         self.store_tokens();
-        let (after, mut found, mut bytes) = (self.snapshot(), Vec::new(), Vec::new());
+        let after = self.snapshot();
+        let mut found = Vec::new();
+        let mut bytes = Vec::new();
         let is_leaked = |server, account, canary: usize| {
             let place = match self.model.canaries.get(&canary) {
                 Some(Canary::Message(message)) => message.place,
@@ -528,7 +535,8 @@ impl Explorer {
             for media in
                 replica.call_media().into_iter().filter(|it| it.is_heard || it.receives.is_some())
             {
-                let (room, account) = (media.room, media.account);
+                let room = media.room;
+                let account = media.account;
                 let is_direct = known.rooms().name(room).is_none()
                     && known.rooms().direct_with(room, account).is_some();
                 let can = |permission| {
@@ -557,8 +565,8 @@ impl Explorer {
         for (index, server) in
             (0..self.model.scheduled.len()).flat_map(|it| (0..SERVERS).map(move |n| (it, n)))
         {
-            let (Plan { message, by, is_barred, .. }, known) =
-                (&self.model.scheduled[index].1, self.knowledge(server));
+            let Plan { message, by, is_barred, .. } = &self.model.scheduled[index].1;
+            let known = self.knowledge(server);
             let is_outside = known.rooms().name(message.room).is_some()
                 && !known.is_inside(message.room, by.account);
             // Setting a first password doesn't end a guest's scheduled messages, even those of an approved device.
@@ -575,7 +583,8 @@ impl Explorer {
                     .written_since(server, EventId { seq: 0, ..self.cluster.position(server) })
             };
             let is_sent = objection.is_some() && written().any(|event| event.mid == message.mid);
-            let (was_barred, is_barred) = (is_barred[server], objection.is_some() && !is_sent);
+            let was_barred = is_barred[server];
+            let is_barred = objection.is_some() && !is_sent;
             self.model.scheduled[index].1.is_barred[server] = is_barred;
             self.model.scheduled[index].1.was_ever_barred |= objection.is_some();
             self.report_all(objection.filter(|_| was_barred && is_sent));
@@ -593,8 +602,10 @@ impl Explorer {
                 found.extend(known.objection(&credential.holder, "a session is open with"));
             }
         }
-        let (server, now) = (self.dice.below(SERVERS), self.cluster.servers.now);
-        let (known, replica) = (self.knowledge(server), self.cluster.replica(server));
+        let server = self.dice.below(SERVERS);
+        let now = self.cluster.servers.now;
+        let known = self.knowledge(server);
+        let replica = self.cluster.replica(server);
         for (ticket, holder) in &self.model.tickets {
             if replica.authorize_transfer(now, ticket, None).is_ok() {
                 found.extend(known.objection(holder, "a file is served for"));
@@ -655,7 +666,8 @@ impl Explorer {
 
     /// Tries to join a private room, if the user has nothing but an admission that has ended.
     pub(super) fn try_admission(&mut self, room: RoomId, user: AccountId) -> Option<()> {
-        let (known, grant) = (self.knowledge(0), self.model.admissions.get(&(room, user))?);
+        let known = self.knowledge(0);
+        let grant = self.model.admissions.get(&(room, user))?;
         let rooms = known.rooms();
         let written =
             rooms.written_by(&RegisterKey::Feature(stored::ADMISSIONS, room, user.bits()))?;

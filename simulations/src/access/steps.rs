@@ -246,7 +246,8 @@ impl Explorer {
         let confirmed_by_ms = self.cluster.now_ms();
         self.cluster.advance(SIGN_ON_LASTS);
         self.cluster.advance(Duration::from_secs(1));
-        let (known, before) = (self.knowledge(server), self.cluster.position(server));
+        let known = self.knowledge(server);
+        let before = self.cluster.position(server);
         let is_due = |account: &AccountId| {
             known.holds(Subject::Linked(*account))
                 && !known.has_lapsed(*account)
@@ -274,8 +275,8 @@ impl Explorer {
         {
             return false;
         }
-        let (signed_on_ms, identity) =
-            (known.value(Subject::SignedOnAt(account)), ProviderIdentity::new(ISSUER, name));
+        let signed_on_ms = known.value(Subject::SignedOnAt(account));
+        let identity = ProviderIdentity::new(ISSUER, name);
         let start = self.cluster.position(server);
         self.cluster.operate(server, |replica, now| replica.provider_denied(now, &identity));
         let known = self.knowledge(server);
@@ -326,7 +327,8 @@ impl Explorer {
             return false;
         };
         credential.token = token.seal(&config.token_key);
-        let (kind, session) = (credential.holder.kind, credential.session.take());
+        let kind = credential.holder.kind;
+        let session = credential.session.take();
         session.into_iter().for_each(|session| self.cluster.disconnect(session));
         self.tell(|_| format!("a server of 0.3.0 renews {kind} of {:?}", token.account));
         kind != Kind::Guest

@@ -43,9 +43,11 @@ impl World {
     fn pages_differ(&self, disk: &Disk, model: &Model) -> Option<String> {
         let events = self.ledger.actions.values().flat_map(|action| &action.events);
         let rooms: BTreeSet<RoomId> = events.map(|entry| entry.event.room).collect();
-        let (within, limit) = (disk.within(), PAGE_LINES_MAX);
+        let within = disk.within();
+        let limit = PAGE_LINES_MAX;
         let pages = rooms.into_iter().map(|room| {
-            let (limit, within) = (limit as usize, within.clone());
+            let limit = limit as usize;
+            let within = within.clone();
             (Query::Page { room, before: Key::MAX, limit, within }, model.timeline(room))
         });
         let replies = model.live.iter().filter_map(|(of, (_, state))| Some((of, state.reply?)));

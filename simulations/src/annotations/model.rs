@@ -126,7 +126,8 @@ impl World {
 
     /// Computes the model. The servers must hold the same logs.
     pub(crate) fn model(&self) -> Model {
-        let (ledger, mut model) = (&self.ledger, Model::default());
+        let ledger = &self.ledger;
+        let mut model = Model::default();
         let survives = |deletion: &Deletion| self.survivor(&deletion.events).is_some();
         let tombstones = ledger.tombstones.iter().filter(|(_, deletion)| survives(deletion));
         model.tombstones = tombstones.map(|(message, _)| *message).collect();
@@ -205,7 +206,8 @@ impl World {
 
     /// The messages of the history's rooms that some server has deleted.
     pub(crate) fn deleted_messages(&self) -> BTreeMap<Identity, DeletedMessage> {
-        let (model, mut all) = (self.model(), BTreeMap::new());
+        let model = self.model();
+        let mut all = BTreeMap::new();
         for action in self.ledger.actions.values() {
             if let Some(message) = action.events.first().and_then(|entry| entry.event.identity())
                 && self.history.rooms.contains_key(&message.room)

@@ -177,7 +177,8 @@ impl Command {
             Some(shrunk) => shrunk,
             None => shrink(&Schedule::draw(seed), self.shrink).ok_or("it does not fail twice")?,
         };
-        let (strikes, entries) = (shrunk.schedule.injections(), shrunk.schedule.entries.len());
+        let strikes = shrunk.schedule.injections();
+        let entries = shrunk.schedule.entries.len();
         let reason = format!("seed {seed}: {}", shrunk.failure.what);
         let fails = Some(shrunk.failure.kind());
         let written = ScheduleFile { schedule: shrunk.schedule, why: reason, fails };
@@ -241,7 +242,8 @@ impl Command {
             .collect();
         println!("scenes played to their end: {}", played.join(", "));
         let written = total.annotations.iter().map(|(kind, count)| format!("{count} {kind}"));
-        let (written, compared) = (Vec::from_iter(written).join(", "), total.compared);
+        let written = Vec::from_iter(written).join(", ");
+        let compared = total.compared;
         println!("{written}; {compared} messages on screens compared with the model");
         let files = total.files.iter().map(|(what, count)| format!("{count} {what}"));
         println!("files: {}", Vec::from_iter(files).join(", "));

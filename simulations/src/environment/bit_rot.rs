@@ -44,7 +44,8 @@ impl BitRot {
         for entry in entries.iter_mut().filter(has) {
             match reads {
                 CorruptRead::Fails => {
-                    let (log, seq) = (entry.log, entry.event.seq);
+                    let log = entry.log;
+                    let seq = entry.event.seq;
                     return Err(format!("the checksum of {log} {seq} is wrong"));
                 }
                 CorruptRead::Flipped => entry.event = flipped(&entry.event).into(),

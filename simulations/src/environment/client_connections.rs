@@ -146,7 +146,8 @@ impl World {
             let user = connection.user;
             return self.record_client_cut_effect(user);
         }
-        let (user, server) = (connection.user, connection.server);
+        let user = connection.user;
+        let server = connection.server;
         self.trace_request(user, server, sent, &request);
         let is_older = self.servers[server].has_older_protocol;
         let request = if is_older { translate_request(request) } else { request };
@@ -208,7 +209,9 @@ impl World {
             self.record_client_cut_effect(user);
             return Ok(());
         }
-        let (user, conn, up) = (connection.user, connection.conn, connection.up_at_client);
+        let user = connection.user;
+        let conn = connection.conn;
+        let up = connection.up_at_client;
         let server = connection.server;
         self.trace_item(user, server, sent, item);
         self.session_input(id, |session| Input::Drained(session, cost));
@@ -225,14 +228,17 @@ impl World {
     pub(crate) fn close_connection(&mut self, id: u64) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
         connection.up_at_server = false;
-        let (user, conn, at) = (connection.user, connection.conn.0, connection.last_item);
+        let user = connection.user;
+        let conn = connection.conn.0;
+        let at = connection.last_item;
         self.at(at.max(self.time), Action::Disconnected { user, conn });
         self.deliver_session_down(id);
     }
 
     fn deliver_session_down(&mut self, id: u64) {
         let Some(connection) = self.connections.get(&id) else { return };
-        let (server, run) = (connection.server, connection.run);
+        let server = connection.server;
+        let run = connection.run;
         if self.servers[server].run == run {
             self.send_input(server, Input::SessionDown(SessionId(id)));
         }
@@ -276,7 +282,9 @@ impl World {
 
     fn session_input(&mut self, connection: u64, input: impl FnOnce(SessionId) -> Input) {
         let Some(held) = self.connections.get(&connection) else { return };
-        let (server, run, up) = (held.server, held.run, held.up_at_server);
+        let server = held.server;
+        let run = held.run;
+        let up = held.up_at_server;
         if up && self.servers[server].run == run {
             self.send_input(server, input(SessionId(connection)));
         }

@@ -320,7 +320,8 @@ impl World {
             return self.hang_up(id, to);
         }
         let Some(link) = self.links.get_mut(&id) else { return };
-        (link.up[side], link.was_up[side]) = (true, true);
+        link.up[side] = true;
+        link.was_up[side] = true;
         let peer = hello.map_or_else(|| self.servers[other].peer(), |hello| hello.peer);
         let retention = self.servers[other].retention.unwrap_or(self.swarm.retention);
         if let Some(replica) = &mut self.servers[to].replica {
@@ -376,7 +377,8 @@ impl World {
             return;
         };
         let side = Self::side(link, from);
-        let (to, up) = (link.ends[1 - side], link.up[side]);
+        let to = link.ends[1 - side];
+        let up = link.up[side];
         let delay = self.delay(from, to);
         if !up {
             return;
@@ -405,7 +407,8 @@ impl World {
         }
         let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
         let side = Self::side(link, to);
-        let (from, up) = (link.ends[1 - side], link.up[side]);
+        let from = link.ends[1 - side];
+        let up = link.up[side];
         let waits = self.blocked.contains_key(&(from, to)) || !link.was_up[side];
         if waits || !link.held[side].is_empty() {
             link.held[side].push_back((class, payload, cost, sent));

@@ -106,7 +106,8 @@ impl std::fmt::Display for Swarm {
         if !self.retention.is_for_ever() {
             write!(f, ", {:?}", self.retention)?;
         }
-        let (mut drawn, mut usual) = (self.limits.clone(), Limits::default());
+        let mut drawn = self.limits.clone();
+        let mut usual = Limits::default();
         for (name, of) in RANDOM_LIMITS {
             if of(&mut drawn) != of(&mut usual) {
                 write!(f, ", {} {}", name.replace('_', " "), of(&mut drawn))?;

@@ -86,7 +86,8 @@ impl World {
         if is_replicated && self.may_be_removed(message) {
             return Ok(());
         }
-        let (name, mid) = (&self.servers[n].slot, message.mid);
+        let name = &self.servers[n].slot;
+        let mid = message.mid;
         Err(format!("{name} deleted a file too early: the deletion of {mid} is on {disks} disks"))
     }
 

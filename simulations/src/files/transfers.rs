@@ -113,13 +113,15 @@ impl World {
             Ok(()) => (self.file_state(n, &message) == Some(FileState::Replicated), true),
         };
         self.files.all.entry(message).and_modify(|file| {
-            (file.plan, file.server) = ((!has_stopped).then_some(plan), stays.then_some(n));
+            file.plan = (!has_stopped).then_some(plan);
+            file.server = stays.then_some(n);
         });
     }
 
     /// Stores the next piece from a client. Returns `false` if the disk is full or stalled.
     pub(crate) fn upload_piece(&mut self, n: usize, message: Identity) -> bool {
-        let (is_stored, now) = (self.store_piece(n, message), self.now_of(n));
+        let is_stored = self.store_piece(n, message);
+        let now = self.now_of(n);
         if let Some(replica) = self.servers[n].replica.as_mut().filter(|_| is_stored) {
             replica.on_file_upload(now, &message);
         }

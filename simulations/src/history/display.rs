@@ -72,7 +72,8 @@ impl History {
             OpKind::Up(server) => writeln!(f, "{} was started", self.server_name(*server)),
             OpKind::DiskLost(server) => writeln!(f, "{} lost its disk", self.server_name(*server)),
             OpKind::Final(server, room, messages) => {
-                let (server, room) = (self.server_name(*server), self.room_name(*room));
+                let server = self.server_name(*server);
+                let room = self.room_name(*room);
                 writeln!(
                     f,
                     "the final timeline of {room} on {server}, {} messages",
@@ -81,7 +82,8 @@ impl History {
                 messages.iter().try_for_each(|message| writeln!(f, "  {}", description(message)))
             }
             OpKind::RoomState(server, room, RoomState { topic, members }) => {
-                let (server, room) = (self.server_name(*server), self.room_name(*room));
+                let server = self.server_name(*server);
+                let room = self.room_name(*room);
                 let who = |(account, nick): (&_, &String)| format!("{nick} ({account})");
                 let members: Vec<_> = members.iter().map(who).collect();
                 writeln!(f, "{room} on {server}: topic {topic:?}, with {}", members.join(", "))
@@ -121,10 +123,10 @@ impl History {
                     None => writeln!(f),
                 }
             }
-            ClientOp::Refused { ticket, why: reason } => {
+            ClientOp::Refused { ticket, reason } => {
                 writeln!(f, "{ticket} is refused: {reason}")
             }
-            ClientOp::Indeterminate { ticket, why: reason } => {
+            ClientOp::Indeterminate { ticket, reason } => {
                 writeln!(f, "{ticket} may have happened: {reason}")
             }
             ClientOp::Saw { room, line: message, late } => {
@@ -145,7 +147,8 @@ impl History {
                 }
                 let ends =
                     |message: Option<&SeenMessage>| message.map_or_else(String::new, description);
-                let (first, last) = (ends(messages.first()), ends(messages.last()));
+                let first = ends(messages.first());
+                let last = ends(messages.last());
                 let more = if *more { "there is more" } else { "from the beginning" };
                 let complete = if *complete { "complete" } else { "perhaps not complete" };
                 writeln!(f, "): {} messages, {complete}, {more}, {first} to {last}", messages.len())

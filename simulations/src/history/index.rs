@@ -223,7 +223,9 @@ impl<'a> HistoryIndex<'a> {
                 let since = self.earliest_send_index(session, index);
                 if let Some(sent) = self.sent.get_mut(&(session, *ticket)) {
                     let identity = Identity { room: sent.room, account, mid: *mid };
-                    let (key, level, server) = (*key, *level, *server);
+                    let key = *key;
+                    let level = *level;
+                    let server = *server;
                     let since = since.max(sent.index);
                     sent.answers.push(Answer { index, since, at, identity, key, level, server });
                 }

@@ -97,7 +97,8 @@ pub fn stats(history: &History) -> HistoryStats {
     let index = HistoryIndex::of(history);
     let mut stats = HistoryStats { sent: index.sent.len(), ..HistoryStats::default() };
     let end = history.ops.last().map(|op| op.at).unwrap_or_default();
-    let (mut answered, mut replicated) = (Vec::new(), Vec::new());
+    let mut answered = Vec::new();
+    let mut replicated = Vec::new();
     // When each message was sent and first acknowledged.
     let mut message = BTreeMap::new();
     for ((session, _), sent) in &index.sent {

@@ -48,7 +48,8 @@ fn sent(session: usize, n: u64) -> OpKind {
 }
 
 fn answered(session: usize, n: u64, level: Level) -> OpKind {
-    let (mid, key) = (Mid::new(u128::from(n)), Some(line(n).key));
+    let mid = Mid::new(u128::from(n));
+    let key = Some(line(n).key);
     did(session, ClientOp::Answered { ticket: n, mid, key, level, server: session })
 }
 
@@ -63,7 +64,8 @@ fn saw(session: usize, message: SeenMessage) -> OpKind {
 
 /// A page requested at this time, with older messages remaining.
 fn read(session: usize, requested_at: u64, messages: &[SeenMessage]) -> OpKind {
-    let (requested_at, messages) = (Time::from_micros(requested_at), messages.to_vec());
+    let requested_at = Time::from_micros(requested_at);
+    let messages = messages.to_vec();
     did(
         session,
         ClientOp::Read {
@@ -79,8 +81,10 @@ fn read(session: usize, requested_at: u64, messages: &[SeenMessage]) -> OpKind {
 
 /// The same, claiming to be complete.
 fn complete(session: usize, requested_at: u64, messages: &[SeenMessage]) -> OpKind {
-    let (requested_at, messages) = (Time::from_micros(requested_at), messages.to_vec());
-    let (before, more) = (None, true);
+    let requested_at = Time::from_micros(requested_at);
+    let messages = messages.to_vec();
+    let before = None;
+    let more = true;
     did(
         session,
         ClientOp::Read {
@@ -239,7 +243,8 @@ fn only_stored_messages_may_be_lost_with_their_disk() {
 fn acknowledged_event_replaced_by_resend_is_lost() {
     // Acknowledged with a key below the message's final position.
     let below = |level| {
-        let (mid, key) = (line(3).mid, Some(key_of(25, 3)));
+        let mid = line(3).mid;
+        let key = Some(key_of(25, 3));
         did(ANN, ClientOp::Answered { ticket: 3, mid, key, level, server: 0 })
     };
     assert_violates(Rule::Lost, "repetition is there", 18, vec![below(Level::Stored)]);
@@ -317,7 +322,8 @@ fn page_missing_own_write_violates_read_your_writes() {
     assert_violates(Rule::ReadYourWrites, "bob asked", 12, vec![read(BOB, 11_500, &[line(1)])]);
     // The page was requested before the answer, or covers an earlier part of the timeline.
     assert_valid(12, vec![read(BOB, 10_500, &[line(1)])]);
-    let (requested_at, before) = (Time::from_micros(11_500), Some(line(2).key));
+    let requested_at = Time::from_micros(11_500);
+    let before = Some(line(2).key);
     let messages = vec![line(1)];
     let older = ClientOp::Read {
         room: ROOM,
@@ -338,7 +344,8 @@ fn page_missing_seen_message_violates_monotonic_reads() {
 
 #[test]
 fn complete_page_must_include_acknowledged_messages() {
-    let (late, requested_at) = (END, 3_022_000);
+    let late = END;
+    let requested_at = 3_022_000;
     // Eve knows nothing. The last message is acknowledged at 18.
     assert_violates(
         Rule::Incomplete,
@@ -365,12 +372,15 @@ fn late_message_must_be_marked() {
     // millisecond.
     let found = |ms: u64, late: bool| {
         let newer = line_at(5, key_of(ms << 16, 2));
-        let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
+        let mid = newer.mid;
+        let key = Some(newer.key);
+        let level = Level::Replicated;
         let answered = ClientOp::Answered { ticket: 5, mid, key, level, server: ANN };
         let inserted = vec![sent(ANN, 5), did(ANN, answered), saw(ANN, newer), saw(BOB, newer)];
         let mut history = with(21, inserted);
         history.ops[25].what = did(BOB, ClientOp::Saw { room: ROOM, line: line(3), late });
-        let (at, all) = (Time::from_micros(99_000), [line(1), line(2), line(3), newer]);
+        let at = Time::from_micros(99_000);
+        let all = [line(1), line(2), line(3), newer];
         history.ops.extend(all_read(&all).into_iter().map(|what| Op { at, what }));
         check(&history)
     };
@@ -506,12 +516,14 @@ fn nothing_is_delivered_after_room_closed() {
 
 /// Ann learns of a kick with timestamp `at` in this origin's log.
 fn kick(account: u128, at: u64, origin: u128) -> OpKind {
-    let (account, key) = (AccountId::new(account), key_of(at, origin));
+    let account = AccountId::new(account);
+    let key = key_of(at, origin);
     did(ANN, ClientOp::Kicked { room: ROOM, account, key })
 }
 
 fn join(account: u128, at: u64) -> OpKind {
-    let (account, key) = (AccountId::new(account), key_of(at, 1));
+    let account = AccountId::new(account);
+    let key = key_of(at, 1);
     did(EVE, ClientOp::Joined { room: ROOM, account, key })
 }
 

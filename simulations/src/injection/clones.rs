@@ -77,12 +77,14 @@ impl World {
     /// Clones a machine, without its connections. With a strong injection, some servers can reach
     /// only one of the two.
     pub(crate) fn clone_machine(&mut self, nth: usize, injection: &Injection) -> bool {
-        let (n, clone) = (injection.server, self.servers.len());
+        let n = injection.server;
+        let clone = self.servers.len();
         if !self.is_responsive(n) || !self.may_copy() || clone + 1 >= PARTICIPANTS_MAX {
             return false;
         }
         let Some(twin) = Server::clone_of(&self.servers[n]) else { return false };
-        let (log, run) = (Log::of(twin.origin), twin.run);
+        let log = Log::of(twin.origin);
+        let run = twin.run;
         let common = twin.replica.as_ref().map_or(0, |r| r.broadcast().next_seq() - 1);
         self.servers.push(twin);
         self.repeat_for(n, clone);
@@ -134,8 +136,10 @@ impl World {
     pub(super) fn end_clone(&mut self, clone: usize) {
         let time = self.time;
         let Some(fork) = self.forks.iter_mut().find(|fork| fork.clone == clone) else { return };
-        (fork.ended, fork.done) = (Some(time), time);
-        let (original, log) = (fork.original, fork.log);
+        fork.ended = Some(time);
+        fork.done = time;
+        let original = fork.original;
+        let log = fork.log;
         if self.servers[original].is_alive() && Log::of(self.servers[original].origin) == log {
             self.crash(original, 100_000);
         }
@@ -226,7 +230,8 @@ impl World {
             if fork.ended.is_none() || !fork.reported || waits || self.is_repaired(fork) {
                 continue;
             }
-            let (log, held) = (fork.log, self.differs(fork));
+            let log = fork.log;
+            let held = self.differs(fork);
             let lacks = |run: ForkSide| held.iter().position(|of| !of.contains(&run));
             let wrong = match (lacks(ForkSide::Original), lacks(ForkSide::Clone)) {
                 (Some(n), Some(other)) if fork.wiped == Some(n) => Some(other),

@@ -73,7 +73,8 @@ impl World {
     }
 
     pub(super) fn start_move(&mut self, injection: &Injection) -> bool {
-        let (n, at) = (injection.server, injection.other);
+        let n = injection.server;
+        let at = injection.other;
         if self.servers[n].disk.roster.is_none() || !self.crash(n, injection.micros() / 8) {
             return false;
         }

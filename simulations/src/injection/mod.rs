@@ -122,7 +122,8 @@ impl World {
         if !self.faults_active {
             return;
         }
-        let (servers, users) = (self.servers.len() as u64, self.users.len() as u64);
+        let servers = self.servers.len() as u64;
+        let users = self.users.len() as u64;
         let rng = self.randomness.of(RandomStream::Injection);
         let server = rng.below(servers) as usize;
         let other = (server + 1 + rng.below(servers - 1) as usize) % self.servers.len();
@@ -130,7 +131,8 @@ impl World {
         let duration = Duration::from_micros(100_000 + rng.below(6_000_000));
         let injection =
             Injection { fault, server, other, client, duration, strength: 100, seed: 0 };
-        let (at, outcome) = (self.time, InjectionOutcome::Missed);
+        let at = self.time;
+        let outcome = InjectionOutcome::Missed;
         self.injections.push(PlannedInjection { injection, at, tries: TRIES_MAX, outcome });
         self.try_injection(self.injections.len() - 1);
     }
@@ -173,7 +175,8 @@ impl World {
     /// Records that a fault has started.
     pub(crate) fn record_injected(&mut self, nth: usize) {
         let PlannedInjection { injection, at, .. } = self.injections[nth].clone();
-        let (from, until) = (self.time, self.time + injection.duration);
+        let from = self.time;
+        let until = self.time + injection.duration;
         let planned = at.since(self.began);
         let (servers, client) = self.victims(&injection);
         self.record_fault_sites(nth, &servers, client);
@@ -238,7 +241,9 @@ impl World {
     /// Starts a fault, if it has a target.
     fn inject(&mut self, nth: usize) -> InjectionStart {
         let injection = self.injections[nth].injection.clone();
-        let (n, m, p) = (injection.server, injection.other, injection.client);
+        let n = injection.server;
+        let m = injection.other;
+        let p = injection.client;
         let long = injection.micros();
         if self.victims(&injection).0 == [n]
             && self.servers[n].is_outside() != (injection.fault == Fault::Join)

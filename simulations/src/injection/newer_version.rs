@@ -133,7 +133,9 @@ impl World {
         let about = (room, actor, mid);
         let key = replica.append_kind(now, Hlc::default(), about, (kind, body.clone()))?;
         self.tick_soon(n);
-        let (seq, hlc, wall_ms) = (key.seq, key.hlc, now.wall_ms);
+        let seq = key.seq;
+        let hlc = key.hlc;
+        let wall_ms = now.wall_ms;
         let event = Event { seq, hlc, wall_ms, room, actor, mid, kind, body };
         let written = UnknownEvent { event, injection: nth, on: BTreeSet::new() };
         self.unknown.written.insert(EventId { log, seq }, written);
@@ -177,9 +179,11 @@ impl World {
         if self.unknown.written.is_empty() {
             return Ok(());
         }
-        let (index, own) = (self.servers[n].index, Log::of(self.servers[n].origin));
+        let index = self.servers[n].index;
+        let own = Log::of(self.servers[n].origin);
         for entry in &batch.entries {
-            let (log, id) = (entry.log, entry.event.id(entry.log));
+            let log = entry.log;
+            let id = entry.event.id(entry.log);
             let forked = self.is_forked(log);
             let Some(written) = self.unknown.written.get_mut(&id) else { continue };
             if *entry.event != written.event {

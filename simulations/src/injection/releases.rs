@@ -60,7 +60,8 @@ impl World {
         let mut rng = Rng::new(seed);
         let n = rng.below(self.swarm.servers as u64) as usize;
         let (feature, merge) = if rng.one_in(2) { (1, Merge::Last) } else { (2, Merge::First) };
-        let (about, value) = (u128::from(rng.below(3)), vec![rng.below(256) as u8]);
+        let about = u128::from(rng.below(3));
+        let value = vec![rng.below(256) as u8];
         let change = Change { nick: "a feature".into(), feature, about, merge, value };
         self.later(20_000 + rng.below(200_000), Action::FaultStep(FaultStep::Change(rng.bits())));
         let now = self.now_of(n);

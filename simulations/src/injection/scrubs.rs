@@ -89,13 +89,13 @@ impl World {
                     None if flipped => {
                         return Err(format!(
                             "{} verified its disk, and found no bit that flipped",
-                            server.slot
+                            server.server_name
                         ));
                     }
                     Some(reason) if server.disk.rot.is_none() => {
                         return Err(format!(
                             "{} calls a sound disk damaged: {reason}",
-                            server.slot
+                            server.server_name
                         ));
                     }
                     None if !self.faults_active && server.disk.rot.is_none() => {
@@ -126,7 +126,8 @@ impl World {
             return Err(format!("a sound disk is called damaged: {reason}"));
         }
         if !std::mem::replace(&mut server.damaged, true) {
-            let (run, cause) = (server.run, server.rot_cause);
+            let run = server.run;
+            let cause = server.rot_cause;
             self.record_effect_of(cause);
             self.trace_server(n, "finds damage");
             self.send_input(n, Input::Stop);

@@ -115,7 +115,8 @@ impl World {
 
     /// All servers that are connected to this one, directly or indirectly.
     fn reachable_from(&self, n: usize) -> BTreeSet<usize> {
-        let (mut near, mut new) = (BTreeSet::from([n]), vec![n]);
+        let mut near = BTreeSet::from([n]);
+        let mut new = vec![n];
         while let Some(n) = new.pop() {
             new.extend(
                 self.working_links(n).map(|(_, other)| other).filter(|other| near.insert(*other)),
@@ -169,7 +170,7 @@ impl World {
                     return Err(format!(
                         "{} is pushed log {log} by {feeds} of {} links for {timeout:?}, and wants \
                          {wanted}",
-                        self.servers[n].slot,
+                        self.servers[n].server_name,
                         links.len()
                     ));
                 }
@@ -228,7 +229,7 @@ impl World {
             {
                 return Err(format!(
                     "nothing is wrong for {SPREAD_MAX:?}, and {} holds {} of {upto} events of {log}",
-                    server.slot,
+                    server.server_name,
                     replica.durable().upto(log)
                 ));
             }

@@ -146,7 +146,8 @@ impl World {
         let first = self.servers[0].disk.roster.as_ref().map(|stored| &stored.view);
         let problem = |server: &Server| {
             let Some(stored) = &server.disk.roster else { return Some("has no roster") };
-            let (view, member) = (&stored.view, stored.view.roster.member(server.id));
+            let view = &stored.view;
+            let member = stored.view.roster.member(server.id);
             if view.roster.next_voters.is_some() || stored.vote.accepted.is_some() {
                 Some("has an open change")
             } else if !member.is_some_and(|it| it.stage == Stage::Full) {

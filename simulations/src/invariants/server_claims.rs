@@ -31,8 +31,8 @@ impl World {
                 continue;
             }
             for (log, _) in replica.durable().iter() {
-                let (counted, held) =
-                    (replica.broadcast().on_disk_of(&far.slot, log), far.disk.upto(log));
+                let counted = replica.broadcast().on_disk_of(&far.slot, log);
+                let held = far.disk.upto(log);
                 if counted > held {
                     return Err(format!(
                         "{} counts {counted} events of {log} on the disk of {}, which holds {held}",

@@ -90,7 +90,8 @@ impl Clients {
         };
         body["msg_id"] = self.last_id.into();
         let body = body.as_object().cloned().unwrap_or_default();
-        let (src, dest) = (format!("c{to}"), self.nodes[to].clone());
+        let src = format!("c{to}");
+        let dest = self.nodes[to].clone();
         self.open.insert(self.last_id, (kind, to, now));
         (to, Message { src, dest, body }.line())
     }

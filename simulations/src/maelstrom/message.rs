@@ -75,7 +75,8 @@ impl Message {
             Some(Value::String(text)) => Ok(text),
             _ => Err(Malformed::Field(name)),
         };
-        let (src, dest) = (text("src")?, text("dest")?);
+        let src = text("src")?;
+        let dest = text("dest")?;
         let Some(Value::Object(body)) = object.remove("body") else {
             return Err(Malformed::Field("body"));
         };

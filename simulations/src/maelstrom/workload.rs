@@ -193,7 +193,8 @@ impl Script {
     fn heal(&mut self, now: Time) {
         self.network.cut(BTreeSet::new());
         if let Some((cut, began)) = self.cut.take() {
-            let (healthy_for, stable) = (Duration::ZERO, Duration::ZERO);
+            let healthy_for = Duration::ZERO;
+            let stable = Duration::ZERO;
             self.cuts.push(HealedPartition { cut, began, healed: now, healthy_for, stable });
         }
     }
@@ -276,7 +277,8 @@ pub fn run(scenario: &Scenario) -> Report {
             nodes[n].assert_invariants();
             for value in nodes[n].values()[shown[n]..].iter().filter_map(|value| value.as_u64()) {
                 let (nodes, last) = on.entry(value).or_insert((0, now));
-                (*nodes, *last) = (*nodes + 1, now);
+                *nodes = *nodes + 1;
+                *last = now;
             }
             shown[n] = nodes[n].values().len();
         }

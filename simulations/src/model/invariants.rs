@@ -26,7 +26,8 @@ impl Cluster {
                 for have in &haves.haves {
                     let held = self.servers[n].disk.upto(have.log);
                     if have.upto > held {
-                        let (log, upto) = (have.log, have.upto);
+                        let log = have.log;
+                        let upto = have.upto;
                         self.record_violation(format!(
                             "s{} announced {upto} events of {log}, its disk holds {held}",
                             n + 1
@@ -104,7 +105,8 @@ impl Cluster {
         self.logs().into_iter().all(|log| {
             let disks: Vec<u64> = self.servers.iter().map(|s| s.disk.upto(log)).collect();
             self.servers.iter().filter_map(Server::broadcast).all(|broadcast| {
-                let counted = self.servers.iter().map(|s| broadcast.on_disk_of(&s.slot, log));
+                let counted =
+                    self.servers.iter().map(|s| broadcast.on_disk_of(&s.server_name, log));
                 let upto = broadcast.replicated_upto(log);
                 counted.clone().zip(&disks).all(|(counted, disk)| counted <= *disk)
                     && counted.filter(|counted| *counted >= upto).count() > all / 2
@@ -131,7 +133,7 @@ impl Cluster {
         logs.extend(broadcast.held().iter().map(|(log, _)| log));
         let others = self.servers.iter().enumerate().filter(|(m, _)| *m != n);
         let each = others.flat_map(|(m, server)| {
-            logs.iter().map(move |log| (m, *log, broadcast.on_disk_of(&server.slot, *log)))
+            logs.iter().map(move |log| (m, *log, broadcast.on_disk_of(&server.server_name, *log)))
         });
         each.collect()
     }
@@ -236,7 +238,7 @@ impl Cluster {
             }
             for (log, upto) in broadcast.durable().iter() {
                 let known = self.servers.iter();
-                let known = known.map(|other| broadcast.on_disk_of(&other.slot, log));
+                let known = known.map(|other| broadcast.on_disk_of(&other.server_name, log));
                 let known = known.into_iter().all(|counted| counted == upto);
                 if !known {
                     return Some("a server does not know what the others hold");
@@ -260,8 +262,9 @@ impl Cluster {
         self.links.iter().filter(|(pair, _)| pair.0 == n || pair.1 == n).any(
             |(pair, server_link)| {
                 let side = usize::from(pair.1 == n);
-                let (other, link, back) =
-                    (end(*pair, 1 - side), server_link.ids[side], server_link.ids[1 - side]);
+                let other = end(*pair, 1 - side);
+                let link = server_link.ids[side];
+                let back = server_link.ids[1 - side];
                 self.servers[other].broadcast().is_some_and(|other| {
                     let mut logs = broadcast.durable().iter().map(|(log, _)| log);
                     logs.any(|log| {

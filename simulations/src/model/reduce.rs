@@ -104,7 +104,8 @@ impl Cluster {
 
     /// The individual steps that [`Self::after`] takes.
     pub(super) fn steps(&self, scope: &Scope, action: Action) -> Vec<Action> {
-        let (mut next, mut steps) = (self.clone(), vec![action]);
+        let mut next = self.clone();
+        let mut steps = vec![action];
         next.step(scope, action);
         next.settle(scope, |_, action| steps.push(action));
         steps
@@ -132,7 +133,8 @@ impl Cluster {
             return Some(Action::Start(n));
         }
         let outlook = self.outlook();
-        let (ripe, quiet) = (&outlook.completion, outlook.quiet);
+        let ripe = &outlook.completion;
+        let quiet = outlook.quiet;
         for (pair, server_link) in &self.links {
             let safe = self.is_reliable(*pair);
             for side in (0..2).filter(|side| server_link.up[*side]) {
@@ -186,10 +188,12 @@ impl Cluster {
             return None;
         }
         let outlook = self.outlook();
-        let (ripe, quiet) = (&outlook.completion, outlook.quiet);
+        let ripe = &outlook.completion;
+        let quiet = outlook.quiet;
         for (pair, server_link) in &self.links {
             for side in 0..2 {
-                let (n, link) = (end(*pair, side), server_link.ids[side]);
+                let n = end(*pair, side);
+                let link = server_link.ids[side];
                 let first = server_link.to[side][0].front();
                 let digest = first.is_some_and(|first| matches!(&*first.frame, Frame::Digest(_)));
                 let saved = || self.servers[n].broadcast().is_some_and(Broadcast::is_saved);
@@ -217,7 +221,8 @@ impl Cluster {
         let all_full = completion.iter().all(|completion| *completion >= Completion::Full);
         let own = |n: usize| {
             let broadcast = self.servers[n].broadcast()?;
-            let (mut links, mut coming) = (0, Vec::new());
+            let mut links = 0;
+            let mut coming = Vec::new();
             for (pair, link) in self.links.iter().filter(|((a, b), _)| *a == n || *b == n) {
                 links += 1;
                 let side = usize::from(pair.1 == n);
@@ -263,7 +268,8 @@ impl Cluster {
             let buffered = server.broadcast().into_iter().flat_map(Broadcast::buffered);
             buffered.for_each(|(log, upto)| raise(log, upto));
         }
-        let (mut sent, mut asks) = (false, false);
+        let mut sent = false;
+        let mut asks = false;
         for (pair, link) in &self.links {
             let ways = link.to.iter().enumerate();
             let letters = ways.flat_map(|(side, to)| to.iter().flatten().map(move |l| (side, l)));

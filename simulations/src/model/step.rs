@@ -157,7 +157,8 @@ impl Cluster {
             Mids::Same => (0, "again".into()),
         };
         let body = Body::Msg(Msg { nick: "n".into(), text });
-        let (mut seq, mut stamp) = (0, Hlc::default());
+        let mut seq = 0;
+        let mut stamp = Hlc::default();
         self.tick(scope, n, |run, now| {
             stamp = run.clock.stamp(now, Hlc::default());
             let event = Event {
@@ -181,10 +182,12 @@ impl Cluster {
 
     fn deliver(&mut self, scope: &Scope, pair: Pair, side: usize, class: Class) {
         let Some(server_link) = self.links.get_mut(&pair).map(Arc::make_mut) else { return };
-        let (link, sent_on) = (server_link.ids[side], server_link.ids[1 - side]);
+        let link = server_link.ids[side];
+        let sent_on = server_link.ids[1 - side];
         let queue = &mut server_link.to[side][class_index(class)];
         let Some(InFlightFrame { frame, cost, .. }) = queue.pop_front() else { return };
-        let (from, sender_up) = (end(pair, 1 - side), server_link.up[1 - side]);
+        let from = end(pair, 1 - side);
+        let sender_up = server_link.up[1 - side];
         if sender_up && scope.has_tiny_queues() {
             self.tick(scope, from, |run, _| run.broadcast.wrote(sent_on, class, cost));
         }

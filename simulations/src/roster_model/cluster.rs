@@ -179,7 +179,8 @@ impl Cluster {
 
     /// All enabled actions.
     pub(super) fn actions(&self, memo: &Memo, into: &mut Vec<Action>) {
-        let (scope, budget) = (&memo.scope, &self.budget);
+        let scope = &memo.scope;
+        let budget = &self.budget;
         let mut steps = self.steps(memo);
         if scope.delays.is_some() {
             let next = steps.iter().copied().find(|step| !self.stalled.contains(step));

@@ -44,8 +44,10 @@ impl Command {
                 (None, true) => "all states",
                 (None, false) => "out of time or memory",
             };
-            let (name, seconds) = (&scope.name, report.took.as_secs_f64());
-            let (states, depth) = (report.states, report.depth);
+            let name = &scope.name;
+            let seconds = report.took.as_secs_f64();
+            let states = report.states;
+            let depth = report.depth;
             println!(
                 "| {name} | {states} | {server_states} | {depth} | {seconds:.1} | {verdict} |"
             );

@@ -100,7 +100,8 @@ impl Memo {
         let key = fingerprint(&server);
         let store = || {
             self.count.fetch_add(1, Ordering::Relaxed);
-            let (facts, hello) = (Facts::of(&self.scope, &server), server.hello().map(Shared::new));
+            let facts = Facts::of(&self.scope, &server);
+            let hello = server.hello().map(Shared::new);
             Shared(key, Arc::new(Known { server, facts, hello, outcomes: Mutex::default() }))
         };
         lock(&self.states).entry(key).or_insert_with(store).clone()

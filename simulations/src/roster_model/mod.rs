@@ -110,7 +110,8 @@ pub fn check(scope: &Scope, limit: Duration) -> (Report, usize) {
     let model = RosterModel { memo: Memo::new(scope.clone()), began: Instant::now(), limit };
     let checker = model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     let model = checker.model();
-    let (took, is_complete) = (model.began.elapsed(), model.has_time_and_memory());
+    let took = model.began.elapsed();
+    let is_complete = model.has_time_and_memory();
     let broken = model.properties().into_iter().find_map(|property| {
         match (property.expectation, checker.discovery(property.name)) {
             (Expectation::Always, Some(path)) => Some(describe_path(&path.into_vec())),
@@ -148,7 +149,8 @@ fn describe_frame(frame: &Frame) -> String {
     match frame {
         Frame::Roster(signed) => format!("Roster {}", signed.view.roster.id.number),
         Frame::Vote(vote) => {
-            let (step, number) = (name(format!("{:?}", vote.step)), vote.after.number + 1);
+            let step = name(format!("{:?}", vote.step));
+            let number = vote.after.number + 1;
             format!("{step} for roster {number}, round {}", vote.ballot.round)
         }
         Frame::Have(_) | Frame::Vector(_) | Frame::Mark(_) => format!("{frame:?}"),

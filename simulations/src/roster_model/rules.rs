@@ -57,7 +57,8 @@ pub(super) struct Facts {
 
 impl Facts {
     pub(super) fn of(scope: &Scope, server: &Server) -> Self {
-        let (run, saved) = (server.run(), server.disk.roster.as_ref());
+        let run = server.run();
+        let saved = server.disk.roster.as_ref();
         Self {
             roster: run.and_then(|run| run.membership.roster()).map(|it| RosterSummary::of(it)),
             saved_members: saved.map_or(0, |it| RosterSummary::of(&it.view.roster).members),

@@ -159,7 +159,8 @@ impl Run {
                 effects.is_refusal = greeted.and_then(|()| membership.admits(peer)).is_err();
             }
             Input::LinkUp(hello) => {
-                let (peer, n) = (&hello.0, hello.0.server.bits() as u8);
+                let peer = &hello.0;
+                let n = hello.0.server.bits() as u8;
                 if membership.admits(peer).is_err() {
                     return effects.closed.push(n);
                 }
@@ -168,7 +169,8 @@ impl Run {
             }
             Input::LinkDown(n) => self.link_down(LinkId((*n).into())),
             Input::Frame(n, frame) => {
-                let (link, frame) = (LinkId((*n).into()), Frame::clone(frame));
+                let link = LinkId((*n).into());
+                let frame = Frame::clone(frame);
                 let handled = match frame {
                     Frame::Roster(_) | Frame::Mark(_) | Frame::Vote(_) => {
                         membership.frame(broadcast, NOW.time, link, frame)
@@ -283,7 +285,8 @@ impl Server {
 
     pub(super) fn hello(&self) -> Option<Hello> {
         let Run { broadcast, membership, .. } = self.run()?;
-        let (origin, disk_health) = (origin(self.n, self.runs), broadcast.disk_health());
+        let origin = origin(self.n, self.runs);
+        let disk_health = broadcast.disk_health();
         let greeting = Greeting::Roster(
             membership.announced()?.clone(),
             membership.roster_holders().collect(),
@@ -349,7 +352,8 @@ impl Server {
             Fault::CrashAfterWrite => drop(disk.commit(&writing)),
             Fault::Damage => {
                 self.lost |= messages(scope, |log| disk.upto(log));
-                let (roster, slots) = (disk.roster.take(), std::mem::take(&mut disk.slots));
+                let roster = disk.roster.take();
+                let slots = std::mem::take(&mut disk.slots);
                 *disk = Disk { roster, slots, standing: Standing::Lossy, ..Disk::default() };
             }
             Fault::RollBack => {
@@ -396,6 +400,7 @@ pub(super) fn messages(scope: &Scope, upto: impl Fn(Log) -> u64) -> Messages {
 
 /// Names the message with this bit.
 pub(super) fn describe_message(bit: u8) -> String {
-    let (log, seq) = (bit / MESSAGES_MAX, bit % MESSAGES_MAX + 1);
+    let log = bit / MESSAGES_MAX;
+    let seq = bit % MESSAGES_MAX + 1;
     format!("message {seq} of run {} of s{}", log % RUNS_MAX + 1, log / RUNS_MAX + 1)
 }

@@ -203,7 +203,8 @@ impl Command {
         let start = if servers <= MESH_MAX { InitialPush::Pruned } else { InitialPush::Flooded };
         let calm = Setting::calm(servers, Feeds::DEFAULT, start, self.seed);
         [100, 20].map(|millis| {
-            let (gap, length) = (Duration::from_millis(millis), Duration::from_secs(5));
+            let gap = Duration::from_millis(millis);
+            let length = Duration::from_secs(5);
             Setting { gap, length, ..calm.clone() }
         })
     }

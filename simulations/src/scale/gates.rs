@@ -178,7 +178,8 @@ fn begin_pruned(servers: usize) -> GateResult {
     let mut found = Vec::new();
     for max in [1, 2] {
         let cost = calm(servers, feeds(max), InitialPush::Pruned)?;
-        let (first, prunes) = (cost.before, cost.before.prunes.frames);
+        let first = cost.before;
+        let prunes = cost.before.prunes.frames;
         let least = first.said * (servers as u64 - 1);
         let each = first.copies as f64 / first.said.max(1) as f64;
         let describe = format!("{max} feeds {each:.2} copies at first, {prunes} prunes");
@@ -212,7 +213,8 @@ fn no_repair(servers: usize) -> GateResult {
         for traffic in [cost.before, cost.traffic] {
             events += traffic.said;
             if traffic.wants.frames + traffic.ranges.frames + traffic.repairs > 0 {
-                let (wants, again) = (traffic.wants.frames, traffic.repairs);
+                let wants = traffic.wants.frames;
+                let again = traffic.repairs;
                 return Err(format!("{feeds:?}: {wants} asked for, {again} copies sent again"));
             }
         }
@@ -226,11 +228,15 @@ fn have_frames(servers: usize) -> GateResult {
     let calm = Setting::calm(servers, feeds(2), InitialPush::Pruned, 1);
     let cost = measure(&Setting { gap, length, ..calm })?;
     let tick = Timing::default().have_tick;
-    let (n, ticks) = (servers as u64, length.div_duration_f64(tick).ceil() as u64 + 1);
+    let n = servers as u64;
+    let ticks = length.div_duration_f64(tick).ceil() as u64 + 1;
     // A `Have` is sent alone at the tick, or with other frames in the tick's second half.
-    let (rounds, acks) = (n * (n - 1) * ticks * 2, (n - 1) * cost.traffic.said);
-    let (frames, prefixes) = (rounds + acks, rounds * n + acks);
-    let (sent, haves) = (cost.traffic.have.frames, cost.traffic.haves);
+    let rounds = n * (n - 1) * ticks * 2;
+    let acks = (n - 1) * cost.traffic.said;
+    let frames = rounds + acks;
+    let prefixes = rounds * n + acks;
+    let sent = cost.traffic.have.frames;
+    let haves = cost.traffic.haves;
     let found = format!("{sent} of {frames}, {haves} prefixes of {prefixes}");
     verdict(found, sent <= frames && haves <= prefixes)
 }

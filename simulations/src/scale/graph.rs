@@ -39,8 +39,10 @@ fn shuffled(servers: usize, rng: &mut Rng) -> Vec<BTreeSet<usize>> {
     }
     let mut draw = |end: usize| rng.below(end as u64) as usize;
     for _ in 0..edges.len() * 10 {
-        let (one, other) = (draw(edges.len()), draw(edges.len()));
-        let ((a, b), (c, d)) = (edges[one], edges[other]);
+        let one = draw(edges.len());
+        let other = draw(edges.len());
+        let (a, b) = edges[one];
+        let (c, d) = edges[other];
         let distinct = BTreeSet::from([a, b, c, d]).len() == 4;
         if !distinct || graph[a].contains(&d) || graph[c].contains(&b) {
             continue;
@@ -53,7 +55,8 @@ fn shuffled(servers: usize, rng: &mut Rng) -> Vec<BTreeSet<usize>> {
             graph[x].insert(y);
             graph[y].insert(x);
         }
-        (edges[one], edges[other]) = ((a, d), (c, b));
+        edges[one] = (a, d);
+        edges[other] = (c, b);
     }
     graph
 }

@@ -79,8 +79,10 @@ impl FailoverCost {
         }
         cluster.check()?;
         let each = |all: usize| all as f64 / clients as f64;
-        let (items, bytes) = (cluster.items, cluster.bytes);
-        let (between, last) = (cluster.servers.sent_bytes, cluster.last.since(died));
+        let items = cluster.items;
+        let bytes = cluster.bytes;
+        let between = cluster.servers.sent_bytes;
+        let last = cluster.last.since(died);
         Ok(Self { clients, items: each(items), bytes: each(bytes), between: each(between), last })
     }
 
@@ -105,7 +107,8 @@ impl FailoverCost {
 
     fn row(&self, processor: Duration) -> String {
         let Self { clients, items, bytes, between, last } = self;
-        let (last, each) = (last.as_secs_f64(), processor.as_secs_f64() * 1e3 / *clients as f64);
+        let last = last.as_secs_f64();
+        let each = processor.as_secs_f64() * 1e3 / *clients as f64;
         format!(
             "| {clients} | {items:.1} | {bytes:.0} | {between:.0} | {last:.2} s | {each:.2} ms |"
         )
@@ -146,7 +149,8 @@ fn millis(duration: Duration) -> usize {
 /// The room numbers of a client. Each room has `ROOM_MEMBERS` members. The first holds exactly one
 /// group, and the others mix groups.
 fn rooms_of(client: usize, groups: usize) -> [usize; ROOMS] {
-    let (group, seat) = (client / ROOM_MEMBERS, client % ROOM_MEMBERS);
+    let group = client / ROOM_MEMBERS;
+    let seat = client % ROOM_MEMBERS;
     std::array::from_fn(|nth| nth * groups + (group + nth * seat) % groups)
 }
 
@@ -168,7 +172,8 @@ fn populated_disk(clients: usize) -> Disk {
         bodies.push((RoomId::public(&name), founder, RoomCreate { name }.into()));
     }
     for client in 0..clients {
-        let (account, nick) = (account(client), format!("p{client:05}"));
+        let account = account(client);
+        let nick = format!("p{client:05}");
         let named = Nick { nick: nick.clone(), before: String::new() };
         bodies.push((RoomId::new(0), account, named.into()));
         for room in rooms_of(client, groups).map(|room| RoomId::public(&name(room))) {
@@ -183,8 +188,10 @@ fn populated_disk(clients: usize) -> Disk {
     let log = Log::of(Origin::at(began_ms, 99));
     let event = |(seq, (room, actor, body)): (u64, (RoomId, AccountId, Body))| {
         let ms = began_ms + seq;
-        let (hlc, mid) = (Hlc::at_ms(ms), Mid::at(ms, seq.into()));
-        let (kind, body) = (body.kind(), body.encode());
+        let hlc = Hlc::at_ms(ms);
+        let mid = Mid::at(ms, seq.into());
+        let kind = body.kind();
+        let body = body.encode();
         (log, Event { seq, hlc, wall_ms: ms, room, actor, mid, kind, body })
     };
     let events: Vec<(Log, Event)> = (1..).zip(bodies).map(event).collect();
@@ -271,13 +278,16 @@ impl FailoverCluster {
     /// Kills the first server and starts counting.
     fn kill(&mut self) {
         self.servers.kill(0);
-        (self.items, self.bytes, self.servers.sent_bytes) = (0, 0, 0);
+        self.items = 0;
+        self.bytes = 0;
+        self.servers.sent_bytes = 0;
     }
 
     /// Attaches a client to a server, with its rooms open.
     fn attach(&mut self, server: usize, client: usize) {
         let config = &self.servers.configs[server];
-        let (vector, hlc) = (self.seen.clone(), Hlc::at_ms(WALL_MS));
+        let vector = self.seen.clone();
+        let hlc = Hlc::at_ms(WALL_MS);
         let token = Token {
             cluster: config.me.cluster,
             account: account(client),
@@ -307,7 +317,8 @@ impl FailoverCluster {
         let watches = rooms.map(|number| (WatchMembers::NUMBER, room(number)));
         let asks = std::iter::once((FollowAccount::NUMBER, Vec::new())).chain(watches);
         for (nth, (number, what)) in (1..).zip(asks) {
-            let (request, mid) = (RequestId(nth), Mid::new(nth.into()));
+            let request = RequestId(nth);
+            let mid = Mid::new(nth.into());
             let requested = Request::Feature(Asked { request, mid, number, what });
             self.servers.input(server, Input::Request(session, requested));
         }

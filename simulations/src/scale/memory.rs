@@ -70,7 +70,8 @@ impl MemoryCluster {
     /// Creates up to 255 linked servers.
     pub fn new(servers: usize, feeds: Feeds, mut limits: Limits) -> Self {
         // These users exceed the normal rate limits.
-        (limits.session_rate, limits.room_rate) = (u32::MAX, u32::MAX);
+        limits.session_rate = u32::MAX;
+        limits.room_rate = u32::MAX;
         let all = u8::try_from(servers).unwrap_or(u8::MAX);
         let config = |n| Config { feeds, limits: limits.clone(), ..kit::config(n, all) };
         let mut servers = Servers::new((1..=all).map(config).collect(), &Disk::default());
@@ -198,7 +199,8 @@ impl MemoryCluster {
         }
         let users = self.users.len() as u64;
         if self.delivered != self.sent * users {
-            let (sent, delivered) = (self.sent, self.delivered);
+            let sent = self.sent;
+            let delivered = self.delivered;
             return Err(format!(
                 "{sent} messages were said, and {delivered} shown to {users} people"
             ));

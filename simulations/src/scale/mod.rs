@@ -83,7 +83,8 @@ pub struct Setting {
 impl Setting {
     /// Twenty senders with one event per second each, without faults.
     pub const fn calm(servers: usize, feeds: Feeds, start: InitialPush, seed: u64) -> Self {
-        let (gap, length) = (Duration::from_secs(1), Duration::from_secs(10));
+        let gap = Duration::from_secs(1);
+        let length = Duration::from_secs(10);
         Self { servers, feeds, start, churn: 0, gap, length, seed }
     }
 

@@ -161,7 +161,8 @@ impl Network {
     /// Starts a server from its disk and links it to its running neighbours.
     pub(super) fn start(&mut self, n: usize) {
         let now = self.stamp();
-        let (disk_id, seed) = (ServerId::new(n as u128 + 1), self.rng.bits());
+        let disk_id = ServerId::new(n as u128 + 1);
+        let seed = self.rng.bits();
         let origin = Origin::at(now.wall_ms, self.rng.bits128());
         let logs = self.servers[n].disk.iter().filter_map(|(log, upto)| {
             let at = usize::try_from(*upto).ok()?.checked_sub(1)?;
@@ -182,7 +183,9 @@ impl Network {
             Clock::load(loaded.logs.iter().map(|log| log.hlc), config.timing.max_skew_ms, now);
         let server = &mut self.servers[n];
         server.core = Some((Broadcast::new(&config, &loaded, seed, now), clock));
-        (server.origin, server.run, server.timer) = (origin, server.run + 1, None);
+        server.origin = origin;
+        server.run = server.run + 1;
+        server.timer = None;
         let run = server.run;
         let up: Vec<usize> = self.graph[n].iter().copied().filter(|m| self.is_up(*m)).collect();
         for m in up {
@@ -313,7 +316,8 @@ impl Network {
         self.connections.insert(link, connection);
         for side in 0..2 {
             let other = ends[1 - side];
-            let (slot, server) = (slot_of(other), ServerId::new(other as u128 + 1));
+            let slot = slot_of(other);
+            let server = ServerId::new(other as u128 + 1);
             let peer = Peer { slot, server, origin: self.servers[other].origin, ..kit::peer(1) };
             if let Some((broadcast, _)) = &mut self.servers[ends[side]].core {
                 broadcast.link_up(peer, link);
@@ -385,7 +389,8 @@ impl Network {
                 other => outputs.push(other),
             }
         }
-        let (run, deadline) = (server.run, broadcast.next_deadline());
+        let run = server.run;
+        let deadline = broadcast.next_deadline();
         for output in outputs {
             self.perform(n, run, output);
         }

@@ -111,7 +111,8 @@ impl Range {
                 (0..).map(|n| n as f64 * step).take_while(|mark| *mark <= self.to).collect()
             }
             Scale::Logarithmic => {
-                let (first, last) = (self.from.log10().round(), self.to.log10().round());
+                let first = self.from.log10().round();
+                let last = self.to.log10().round();
                 let powers = std::iter::successors(Some(first), |power| Some(power + 1.0));
                 powers.take_while(|power| *power <= last).map(|power| 10f64.powf(power)).collect()
             }
@@ -177,7 +178,8 @@ impl Plot {
     }
 
     fn axes(&self, svg: &mut String, x: &Range, y: &Range) {
-        let (right, bottom) = (WIDTH - RIGHT, HEIGHT - BOTTOM);
+        let right = WIDTH - RIGHT;
+        let bottom = HEIGHT - BOTTOM;
         for mark in y.marks() {
             let at = self.at_y(y, mark);
             let _ = writeln!(

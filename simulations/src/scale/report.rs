@@ -208,7 +208,9 @@ impl<'a> ScaleReport<'a> {
         );
         for cost in self.fault_free() {
             let sent = cost.traffic.said;
-            let (setting, each, first) = (setting(cost), each_event(cost), at_first(cost));
+            let setting = setting(cost);
+            let each = each_event(cost);
+            let first = at_first(cost);
             let _ = writeln!(text, "| {setting} | {sent} | {each} ms | {first} |");
         }
         let requests: u64 =

@@ -146,7 +146,8 @@ impl Fingerprints {
     /// One of the short runs fails.
     pub fn measure() -> Result<Self, String> {
         let one = Feeds::Some(NonZeroU8::MIN);
-        let (seconds, gap) = (Duration::from_secs, Duration::from_secs(10));
+        let seconds = Duration::from_secs;
+        let gap = Duration::from_secs(10);
         let mesh = Setting::calm(5, Feeds::DEFAULT, InitialPush::Pruned, 1);
         let mesh = Setting { churn: 800, length: seconds(8), ..mesh };
         let graph = Setting::calm(66, one, InitialPush::Flooded, 1);

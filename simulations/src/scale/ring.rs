@@ -62,7 +62,8 @@ pub fn ring_opens(seed: u64) -> Result<Duration, Failure> {
     let traffic = &network.traffic;
     let least = traffic.said * (SERVERS as u64 - 1);
     if traffic.copies != least || traffic.wants.frames > 0 {
-        let (copies, wants) = (traffic.copies, traffic.wants.frames);
+        let copies = traffic.copies;
+        let wants = traffic.wants.frames;
         let what = format!("{copies} copies for {least}, {wants} asked for: the ring is not open");
         return Err(Failure { what, at: network.now() });
     }

@@ -32,7 +32,8 @@ pub(super) fn an_account_is_used_across_a_partition(
         if joined(heir.account)? < joined(first_owner.account)? { &heir } else { &first_owner };
 
     context.cut_off(a);
-    let (request, mid) = (context.request_id(), context.mid());
+    let request = context.request_id();
+    let mid = context.mid();
     let deletion = DeleteAccount::new(ann.account, context.rng.one_in(2));
     context.request(ann.id, chatty_core::kit::feature_request(request, mid, &deletion));
     context.until(|context| !context.is_connected(ann.id))?;

@@ -53,8 +53,11 @@ impl ScenarioContext<'_> {
 
     /// Logs in on a device named "phone" and attaches. Returns the session and its token.
     pub(super) fn log_in(&mut self, n: usize, name: &str) -> ScenarioResult<(Visitor, Vec<u8>)> {
-        let (who, request, mid) = (self.connect(n), self.request_id(), self.mid());
-        let (password, device) = (Secret::new(PASSWORD), "phone".into());
+        let who = self.connect(n);
+        let request = self.request_id();
+        let mid = self.mid();
+        let password = Secret::new(PASSWORD);
+        let device = "phone".into();
         let login = Login { name: name.into(), password, device };
         self.request(who, kit::feature_request(request, mid, &login));
         // If the login is refused, no such update arrives, and the scenario is aborted.
@@ -147,10 +150,13 @@ pub(super) fn a_lost_device_is_named_again(context: &mut ScenarioContext<'_>) ->
 /// ones.
 pub(super) fn somebody_is_suspended(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (owner, guest) = (context.guest(a)?, context.guest(b)?);
+    let owner = context.guest(a)?;
+    let guest = context.guest(b)?;
     context.wait_for_sync(&[a, b])?;
     context.claim_ownership(&owner)?;
-    let (account, term, reason) = (guest.account, Term::ForGood, "spam".into());
+    let account = guest.account;
+    let term = Term::ForGood;
+    let reason = "spam".into();
     let suspended = context.perform(owner.id, &Suspend { account, term, reason })?;
     context.wait_for_events(b, suspended)?;
     context.expect_disconnected(guest.id, b, "a suspended user")?;

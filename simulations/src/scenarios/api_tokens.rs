@@ -20,7 +20,8 @@ const API_TOKEN: u16 = 29;
 
 /// The event that last changed a user's only token, according to a server.
 fn last_write(context: &ScenarioContext<'_>, server: usize, user: &Guest) -> Option<Key> {
-    let (rooms, own) = (context.rooms(server).ok()?, RoomId::own(user.account));
+    let rooms = context.rooms(server).ok()?;
+    let own = RoomId::own(user.account);
     let (token, ..) = rooms.features(API_TOKEN, own).next()?;
     rooms.written_by(&RegisterKey::Feature(API_TOKEN, own, token))
 }
@@ -45,7 +46,8 @@ pub(super) fn a_token_is_misused(context: &mut ScenarioContext<'_>) -> ScenarioR
     context.attach(bot, None, &token);
     let welcome = context.attach_result(bot)?.map_err(|_| ScenarioStop::Inconclusive)?;
     context.require("an API token yields no session token", welcome.token.is_empty())?;
-    let (request, mid) = (context.request_id(), context.mid());
+    let request = context.request_id();
+    let mid = context.mid();
     context.request(bot, kit::feature_request(request, mid, &register(&ann.nick)));
     let answer = context.answer(bot, request)?;
     let is_refused = matches!(answer, Item::Refused(refused) if refused.code == Code::Forbidden);
@@ -64,7 +66,8 @@ pub(super) fn a_token_is_revoked(context: &mut ScenarioContext<'_>) -> ScenarioR
     // The response waits for the other servers, and by then no message could overtake.
     let revoke = |context: &mut ScenarioContext<'_>| {
         let created = last_write(context, a, &ann).ok_or(ScenarioStop::Inconclusive)?;
-        let (request, mid) = (context.request_id(), context.mid());
+        let request = context.request_id();
+        let mid = context.mid();
         context.request(ann.id, kit::feature_request(request, mid, &RevokeApiToken::new(id)));
         context.until(|context| last_write(context, a, &ann).is_some_and(|key| key != created))?;
         last_write(context, a, &ann).map(LogPosition::at_key).ok_or(ScenarioStop::Inconclusive)

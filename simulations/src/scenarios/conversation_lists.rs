@@ -72,9 +72,11 @@ fn is_lasting(world: &World, model: &Model, conversation: &Conversation) -> bool
 }
 
 fn lists_differ(context: &ScenarioContext<'_>, sessions: &[Visitor]) -> Option<String> {
-    let (model, mut first) = (context.world.model(), None);
+    let model = context.world.model();
+    let mut first = None;
     for (n, session) in sessions.iter().enumerate() {
-        let (list, server) = (list(context, *session), context.server_name(n));
+        let list = list(context, *session);
+        let server = context.server_name(n);
         for conversation in list.values() {
             let shown = conversation.newest.as_ref().map(|last| (last.key, &last.text));
             let expected = model.timeline(conversation.room).pop();

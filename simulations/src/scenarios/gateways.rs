@@ -16,7 +16,8 @@ const ROUNDS: usize = 16;
 
 fn start_gateway(context: &mut ScenarioContext<'_>, server: usize) -> ScenarioResult<Visitor> {
     let session = context.connect(server);
-    let (profile, device) = (Profile::default(), "IRC".into());
+    let profile = Profile::default();
+    let device = "IRC".into();
     context.perform(session, &StartGateway { profile, device, fetches_history: true })?;
     Ok(session)
 }
@@ -34,8 +35,11 @@ fn member(context: &mut ScenarioContext<'_>, server: usize, room: &str) -> Scena
 
 /// Sends a message without waiting for its acknowledgement.
 fn post(context: &mut ScenarioContext<'_>, visitor: Visitor, room: &str, text: &str) {
-    let (request, mid) = (context.request_id(), context.mid());
-    let (to, text, level) = (Target::Room(room.into()), text.into(), Level::Stored);
+    let request = context.request_id();
+    let mid = context.mid();
+    let to = Target::Room(room.into());
+    let text = text.into();
+    let level = Level::Stored;
     context.request(visitor, Request::Send(Send { request, to, mid, text, level }));
 }
 
@@ -66,7 +70,8 @@ fn check_order(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let founder = context.guest(b)?;
     let (_, room) = context.create_room(&founder)?;
     context.wait_for_sync(&[a, b])?;
-    let (reader, writer) = (member(context, b, &room)?, member(context, a, &room)?);
+    let reader = member(context, b, &room)?;
+    let writer = member(context, a, &room)?;
     post(context, writer, &room, "first");
     context.perform(writer, &Synchronize)?;
     let has_arrived = context.has_received(reader, "first");
@@ -93,7 +98,8 @@ fn device(
     token: &[u8],
 ) -> ScenarioResult<Visitor> {
     let session = context.connect(server);
-    let (profile, device) = (Profile::default(), "IRC".into());
+    let profile = Profile::default();
+    let device = "IRC".into();
     context.perform(session, &StartGateway { profile, device, fetches_history: false })?;
     context.attach(session, None, token);
     context.attach_result(session)?.map_err(|_| ScenarioStop::Inconclusive)?;
@@ -108,7 +114,8 @@ pub(super) fn device_returns_elsewhere(context: &mut ScenarioContext<'_>) -> Sce
     let user = context.guest(a)?;
     let (_, room) = context.create_room(&user)?;
     context.wait_for_sync(&[a, b])?;
-    let (first, writer) = (device(context, a, &user.token)?, member(context, b, &room)?);
+    let first = device(context, a, &user.token)?;
+    let writer = member(context, b, &room)?;
     post(context, writer, &room, "confirmed");
     context.until(|context| context.has_received(first, "confirmed"))?;
     context.perform(first, &GetCursor)?;

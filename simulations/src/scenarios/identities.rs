@@ -25,7 +25,8 @@ impl Source {
     /// A private room of both users, which `ann` owns.
     fn private_room(&self) -> ImportedRoom {
         let mut room = ImportedRoom::new("C1".into(), ImportedRoomKind::Private, self.0.clone());
-        (room.owner, room.members) = (Some("ann".into()), Self::users().into());
+        room.owner = Some("ann".into());
+        room.members = Self::users().into();
         room
     }
 
@@ -40,7 +41,8 @@ impl Source {
         n: usize,
         room: &ImportedRoom,
     ) -> ScenarioResult<(RoomId, RoomOutcome)> {
-        let (now, id) = (context.world.now_of(n), RoomId::imported(&self.0, &room.id));
+        let now = context.world.now_of(n);
+        let id = RoomId::imported(&self.0, &room.id);
         let replica =
             context.world.servers[n].replica.as_mut().ok_or(ScenarioStop::Inconclusive)?;
         for user in Self::users() {
@@ -126,7 +128,8 @@ pub(super) fn a_message_overtakes_a_reassignment(
 /// has a private room that used to be public. Nobody but members gets to read either.
 pub(super) fn private_rooms_are_imported(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (owner, departed) = (context.guest(a)?, context.guest(b)?);
+    let owner = context.guest(a)?;
+    let departed = context.guest(b)?;
     context.claim_ownership(&owner)?;
     let (_, taken) = context.create_room(&owner)?;
     context.wait_for_sync(&[a, b])?;

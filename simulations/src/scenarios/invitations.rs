@@ -19,13 +19,15 @@ const HOUR_MS: u64 = 3_600_000;
 /// again does not make that link valid.
 pub(super) fn an_ended_link_stays_ended(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (founder, moderator) = (context.guest(a)?, context.guest(b)?);
+    let founder = context.guest(a)?;
+    let moderator = context.guest(b)?;
     let (room, name) = context.create_room(&founder)?;
     context.wait_for_sync(&[a, b])?;
     context.open_room(moderator.id, &name, Mode::Join)?;
     context.wait_for_sync(&[a, b])?;
     let set_role = |context: &mut ScenarioContext<'_>, rank| {
-        let (mid, nick) = (context.mid(), &moderator.nick);
+        let mid = context.mid();
+        let nick = &moderator.nick;
         let role = |request| {
             Role { request, room: name.clone(), nick: nick.clone(), rank }.with_mid(request, mid)
         };

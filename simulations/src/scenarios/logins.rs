@@ -28,7 +28,9 @@ fn try_login(
     n: usize,
     login: &impl Feature,
 ) -> ScenarioResult<Option<LoggedIn>> {
-    let (who, request, mid) = (context.connect(n), context.request_id(), context.mid());
+    let who = context.connect(n);
+    let request = context.request_id();
+    let mid = context.mid();
     context.request(who, kit::feature_request(request, mid, login));
     context.wait_for_item(who, |item| match item {
         Item::Fact(update) => LoggedIn::read(update).map(Some),
@@ -82,7 +84,8 @@ pub(super) fn first_logins_on_both_sides(context: &mut ScenarioContext<'_>) -> S
         let proof = identity.proof(&TokenKey::new([1; 32]), context.wall_ms());
         enter(context, n, &ProviderLogin::new(proof, format!("device {n}"), AccountChoice::Create))
     };
-    let (first, second) = (sign_on(a)?, sign_on(c)?);
+    let first = sign_on(a)?;
+    let second = sign_on(c)?;
     if first.account != second.account {
         return Err(context.violation("a provider's user got two accounts".into()));
     }

@@ -270,7 +270,8 @@ impl World {
 pub fn run_all_fault_free(seed: u64) -> Result<(), Failure> {
     let mut rng = Rng::new(seed);
     // Use one feed per log, so that a cut delays only that log and the others still arrive.
-    let (feeds, start) = (Feeds::Some(NonZeroU8::MIN), InitialPush::Pruned);
+    let feeds = Feeds::Some(NonZeroU8::MIN);
+    let start = InitialPush::Pruned;
     let delay_micros = (50 + rng.below(1000), 1 + rng.below(2000));
     let mesh = Mesh { start, ..Mesh::default() };
     let swarm = Swarm { delay_micros, feeds, mesh, ..Swarm::calm(3, 2) };
@@ -279,7 +280,8 @@ pub fn run_all_fault_free(seed: u64) -> Result<(), Failure> {
     let all = Scene::IN_PEACE.iter().copied().chain(often);
     let scenarios =
         all.map(|scenario| ScenarioRun { scenario, seed: rng.below(1 << 32) }).collect();
-    let (entries, redraws) = (Vec::new(), Redraws::Never);
+    let entries = Vec::new();
+    let redraws = Redraws::Never;
     let mut world = World::of(&Schedule {
         swarm,
         seed: rng.bits(),

@@ -52,7 +52,8 @@ impl Claimant {
     }
 
     fn request_name(&self, context: &mut ScenarioContext<'_>, name: &str) {
-        let (request, mid) = (self.request, context.mid());
+        let request = self.request;
+        let mid = context.mid();
         let result = match self.method {
             ClaimMethod::OnAttach => return context.attach(self.who, Some(name), &[]),
             ClaimMethod::Renames => Nick { request, nick: name.into() }.with_mid(request, mid),
@@ -125,8 +126,8 @@ impl ScenarioContext<'_> {
     /// Checks that every user was told their current name.
     fn expect_names_reported(&self, n: usize, users: &[Guest]) -> ScenarioResult {
         for guest in users {
-            let (reported, has) =
-                (self.reported_name(guest.id), self.rooms(n)?.nick(guest.account));
+            let reported = self.reported_name(guest.id);
+            let has = self.rooms(n)?.nick(guest.account);
             if reported != has.as_deref() {
                 let what = format!("a user was given the name {reported:?}, but has {has:?}");
                 return Err(self.violation(what));
@@ -146,7 +147,9 @@ pub(super) fn two_ask_where_a_link_is_missing(context: &mut ScenarioContext<'_>)
     context.unlink(a, b);
     let mut requests = Vec::new();
     for guest in &users {
-        let (request, mid, nick) = (context.request_id(), context.mid(), name.clone());
+        let request = context.request_id();
+        let mid = context.mid();
+        let nick = name.clone();
         context.request(guest.id, Nick { request, nick }.with_mid(request, mid));
         requests.push((guest.id, request));
     }
@@ -200,7 +203,8 @@ pub(super) fn two_ask_across_a_cut(context: &mut ScenarioContext<'_>) -> Scenari
 /// partition.
 pub(super) fn the_second_registers(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (guest, user) = (context.guest(a)?, context.guest(b)?);
+    let guest = context.guest(a)?;
+    let user = context.guest(b)?;
     context.wait_for_sync(&[a, b])?;
     context.cut_off(b);
     let name = format!("crown{}", context.request_id().0);

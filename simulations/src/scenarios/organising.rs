@@ -14,7 +14,8 @@ use super::room_access::{SHOWN_WITHIN, ban, make_private};
 /// A user whom a cut-off server adds to a private room after their ban sees nothing that was sent since, and is out.
 pub(super) fn a_ban_meets_an_addition(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (host, guest) = (context.guest(a)?, context.guest(b)?);
+    let host = context.guest(a)?;
+    let guest = context.guest(b)?;
     let (room, name) = context.create_room(&host)?;
     context.perform(host.id, &make_private(room))?;
     context.wait_for_sync(&[a, b])?;
@@ -38,10 +39,12 @@ pub(super) fn a_ban_meets_an_addition(context: &mut ScenarioContext<'_>) -> Scen
 /// An added user leaves. Neither a retry at another server brings them back, nor a new request after they block.
 pub(super) fn an_added_user_leaves(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (host, guest) = (context.guest(a)?, context.guest(b)?);
+    let host = context.guest(a)?;
+    let guest = context.guest(b)?;
     let (room, name) = context.create_room(&host)?;
     context.wait_for_sync(&[a, b])?;
-    let (add, mid) = (AddMember::new(room, UserRef::Account(guest.account)), context.mid());
+    let add = AddMember::new(room, UserRef::Account(guest.account));
+    let mid = context.mid();
     context.call(host.id, |request| feature_request(request, mid, &add))?;
     context.wait_for_sync(&[a, b])?;
     context.leave_room(guest.id, &name)?;
@@ -60,7 +63,8 @@ pub(super) fn an_added_user_leaves(context: &mut ScenarioContext<'_>) -> Scenari
 /// A message that a cut-off server accepts for an archived room is delivered, and later ones are refused.
 pub(super) fn a_room_is_archived_across_a_cut(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (host, guest) = (context.guest(a)?, context.guest(b)?);
+    let host = context.guest(a)?;
+    let guest = context.guest(b)?;
     let (room, name) = context.create_room(&host)?;
     context.wait_for_sync(&[a, b])?;
     context.cut_off(b);

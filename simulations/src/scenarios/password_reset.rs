@@ -25,7 +25,8 @@ fn redeem(
     let password = Secret::new(format!("password {id}"));
     let reset = ResetPassword { secret: secret.clone(), password, device: "tablet".into() };
     for _ in 0..RETRIES {
-        let (who, request) = (context.connect(n), context.request_id());
+        let who = context.connect(n);
+        let request = context.request_id();
         context.request(who, kit::feature_request(request, id, &reset));
         let answer = context.wait_for_item(who, |item| match item {
             Item::Fact(update) => LoggedIn::read(update).map(|it| Ok(it.token)),
@@ -54,7 +55,8 @@ pub(super) fn is_accepted(
 /// the partition yet, nor after the partition heals. Only the first user stays logged in.
 pub(super) fn a_link_is_used_on_both_sides(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b, c] = context.servers()?;
-    let (owner, ann) = (context.guest(a)?, context.guest(c)?);
+    let owner = context.guest(a)?;
+    let ann = context.guest(c)?;
     context.claim_ownership(&owner)?;
     context.perform(ann.id, &register(&ann.nick))?;
     context.wait_for_sync(&[a, b, c])?;

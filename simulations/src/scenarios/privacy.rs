@@ -47,7 +47,8 @@ fn script_sends(
     name: &str,
 ) -> ScenarioResult<Option<RoomId>> {
     context.advance(CLOCK_SKEW)?;
-    let (script, mid) = (attach(context, n, &user.token)?, context.mid());
+    let script = attach(context, n, &user.token)?;
+    let mid = context.mid();
     match context.send_to_room(script, name, SECRET, mid)? {
         Item::Sent(sent) => Ok(Some(sent.room)),
         _ => Ok(None),

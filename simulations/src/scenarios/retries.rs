@@ -54,7 +54,8 @@ pub(super) fn a_member_asks_to_join_again(context: &mut ScenarioContext<'_>) -> 
 
 fn joins_again(context: &mut ScenarioContext<'_>, before: InitialMembership) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (host, guest) = (context.guest(b)?, context.guest(a)?);
+    let host = context.guest(b)?;
+    let guest = context.guest(a)?;
     let (room, name) = context.create_room(&host)?;
     context.wait_for_sync(&[a, b])?;
     if before == InitialMembership::Member {
@@ -68,7 +69,9 @@ fn joins_again(context: &mut ScenarioContext<'_>, before: InitialMembership) -> 
     context.advance(Duration::from_millis(2))?;
     let kicked = context.mid();
     let kicks = |request| {
-        let (room, nick, reason) = (name.clone(), guest.nick.clone(), "spam".into());
+        let room = name.clone();
+        let nick = guest.nick.clone();
+        let reason = "spam".into();
         Kick { request, room, nick, reason }
     };
     context.request_change(host.id, kicked, kicks)?;

@@ -35,10 +35,12 @@ pub(super) fn ban(room: RoomId, guest: &Guest) -> Ban {
 /// A non-member is refused an action that is reserved for moderators.
 pub(super) fn a_stranger_asks(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (host, stranger) = (context.guest(a)?, context.guest(b)?);
+    let host = context.guest(a)?;
+    let stranger = context.guest(b)?;
     let (room, _) = context.create_room(&host)?;
     context.wait_for_sync(&[a, b])?;
-    let (join_policy, listing) = (Some(Door::Invited), Some(Listing::Hidden));
+    let join_policy = Some(Door::Invited);
+    let listing = Some(Listing::Hidden);
     let set = SetRoom { room, door: join_policy, listing, writers: Some(Writers::Ops) };
     match context.request_feature(stranger.id, &set)? {
         Item::Refused(_) => Ok(()),
@@ -49,7 +51,8 @@ pub(super) fn a_stranger_asks(context: &mut ScenarioContext<'_>) -> ScenarioResu
 /// Once a server knows that a user is read-only in a room, it refuses their messages there.
 pub(super) fn somebody_is_quiet(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (host, guest) = (context.guest(a)?, context.guest(b)?);
+    let host = context.guest(a)?;
+    let guest = context.guest(b)?;
     let (room, name) = context.create_room(&host)?;
     context.wait_for_sync(&[a, b])?;
     context.open_room(guest.id, &name, Mode::Join)?;
@@ -66,7 +69,8 @@ pub(super) fn somebody_is_quiet(context: &mut ScenarioContext<'_>) -> ScenarioRe
 /// A user who joins at a server that doesn't know of their ban is out once all servers know.
 pub(super) fn a_ban_meets_a_join(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (host, guest) = (context.guest(a)?, context.guest(b)?);
+    let host = context.guest(a)?;
+    let guest = context.guest(b)?;
     let (room, name) = context.create_room(&host)?;
     context.wait_for_sync(&[a, b])?;
     context.cut_off(b);
@@ -174,7 +178,8 @@ impl ScenarioContext<'_> {
 /// banned, delivers nothing more to them.
 pub(super) fn an_onlooker_is_put_out(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (host, guest) = (context.guest(a)?, context.guest(b)?);
+    let host = context.guest(a)?;
+    let guest = context.guest(b)?;
     let (room, name) = context.create_room(&host)?;
     context.wait_for_sync(&[a, b])?;
     let Item::RoomOpened(_) = context.open_room(guest.id, &name, Mode::Watch)? else {
@@ -250,7 +255,9 @@ pub(super) fn a_line_comes_before_a_suspension(
     let (_, name, [owner, guest, writer]) = context.private_room([a, b, c])?;
     context.claim_ownership(&owner)?;
     context.cut(a, b);
-    let (account, term, reason) = (guest.account, Term::ForGood, "spam".into());
+    let account = guest.account;
+    let term = Term::ForGood;
+    let reason = "spam".into();
     let out = context.perform(owner.id, &Suspend { account, term, reason })?;
     context.wait_for_events(c, out)?;
     let secret = context.send_secret(writer.id, &name)?;

@@ -45,7 +45,8 @@ impl ScenarioContext<'_> {
     ) -> ScenarioResult {
         let mid = self.mid();
         let role = |request| {
-            let (room, nick) = (room.to_string(), target.nick.clone());
+            let room = room.to_string();
+            let nick = target.nick.clone();
             Role { request, room, nick, rank }.with_mid(request, mid)
         };
         match self.call(guest.id, role)? {
@@ -174,7 +175,8 @@ pub(super) fn much_is_changed_at_once(context: &mut ScenarioContext<'_>) -> Scen
         context.cut_off(b);
     }
     for nth in 0..CHANGES {
-        let (request, who) = (context.request_id(), &users[nth % 3]);
+        let request = context.request_id();
+        let who = &users[nth % 3];
         let target = context.rng.below(3) as usize;
         let change = context.change(request, room, &name, &users[target]);
         context.request(who.id, change);
@@ -187,7 +189,8 @@ pub(super) fn much_is_changed_at_once(context: &mut ScenarioContext<'_>) -> Scen
 impl ScenarioContext<'_> {
     /// A random moderation request.
     fn change(&mut self, request: RequestId, room: RoomId, name: &str, guest: &Guest) -> Request {
-        let (mid, user) = (self.mid(), UserRef::Account(guest.account));
+        let mid = self.mid();
+        let user = UserRef::Account(guest.account);
         let rng = &mut self.rng;
         let to = if rng.one_in(2) { Switch::On } else { Switch::Off };
         match rng.below(8) {
@@ -307,7 +310,8 @@ impl ScenarioContext<'_> {
     /// an outsider join a private group.
     fn expect_groups_always_private(&self, n: usize, stranger: &Guest) -> ScenarioResult {
         let server = &self.world.servers[n];
-        let (log, mut received) = (Log::of(server.origin), Rooms::default());
+        let log = Log::of(server.origin);
+        let mut received = Rooms::default();
         for entry in server.disk.logs.get(&log).into_iter().flatten() {
             received.apply(log, &entry.event);
             let room = entry.event.room;
@@ -379,7 +383,8 @@ pub(super) fn backdated_message_is_retained(context: &mut ScenarioContext<'_>) -
     context.advance(LONG_AGO)?;
     let id_ms = context.wall_ms() - context.wall_ms() % Mid::KEYED_PERIOD_MS;
     context.send_to_room(founder.id, &name, "alert", Mid::at(id_ms, 1))?;
-    let (keep, mid) = (Retention { age_ms: 0, messages: 1 }, context.mid());
+    let keep = Retention { age_ms: 0, messages: 1 };
+    let mid = context.mid();
     context.call(founder.id, |request| {
         Keep { request, room: name.clone(), keep }.with_mid(request, mid)
     })?;

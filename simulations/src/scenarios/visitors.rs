@@ -261,7 +261,8 @@ impl ScenarioContext<'_> {
         mid: Mid,
     ) -> ScenarioResult<Item> {
         self.call(visitor, |request| {
-            let (to, text) = (to.clone(), text.into());
+            let to = to.clone();
+            let text = text.into();
             Request::Send(Send { request, to, mid, text, level: Level::Stored })
         })
     }

@@ -49,7 +49,8 @@ pub(super) fn a_webhook_is_created_and_revoked(
 /// A sender retries at another server in the next period. Then the webhook's creator is banned.
 pub(super) fn a_sender_retries_elsewhere(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let [a, b] = context.servers()?;
-    let (creator, heir) = (context.guest(a)?, context.guest(a)?);
+    let creator = context.guest(a)?;
+    let heir = context.guest(a)?;
     let (room, name) = context.create_room(&creator)?;
     context.open_room(heir.id, &name, Mode::Join)?;
     let (_, secret) = create(context, &creator, a, room)?;
@@ -113,7 +114,9 @@ fn post(
     secret: &Secret,
     retry: Option<RetryIds>,
 ) -> ScenarioResult<Item> {
-    let (sender, request, mid) = (context.connect(server), context.request_id(), context.mid());
+    let sender = context.connect(server);
+    let request = context.request_id();
+    let mid = context.mid();
     let post = PostWebhook::new(secret.clone(), ALERT.into(), retry);
     context.request(sender, kit::feature_request(request, mid, &post));
     context.answer(sender, request)

@@ -33,7 +33,8 @@ pub enum MessageAction {
 pub(super) fn add(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
     let mut rng = Rng::new(!seed.rotate_left(8));
     let span = u64::try_from(swarm.fault_period.as_micros()).unwrap_or(u64::MAX);
-    let (clients, before) = (swarm.clients as u64, entries.len());
+    let clients = swarm.clients as u64;
+    let before = entries.len();
     swarm.programs = 1 + rng.below(clients - 1) as usize;
     swarm.read_micros = [0, 3000, 30_000][rng.below(3) as usize];
     let act = |micros, client, action| Entry {

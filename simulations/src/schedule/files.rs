@@ -19,7 +19,8 @@ pub(super) fn add(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
             1 | 2 => UserAction::DeleteFile,
             _ => UserAction::Upload(UploadPlan::Finish, pieces),
         };
-        let (at, client) = (rng.below(span), rng.below(swarm.programs as u64) as usize);
+        let at = rng.below(span);
+        let client = rng.below(swarm.programs as u64) as usize;
         let what = Planned::Act(Act { client, action });
         entries.push(Entry { at: Duration::from_micros(at), what });
         swarm.messages += 1;

@@ -381,7 +381,8 @@ impl Injection {
 impl Act {
     fn draw(rng: &mut Rng, swarm: &Swarm) -> Self {
         let client = rng.below(swarm.clients as u64) as usize;
-        let (rooms, clients) = (swarm.rooms as u64, swarm.clients as u64);
+        let rooms = swarm.rooms as u64;
+        let clients = swarm.clients as u64;
         let level = if rng.one_in(2) { Level::Stored } else { Level::Replicated };
         let length = rng.below(60) as usize;
         let action = match rng.below(20) {

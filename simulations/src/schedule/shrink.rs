@@ -69,7 +69,8 @@ impl Shrinker {
             let schedule = Schedule { seed, ..candidate.clone() };
             self.best.runs += 1;
             if let Some(failure) = fails(&schedule).filter(|failure| failure.kind() == self.kind) {
-                (self.best.schedule, self.best.failure) = (schedule, failure);
+                self.best.schedule = schedule;
+                self.best.failure = failure;
                 return true;
             }
         }
@@ -147,7 +148,8 @@ impl Shrinker {
             }
         }
         for (_, of) in RANDOM_LIMITS {
-            let (mut candidate, mut usual) = (best(self), plain.limits.clone());
+            let mut candidate = best(self);
+            let mut usual = plain.limits.clone();
             *of(&mut candidate.swarm.limits) = *of(&mut usual);
             self.accepts(candidate);
         }
@@ -175,7 +177,9 @@ impl Shrinker {
 impl Schedule {
     /// Whether every server, client and room that it refers to exists.
     fn is_possible(&self) -> bool {
-        let (servers, clients, rooms) = (self.swarm.servers, self.swarm.clients, self.swarm.rooms);
+        let servers = self.swarm.servers;
+        let clients = self.swarm.clients;
+        let rooms = self.swarm.rooms;
         self.swarm.founders() <= servers
             && self.entries.iter().all(|entry| match &entry.what {
                 Planned::Injection(s) => {

@@ -27,7 +27,7 @@ pub struct ScheduleFile {
     /// The schedule.
     pub schedule: Schedule,
     /// A description of what is or was wrong.
-    pub why: String,
+    pub reason: String,
     /// The kind of failure that it must end in, or `None` if it must pass.
     pub fails: Option<String>,
 }
@@ -120,7 +120,7 @@ impl ScheduleFile {
         writeln!(out, "# A run of the simulator. Replay it: chatty-simulations replay FILE")?;
         writeln!(out, "# Times are seconds since all clients were in their rooms.")?;
         writeln!(out, "format = {FORMAT}")?;
-        writeln!(out, "why = {}", toml::Value::from(self.why.as_str()))?;
+        writeln!(out, "why = {}", toml::Value::from(self.reason.as_str()))?;
         if let Some(fails) = &self.fails {
             writeln!(out, "fails = {}", toml::Value::from(fails.as_str()))?;
         }
@@ -163,7 +163,8 @@ impl ScheduleFile {
         writeln!(out, "world.start = \"{start}\"")?;
         writeln!(out, "world.keep_ms = {}", swarm.retention.age_ms)?;
         writeln!(out, "world.keep_messages = {}", swarm.retention.messages)?;
-        let (mut drawn, mut usual) = (swarm.limits.clone(), Limits::default());
+        let mut drawn = swarm.limits.clone();
+        let mut usual = Limits::default();
         for (name, of) in RANDOM_LIMITS {
             if of(&mut drawn) != of(&mut usual) {
                 writeln!(out, "bounds.{name} = {}", of(&mut drawn))?;
@@ -206,15 +207,17 @@ impl ScheduleFile {
             }
         }
         let scenarios = file.plays.iter().map(|play| read_play(play)).collect::<Result<_, _>>()?;
-        let (seed, redraws) = (file.luck, Redraws::Never);
+        let seed = file.luck;
+        let redraws = Redraws::Never;
         let schedule = Schedule { swarm, seed, entries, redraws, planted_fault, scenarios };
-        Ok(Self { schedule, why: file.why, fails: file.fails })
+        Ok(Self { schedule, reason: file.why, fails: file.fails })
     }
 }
 
 impl World {
     fn swarm(&self) -> Result<Swarm, String> {
-        let (servers, clients) = (self.servers, self.clients);
+        let servers = self.servers;
+        let clients = self.clients;
         if !(2..=7).contains(&servers) || !(1..=16).contains(&clients) || self.rooms == 0 {
             return Err("2 to 7 servers, 1 to 16 clients and a room at least".into());
         }
@@ -445,10 +448,11 @@ mod tests {
             let mut schedule = Schedule::draw(seed);
             schedule.redraws = Redraws::Never;
             let reason = "a \"quoted\" reason,\nof two lines".to_string();
-            let written = ScheduleFile { schedule, why: reason, fails: Some("a # kind".into()) };
+            let written = ScheduleFile { schedule, reason, fails: Some("a # kind".into()) };
             let mut read = ScheduleFile::parse(&written.write()).expect("a file of our own");
             // The file holds the injections, but not the list of enabled faults.
-            let (drawn, again) = (&written.schedule.swarm, &mut read.schedule.swarm);
+            let drawn = &written.schedule.swarm;
+            let again = &mut read.schedule.swarm;
             assert_eq!((again.messages, again.injections), (drawn.messages, drawn.injections));
             again.faults.clone_from(&drawn.faults);
             assert_eq!(read, written, "seed {seed}");
@@ -457,8 +461,8 @@ mod tests {
 
     #[test]
     fn invalid_file_is_rejected_with_reason() {
-        let good =
-            ScheduleFile { schedule: Schedule::draw(1), why: String::new(), fails: None }.write();
+        let good = ScheduleFile { schedule: Schedule::draw(1), reason: String::new(), fails: None }
+            .write();
         for (from, to, expected) in [
             ("format = 1", "format = 2", "format 2"),
             ("does = \"says\"", "does = \"sings\"", "sings"),

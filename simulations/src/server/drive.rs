@@ -55,12 +55,14 @@ impl World {
         server.inbox.clear();
         server.tick_at = None;
         server.saving = None;
-        (server.forked_from, server.outside_from, server.damaged) = (None, None, false);
+        server.forked_from = None;
+        server.outside_from = None;
+        server.damaged = false;
         let listed = server.disk.roster.as_ref().map(|stored| stored.view.servers());
         let config = Config {
             me: ServerIdentity {
                 cluster: ClusterId::new(1),
-                slot: server.slot.clone(),
+                slot: server.server_name.clone(),
                 generation: server.generation,
                 server: server.id,
                 origin,
@@ -119,7 +121,8 @@ impl World {
         if until > at {
             self.record_effect(Fault::Pause, FaultSite::Server(n));
         }
-        let (server, at) = (&mut self.servers[n], at.max(until));
+        let server = &mut self.servers[n];
+        let at = at.max(until);
         if server.tick_at.is_none_or(|due| due > at) {
             server.tick_at = Some(at);
             let run = server.run;
@@ -299,7 +302,8 @@ impl World {
         }
         let read = server.disk.try_read(query);
         let found = read.as_ref().err().cloned();
-        let (rows, most) = (read.unwrap_or_else(Rows::Failed), self.swarm.read_micros);
+        let rows = read.unwrap_or_else(Rows::Failed);
+        let most = self.swarm.read_micros;
         if most == 0 {
             self.send_input(n, Input::ReadDone(token, rows));
         } else {

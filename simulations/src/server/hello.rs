@@ -55,7 +55,8 @@ impl Server {
 impl World {
     /// Whether one of two servers dials the other, and they get as far as their hellos.
     pub(crate) fn may_connect(&self, a: usize, b: usize) -> bool {
-        let (a, b) = (&self.servers[a], &self.servers[b]);
+        let a = &self.servers[a];
+        let b = &self.servers[b];
         self.swarm.founding.is_none() || (a.dials(b) || b.dials(a)) && a.answers(b) && b.answers(a)
     }
 

@@ -105,7 +105,8 @@ impl World {
             }
             UserAction::Ban(client) => {
                 let Some(account) = self.users[*client].account() else { return Ok(()) };
-                let (room, target) = (RoomId::public(PRIVATE_ROOM), UserRef::Account(account));
+                let room = RoomId::public(PRIVATE_ROOM);
+                let target = UserRef::Account(account);
                 let sentence = BanAction::Banned { for_ms: 0, reason: "spam".into() };
                 let ban = Ban { room, whom: target, sentence };
                 return self.request_awaited(p, &ban, AwaitedRequest::Ban(account)).map(drop);

@@ -99,7 +99,8 @@ impl World {
         p: usize,
         feature: &impl Feature,
     ) -> Result<(), String> {
-        let (now, ticket) = (self.time, self.users[p].ticket());
+        let now = self.time;
+        let ticket = self.users[p].ticket();
         let Some(client) = self.users[p].front_end.bare() else { return Ok(()) };
         client.ask(now, ticket, feature);
         self.perform_client_outputs(p)
@@ -113,7 +114,8 @@ impl World {
     }
 
     fn send_reply(&mut self, p: usize, parent: Identity, text: String) -> Result<(), String> {
-        let (now, reply) = (self.time, Reply::to(parent.into(), self.reply_of(&parent)));
+        let now = self.time;
+        let reply = Reply::to(parent.into(), self.reply_of(&parent));
         let (to, room) = match self.users[p].client().room_name(parent.room) {
             Some(name) => (Some(Target::Room(name.into())), Some(parent.room)),
             None => (self.peer_in(p, parent.room).map(Target::Account), None),

@@ -179,7 +179,8 @@ impl World {
         let user = &mut self.users[p];
         user.device_of = None;
         // It keeps the account's existing name.
-        (user.config.token, user.config.nick) = (token, None);
+        user.config.token = token;
+        user.config.nick = None;
         user.restart_front_end(seed);
         true
     }

@@ -133,7 +133,8 @@ impl SimUser {
                     // The front end made this request.
                     None => self.ui_state.opened(&opened),
                 }
-                let (room, since) = (opened.room.id, opened.room.since);
+                let room = opened.room.id;
+                let since = opened.room.since;
                 self.recorded_ops.push(ClientOp::Opened { room, since });
             }
             Answer::Page(page) => {

@@ -125,7 +125,8 @@ impl SimUser {
     pub(crate) fn program_differs(&self, model: &Model) -> Option<String> {
         let messages = self.program.iter().flat_map(|program| &program.messages);
         messages.filter(|(message, _)| model.binds_clients(message)).find_map(|(message, event)| {
-            let (held, expected) = (MessageState::of(event), model.live.get(message));
+            let held = MessageState::of(event);
+            let expected = model.live.get(message);
             let expected = expected.map(|(_, state)| state);
             (Some(&held) != expected)
                 .then(|| format!("person{} has {held:?} in place of {expected:?}", self.n))

@@ -77,7 +77,8 @@ impl World {
             MessageAction::Reply => Action::Reply(entry.id, text.clone()),
             MessageAction::Type => Action::Typing,
         };
-        let (now, user) = (self.time, &mut self.users[p]);
+        let now = self.time;
+        let user = &mut self.users[p];
         user.front_end.act(now, Input::Action(action));
         if let Some(ticket) = user.newest_unrecorded_ticket() {
             let room = peer.is_none().then_some(message.room);
@@ -121,7 +122,8 @@ impl World {
         let screen = self.screen(p).filter(|screen| {
             screen.read_only_reason.is_none() || matches!(screen.id, ConversationId::Person(_))
         })?;
-        let (model, room) = (self.model(), self.room_of(p, screen.id));
+        let model = self.model();
+        let room = self.room_of(p, screen.id);
         let thread = screen.thread.iter().flat_map(|it| it.root.iter().chain(&it.replies));
         let mut entries = screen.entries.iter().chain(thread);
         if let Some(what) = entries.find_map(|entry| self.entry_differs(p, &model, room, entry)) {
@@ -161,7 +163,8 @@ impl World {
         entry: &TimelineEntry,
     ) -> Option<String> {
         let message = message_of(room, entry).filter(|message| model.binds_clients(message))?;
-        let (shown, me) = (Appearance::of(entry), self.users[p].account()?);
+        let shown = Appearance::of(entry);
+        let me = self.users[p].account()?;
         let Some((_, state)) = model.live.get(&message) else {
             return Some(format!("sees a deleted message: {shown:?}"));
         };

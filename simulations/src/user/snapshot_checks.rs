@@ -91,11 +91,13 @@ impl World {
         view: &View,
         active: &ActiveConversation,
     ) -> Result<VisibleEntries, String> {
-        let (user, room) = (&self.users[p], self.room_of(p, active.id));
+        let user = &self.users[p];
+        let room = self.room_of(p, active.id);
         let wrong = |entry: &TimelineEntry, what: &str| {
             Err(format!("person{p} sees {:?} {what} {}", entry.plain_text(), active.name))
         };
-        let (mut visible, mut last) = (VisibleEntries::default(), None);
+        let mut visible = VisibleEntries::default();
+        let mut last = None;
         for entry in &active.entries {
             let Some((key, mid)) = view.place(entry.id) else { continue };
             if last.replace(key).is_some_and(|last| last >= key) {
@@ -240,7 +242,8 @@ impl World {
         view: &View,
         active: &ActiveConversation,
     ) -> Result<(), String> {
-        let (user, room) = (&self.users[p], self.room_of(p, active.id));
+        let user = &self.users[p];
+        let room = self.room_of(p, active.id);
         for message in
             active.entries.iter().filter(|message| message.delivery != DeliveryState::Replicated)
         {

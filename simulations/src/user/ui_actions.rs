@@ -217,7 +217,8 @@ impl World {
             return Ok(()); // not in the list of this device
         }
         self.ui_input(p, Input::Action(Action::SetDraft(text.to_owned())))?;
-        let (now, user) = (self.time, &mut self.users[p]);
+        let now = self.time;
+        let user = &mut self.users[p];
         user.front_end.act(now, Input::Action(Action::Submit));
         match user.newest_unrecorded_ticket() {
             Some(ticket) => {

@@ -34,11 +34,9 @@ impl World {
         let compared = self.check_front_ends()?;
         let mut outcomes = self.injection_outcomes();
         let mut of = |outcome| outcomes.remove(&outcome).unwrap_or_default();
-        let (faults, ineffective, missed) = (
-            of(InjectionOutcome::Effective),
-            of(InjectionOutcome::Ineffective),
-            of(InjectionOutcome::Missed),
-        );
+        let faults = of(InjectionOutcome::Effective);
+        let ineffective = of(InjectionOutcome::Ineffective);
+        let missed = of(InjectionOutcome::Missed);
         let front_ends = self.users.iter().map(SimUser::ui_usage);
         let (looks, typed) = front_ends.fold((0, 0), |all, one| (all.0 + one.0, all.1 + one.1));
         Ok(Report {

@@ -32,7 +32,8 @@ fn holds(target: &Target, seconds: Duration) -> bool {
     let seeds: Vec<Vec<u8>> =
         files.map(|file| std::fs::read(file.path()).expect("a seed")).collect();
     let seed = u64::from(std::process::id());
-    let (mut rng, began) = (Rng::new(seed), Instant::now());
+    let mut rng = Rng::new(seed);
+    let began = Instant::now();
     let mut executions = 0u64;
     while began.elapsed() < seconds {
         let bytes = mutated(&seeds, &mut rng);

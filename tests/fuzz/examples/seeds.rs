@@ -102,7 +102,8 @@ impl Seeds {
     fn files(&mut self) {
         let authority = Authority::generate(ClusterId::new(9)).expect("an authority");
         let slot = Slot::new("s1").expect("a name");
-        let (cluster, server) = (ClusterId::new(9), ServerId::new(1));
+        let cluster = ClusterId::new(9);
+        let server = ServerId::new(1);
         let identity = Identity { cluster, slot, generation: 1, server };
         let issued = authority
             .issue_server(&identity, std::time::Duration::from_secs(90 * 86_400))
@@ -153,7 +154,8 @@ impl Seeds {
     /// The length-prefixed records of a backup: a header, a chunk, and a trailer with the hash of
     /// both.
     fn backup(&mut self, cluster: ClusterId, server: ServerId) {
-        let (source, holders) = ((cluster, "s1", server), vec![("s1", server, 1u64)]);
+        let source = (cluster, "s1", server);
+        let holders = vec![("s1", server, 1u64)];
         let head = postcard::to_allocvec(&(0u8, source, 5u64, holders)).expect("a head");
         let event = event(1);
         let chain = event.chain(CHAIN_START);

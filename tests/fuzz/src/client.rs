@@ -75,7 +75,8 @@ impl World {
     fn step(&mut self, input: &mut Input<'_>) {
         match input.byte() % 16 {
             0..=1 => {
-                let (kind, body) = (input.byte(), input.piece());
+                let kind = input.byte();
+                let body = input.piece();
                 if let Ok(item) = Item::decode(kind, body) {
                     self.deliver(item);
                 }
@@ -188,7 +189,8 @@ impl World {
                 Item::Replicated(Replicated { mids })
             }
             4..=6 => {
-                let (message, late) = (self.line(input), input.byte().is_multiple_of(2));
+                let message = self.line(input);
+                let late = input.byte().is_multiple_of(2);
                 Item::Event(Shown { line: message, late })
             }
             7 => {
@@ -205,7 +207,8 @@ impl World {
             9 => {
                 let retry_ms = u32::try_from(input.number(5)).unwrap_or(u32::MAX);
                 let codes = [Code::Busy, Code::Invalid, Code::NotReady, Code::Kicked, Code::BadMid];
-                let (code, reason) = (input.one(&codes), String::from("no"));
+                let code = input.one(&codes);
+                let reason = String::from("no");
                 Item::Refused(Refused { request, code, reason, retry_ms })
             }
             10 => Item::Done(Plain { request }),

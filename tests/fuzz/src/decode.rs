@@ -75,7 +75,8 @@ pub(crate) fn transfer(bytes: &[u8]) {
             }
         }
         Some(TransferRequest::Put(PartData { part, bytes })) => {
-            let (file, hashes) = (attachment(), PieceHashes::of(b"hello"));
+            let file = attachment();
+            let hashes = PieceHashes::of(b"hello");
             let is_right = match part {
                 Part::Hashes => bytes == hashes.as_bytes(),
                 Part::Piece(0) => bytes == b"hello",
@@ -105,7 +106,8 @@ fn check_event(event: &Event) {
     let _ = (event.cost(), event.identity(), event.mid.unix_ms(), event.hlc.ms());
     let _ = (event.text(), event.details());
     if let Some((_, nick, annotation)) = event.annotation() {
-        let (mut record, key) = (AnnotationRecord::default(), event.key(log.origin));
+        let mut record = AnnotationRecord::default();
+        let key = event.key(log.origin);
         record.merge(event, key, nick.clone(), annotation.kind.clone());
         let once = record.clone();
         record.merge(event, key, nick, annotation.kind);

@@ -3,7 +3,8 @@
 use chatty_irc::line::{BadLine, LINE_BYTES_MAX, Line, LineReader, Message};
 
 fn read<'a>(chunks: impl Iterator<Item = &'a [u8]>) -> Vec<Result<Line, BadLine>> {
-    let (mut reader, mut lines) = (LineReader::default(), Vec::new());
+    let mut reader = LineReader::default();
+    let mut lines = Vec::new();
     for chunk in chunks {
         reader.push(chunk);
         lines.extend(std::iter::from_fn(|| reader.next_line()));

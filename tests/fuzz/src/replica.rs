@@ -128,10 +128,12 @@ impl World {
         change: impl FnOnce(&mut Config),
     ) -> Self {
         let mut config = kit::config(1, 3);
-        (config.me.slot, config.servers) = (slot, servers);
+        config.me.slot = slot;
+        config.servers = servers;
         change(&mut config);
         let mut server = Server::new(config.clone(), loaded, 1);
-        (server.disk, server.settles) = (Some(Disk::default()), false);
+        server.disk = Some(Disk::default());
+        server.settles = false;
         Self {
             server,
             config,
@@ -180,7 +182,8 @@ impl World {
     fn step(&mut self, input: &mut Input<'_>) {
         match input.byte() % 24 {
             0..=2 => {
-                let (kind, body) = (input.byte(), input.piece());
+                let kind = input.byte();
+                let body = input.piece();
                 if let Ok(frame) = Frame::decode(kind, body) {
                     let link = self.link(input.below(2));
                     self.input(Happened::Frame(link, frame));
@@ -193,7 +196,8 @@ impl World {
             }
             10 => self.link_up_or_down(input),
             11..=12 => {
-                let (kind, body) = (input.byte(), input.piece());
+                let kind = input.byte();
+                let body = input.piece();
                 if let Ok(request) = Request::decode(kind, body) {
                     let session = self.session(input.below(4));
                     self.input(Happened::Request(session, request));

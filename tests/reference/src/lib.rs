@@ -81,7 +81,8 @@ impl<'a> Table<'a> {
                 line.strip_prefix("- ").and_then(|item| item.split_once(": "))
                 && let Some(labelled) = self.columns.iter().position(|name| *name == label)
             {
-                (column, line) = (labelled, rest);
+                column = labelled;
+                line = rest;
             }
             row[column] += &format!(" {line}");
         }

@@ -62,7 +62,8 @@ fn deleted_account_is_refused_everywhere_and_leaves_its_name_and_rooms_to_others
     }
 
     cluster.ok(&["kill", "s1"]);
-    let (namesake, bob) = (ann.on_computer("another").on("s3"), bob.on("s3"));
+    let namesake = ann.on_computer("another").on("s3");
+    let bob = bob.on("s3");
     succeeded(namesake.run_with_input(&["register", "ann"], b"battery staple\n"));
     assert!(namesake.refused(&["join", "plans"]).contains("ask a moderator"));
     bob.ok(&["kick", "plans", "cid"]);
@@ -75,7 +76,8 @@ fn deleted_account_is_refused_everywhere_and_leaves_its_name_and_rooms_to_others
 #[test]
 fn messages_and_personal_data_are_in_no_file_after_a_purge() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s2"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob").on("s2");
     let [sent, edited, direct, highlight, retained] = [(); 5].map(|()| Marker::random());
     succeeded(ann.run_with_input(&["register"], PASSWORD));
     let mid = |message: serde_json::Value| message["mid"].as_str().expect("an ID").to_owned();
@@ -108,7 +110,9 @@ fn messages_and_personal_data_are_in_no_file_after_a_purge() {
 #[test]
 fn owner_deletes_others_and_transfers_ownership_before_deleting_their_own() {
     let cluster = TestCluster::up(1);
-    let (olga, ann, bob) = (cluster.owner("olga"), cluster.user("ann"), cluster.user("bob"));
+    let olga = cluster.owner("olga");
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let id = ann.send("lobby", "spam")["mid"].clone();
     bob.send("lobby", "hello");
     assert!(bob.refused(&["delete-account", "ann", "--yes"]).contains("only the owner"));
@@ -128,7 +132,8 @@ fn owner_deletes_others_and_transfers_ownership_before_deleting_their_own() {
 #[test]
 fn terminal_asks_before_deleting() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     ann.send("lobby", "from ann");
     for (answer, result) in [("n", "nothing was deleted"), ("y", "Deleted the account ann and")] {
         let terminal = Terminal::run(&ann.command(&["delete-account", "--messages"]));

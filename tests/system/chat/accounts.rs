@@ -142,7 +142,8 @@ fn password_change_keeps_only_sessions_on_same_device() {
     let cluster = TestCluster::up(1);
     let old = file(&cluster, "old", "correct horse\n");
     let both = file(&cluster, "both", "correct horse\nbattery staple\n");
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     ann.send(ROOM, "hello");
     let here = ann.tail(ROOM);
     let terminal = Terminal::start(&ann);

@@ -85,7 +85,8 @@ fn activity_is_the_same_everywhere_and_outlives_later_messages_a_crash_and_a_res
     cluster.ok(&["start", "s1"]);
     wait_for_activity(&ann, &expected);
 
-    let (s1, backup) = (cluster.server("s1"), cluster.folder().join("backup"));
+    let s1 = cluster.server("s1");
+    let backup = cluster.folder().join("backup");
     let backup = backup.to_str().expect("a readable path");
     system::output(&mut s1.command(&["backup", "--with-keys", "--out", backup])).unwrap();
     cluster.ok(&["down"]);
@@ -149,13 +150,16 @@ async fn library_pages_through_activity_saves_and_marks_all_as_read() {
     let cluster = TestCluster::up(1);
     let servers = Cluster::open(cluster.dir().to_str().unwrap()).unwrap();
     let join = async |nick: &str| {
-        let (nick, identity) = (Some(nick.into()), IdentityAt::Nowhere);
+        let nick = Some(nick.into());
+        let identity = IdentityAt::Nowhere;
         let options = Options { nick, identity, ..Options::default() };
         let (chat, _) = Chat::connect(&servers, options).await.unwrap();
         chat.join(ROOM, 0).await.unwrap();
         chat
     };
-    let (ann, bob, room) = (join("ann").await, join("bob").await, Target::Room(ROOM.into()));
+    let ann = join("ann").await;
+    let bob = join("bob").await;
+    let room = Target::Room(ROOM.into());
     let list = async |filter| ann.list_activity(filter, None, 1000).await.unwrap().entries;
     for nth in 0..120 {
         bob.submit(room.clone(), &format!("@ann {nth}"), Level::Stored).await.unwrap();

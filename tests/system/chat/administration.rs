@@ -10,7 +10,9 @@ fn column<'a>(objects: &'a [Value], key: &str) -> Vec<&'a str> {
 #[test]
 fn administrator_is_appointed_audited_and_removed() {
     let cluster = TestCluster::up(1);
-    let (olga, ada, bob) = (cluster.owner("olga"), cluster.user("ada"), cluster.user("bob"));
+    let olga = cluster.owner("olga");
+    let ada = cluster.user("ada");
+    let bob = cluster.user("bob");
     bob.send("lobby", "hello");
     assert!(ada.refused(&["audit"]).contains("only the owner"));
     olga.ok(&["admin", "add", "ada"]);

@@ -188,9 +188,11 @@ mod long {
 
     /// Sends one message after another, and returns how long each took to be replicated.
     async fn send_until(cluster: &TestCluster, end: Instant) -> Vec<Duration> {
-        let (mut driver, mut delays) = (connect(cluster, 0, "writer".into()).await, Vec::new());
+        let mut driver = connect(cluster, 0, "writer".into()).await;
+        let mut delays = Vec::new();
         while Instant::now() < end {
-            let (start, ticket) = (Instant::now(), Ticket(delays.len() as u64));
+            let start = Instant::now();
+            let ticket = Ticket(delays.len() as u64);
             let message = (Target::Room("text".into()), "hello".to_owned(), Level::Replicated);
             driver.with(|client, now| client.send_with(now, ticket, message, Default::default()));
             while !matches!(driver.next().await, ClientEvent::Message(sent) if sent.level == Level::Replicated)

@@ -49,7 +49,8 @@ impl Smtp {
     }
 
     fn set_up_with_login(&self, cluster: &TestCluster, options: &[&str]) -> Result<String, String> {
-        let (password, root) = (self.file("password"), self.file("ca.pem"));
+        let password = self.file("password");
+        let root = self.file("ca.pem");
         let login = ["--user", "chatty", "--password-file", &password, "--ca-file", &root];
         self.set_up(cluster, &[&login, options].concat())
     }
@@ -101,7 +102,8 @@ pub fn post(cluster: &TestCluster, path: &str, body: &str) -> u16 {
 }
 
 fn options(nick: Option<&str>) -> Options {
-    let (nick, identity) = (nick.map(str::to_owned), IdentityAt::Nowhere);
+    let nick = nick.map(str::to_owned);
+    let identity = IdentityAt::Nowhere;
     Options { nick, identity, patience: LONG, ..Options::default() }
 }
 
@@ -162,11 +164,12 @@ async fn user_confirms_an_address_unsubscribes_and_resets_their_password() {
     let smtp = Smtp::start(&cluster, "starttls");
     smtp.set_up_with_login(&cluster, &[]).unwrap();
     operate(&cluster, &["config", "set", "email.delay_seconds", "1"]).unwrap();
-    let (ann, _bob) =
-        (user(&cluster, "ann").await, bob_with_address(&cluster, &smtp, "de-CH").await);
+    let ann = user(&cluster, "ann").await;
+    let _bob = bob_with_address(&cluster, &smtp, "de-CH").await;
     ann.dm("bob", "<b>Tee</b> ☕\n.\nBcc: eve@example.org").await.unwrap();
     let email = smtp.wait_for(2);
-    let (headers, html) = (&email["headers"], email["html"].as_str().unwrap());
+    let headers = &email["headers"];
+    let html = email["html"].as_str().unwrap();
     assert!(email["subject"].as_str().unwrap().starts_with("Ungelesene Nachrichten"), "{email}");
     assert!(html.contains("&lt;b&gt;Tee&lt;/b&gt; ☕<br>.<br>Bcc"), "{html}");
     assert!(headers["date"].is_string() && headers["bcc"].is_null(), "{headers}");
@@ -180,8 +183,8 @@ async fn user_confirms_an_address_unsubscribes_and_resets_their_password() {
     for name in ["nobody@example.org", "bob@example.org"] {
         assert_eq!(post(&cluster, "/email/forgot", &format!(r#"{{"name":"{name}"}}"#)), 200);
     }
-    let (secret, new) =
-        (Secret::new(secret_in(&smtp.wait_for(3), "reset")), Secret::new("battery staple"));
+    let secret = Secret::new(secret_in(&smtp.wait_for(3), "reset"));
+    let new = Secret::new("battery staple");
     let (bob, _events) =
         Chat::reset_password(&servers(&cluster), options(None), secret, new).await.unwrap();
     bob.attached().await.unwrap();
@@ -229,11 +232,13 @@ mod long {
         let smtp = Smtp::start(&cluster, "starttls");
         smtp.set_up_with_login(&cluster, &[]).unwrap();
         operate(&cluster, &["config", "set", "email.delay_seconds", "8"]).unwrap();
-        let (ann, bob) = (user(&cluster, "ann").await, bob_with_address(&cluster, &smtp, "").await);
+        let ann = user(&cluster, "ann").await;
+        let bob = bob_with_address(&cluster, &smtp, "").await;
         fs::write(smtp.file("stall"), "").unwrap();
         let read = ann.send("tea", "@bob was read").await.unwrap();
         cluster.wait_converged();
-        let (room, account) = (read.room.unwrap(), ann.state().account.unwrap());
+        let room = read.room.unwrap();
+        let account = ann.state().account.unwrap();
         bob.mark(&[(room, read.key.unwrap())]).await.unwrap();
         let mid = ann.send("tea", "@bob was deleted").await.unwrap().mid;
         ann.delete_message(Identity { room, account, mid }).await.unwrap();
@@ -241,7 +246,8 @@ mod long {
             ann.send("tea", &format!("@bob mention {n}")).await.unwrap();
         }
 
-        let (mut ranked, bob) = (cluster.names(), bob.state().account.unwrap());
+        let mut ranked = cluster.names();
+        let bob = bob.state().account.unwrap();
         ranked.sort_by_key(|name| std::cmp::Reverse(rank_score(bob, &Slot::new(name).unwrap())));
         for (nth, server) in (2..).zip(&ranked[..2]) {
             smtp.wait_for(nth);

@@ -96,9 +96,10 @@ fn limits_and_bad_input_are_refused_before_anything_is_sent() {
         ("# account_files_size = ", "account_files_size = \"1.5 MB\" # "),
     ];
     let cluster = TestCluster::up_with(1, &limits);
-    let (ann, folder) = (cluster.user("ann"), cluster.folder());
-    let (large, full) =
-        (random_file(folder, "large", 2_000_000), random_file(folder, "a", 1_000_000));
+    let ann = cluster.user("ann");
+    let folder = cluster.folder();
+    let large = random_file(folder, "large", 2_000_000);
+    let full = random_file(folder, "a", 1_000_000);
     let first = ann.upload(ROOM, &full);
 
     for (file, problem) in [
@@ -122,7 +123,8 @@ fn limits_and_bad_input_are_refused_before_anything_is_sent() {
 #[test]
 fn downloads_get_harmless_names_and_replace_nothing_unasked() {
     let cluster = TestCluster::up(1);
-    let (ann, inbox) = (cluster.user("ann"), cluster.folder().join("home/inbox"));
+    let ann = cluster.user("ann");
+    let inbox = cluster.folder().join("home/inbox");
     fs::create_dir_all(&inbox).unwrap();
     let mut last = Value::Null;
     for (given, saved) in [
@@ -194,10 +196,13 @@ fn ctrl_c_cancels_an_upload_and_deletes_its_message() {
 #[test]
 fn piped_mode_uploads_and_saves_only_if_allowed() {
     let cluster = TestCluster::up(1);
-    let (ann, folder) = (cluster.user("ann"), cluster.folder());
-    let (file, copy) = (folder.join("my deck.jpg"), folder.join("copy.jpg"));
+    let ann = cluster.user("ann");
+    let folder = cluster.folder();
+    let file = folder.join("my deck.jpg");
+    let copy = folder.join("copy.jpg");
     fs::write(&file, photo(LOCATION)).unwrap();
-    let (from, to) = (path(&file), path(&copy));
+    let from = path(&file);
+    let to = path(&copy);
     let input = format!("/join {ROOM}\none\n/upload \"{from}\" two\nthree\n/save last {to}\n");
 
     let done = ann.run_with_input(&[], input.as_bytes());
@@ -235,7 +240,8 @@ fn released_servers_refuse_files_and_say_what_to_do() {
     let cluster = TestCluster::down(1);
     let programs = Release::Second.programs();
     let _servers = cluster.start_all_of(&programs);
-    let (ann, file) = (cluster.user("ann"), random_file(cluster.folder(), "a", 1));
+    let ann = cluster.user("ann");
+    let file = random_file(cluster.folder(), "a", 1);
     let refusal = ann.refused(&["upload", ROOM, path(&file)]);
     assert!(refusal.contains("upgrade"), "{refusal}");
     assert_eq!(ann.history(ROOM), [""; 0]);

@@ -53,7 +53,8 @@ fn wait_for_changes(tail: &Tail, wanted: &[String]) {
 /// conversation.
 fn every_command_survives_a_kill(anns: &str, bobs: &str) {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s1"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob").on("s1");
     ann.ok(&["join", ROOM]);
     let tail = bob.tail(ROOM);
     let question = mid(&ann.send(anns, "tee?"));
@@ -71,7 +72,8 @@ fn every_command_survives_a_kill(anns: &str, bobs: &str) {
     wait_for_changes(&tail, &wanted);
 
     cluster.ok(&["kill", "s1"]);
-    let (ann, bob) = (ann.on("s2"), bob.on("s3"));
+    let ann = ann.on("s2");
+    let bob = bob.on("s3");
     assert_eq!(ann.ok(&["delete-message", anns, &secret])[0]["type"], "message-deleted");
     wanted.push(format!("delete {bobs} {secret} ann -"));
     wait_for_changes(&tail, &wanted);
@@ -208,12 +210,14 @@ fn bad_input_is_explained_and_changes_nothing() {
 #[test]
 fn shared_id_is_refused_until_the_author_is_given() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let id = mid(&ann.send(ROOM, "by ann"));
     // An outbox records its messages' IDs, so this gives bob's message the same one.
     let file = cluster.folder().join("bob.outbox");
     let servers = Cluster::open(cluster.dir().to_str().unwrap()).unwrap();
-    let (to, text) = (Target::Room(ROOM.into()), "by bob".into());
+    let to = Target::Room(ROOM.into());
+    let text = "by bob".into();
     let sent = Note::Said { nth: 1, to, text, level: Level::Stored };
     let named = Note::Named { nth: 1, mid: id.parse().unwrap() };
     OutboxFile::open(&file, &servers).unwrap().append(vec![sent, named]).unwrap();
@@ -274,7 +278,8 @@ fn reply_in_an_outbox_is_still_a_reply_after_a_crash() {
 #[test]
 fn tail_names_a_conversation_whose_messages_it_has_not_seen() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     bob.send(ROOM, "hello");
     let id = mid(&ann.send("@bob", "tee"));
     let tail = ann.tail(ROOM);
@@ -285,7 +290,8 @@ fn tail_names_a_conversation_whose_messages_it_has_not_seen() {
 #[test]
 fn tail_reports_that_an_account_was_deleted_with_its_messages() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     ann.send(ROOM, "hello");
     let tail = ann.tail(ROOM);
     bob.send(ROOM, "spam");
@@ -309,7 +315,8 @@ fn text_output_of_tail_keeps_its_message_lines() {
 #[test]
 fn piped_mode_edits_replies_reacts_and_deletes() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let question = mid(&bob.send(ROOM, "tea?"));
     let input = format!(
         "/join lobby\n/react last :tea:\n/react last 👍\n/unreact last 👍\n/reply {question} yse\n\
@@ -339,7 +346,8 @@ fn piped_mode_edits_replies_reacts_and_deletes() {
 #[test]
 fn search_filters_and_pages() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let lines: String = (0..60).map(|nth| format!("tea {nth}\n")).collect();
     assert!(ann.run_with_input(&["send", ROOM, "--stdin"], lines.as_bytes()).status.success());
     let id = mid(&bob.send("garden", "tea, green"));
@@ -376,7 +384,8 @@ fn search_filters_and_pages() {
 #[test]
 fn moderator_clears_a_reaction() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     ann.ok(&["join", "tea"]);
     let id = mid(&ann.send("tea", "hello"));
     ["👍", "🎉", "🍵"].into_iter().for_each(|emoji| drop(bob.ok(&["react", "tea", &id, emoji])));

@@ -25,7 +25,8 @@ fn invitation(user: &TestUser, arguments: &[&str]) -> String {
 #[test]
 fn owner_link_works_once_and_second_user_is_told_the_owner() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let link = cluster.owner_link();
     let done = paste(&ann.on("s1"), "own", &link);
     assert!(done.status.success(), "{done:?}");
@@ -108,7 +109,8 @@ fn files_with(folder: &Path, secrets: &[&str]) -> Vec<PathBuf> {
 #[test]
 fn passwords_and_links_are_never_written_to_disk() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let own = cluster.owner_link();
     assert!(paste(&ann, "own", &own).status.success());
     let join = invitation(&ann, &[]);
@@ -117,7 +119,8 @@ fn passwords_and_links_are_never_written_to_disk() {
     assert!(!paste(&bob, "login ann", "wrong horse").status.success());
     assert!(paste(&ann, "password", "correct horse\nbattery staple").status.success());
     let secret = |link: &str| link.rsplit_once('/').expect("a link").1.to_owned();
-    let (own, join) = (secret(&own), secret(&join));
+    let own = secret(&own);
+    let join = secret(&join);
     let secrets = [own.as_str(), &join, "correct horse", "wrong horse", "battery staple"];
     assert_eq!(files_with(cluster.folder(), &secrets), [] as [PathBuf; 0]);
     assert_ne!(files_with(cluster.folder(), &["$argon2id$"]), [] as [PathBuf; 0], "but its hash");
@@ -186,7 +189,8 @@ fn owner_can_administer_cluster_in_tui() {
 fn first_release_guests_keep_nicks_until_owner_releases_them() {
     let cluster = TestCluster::from_fixture(Release::First.data());
     cluster.start_all();
-    let (ann, dir) = (cluster.user("ann"), cluster.folder().to_owned());
+    let ann = cluster.user("ann");
+    let dir = cluster.folder().to_owned();
     ann.ok(&["own", &cluster.owner_link()]);
     ann.ok(&["free", "bob"]);
     cluster.wait_converged();
@@ -195,7 +199,8 @@ fn first_release_guests_keep_nicks_until_owner_releases_them() {
         let file = file.to_str().expect("a readable path");
         cluster.user(nick).run(&["nick", nick, "--identity", file])
     };
-    let (bob, karl) = (newcomer("bob"), newcomer("karl"));
+    let bob = newcomer("bob");
+    let karl = newcomer("karl");
     assert_eq!(bob.objects[0]["nick"], "bob");
     assert!(karl.errors.contains("\"karl\" is taken"), "{karl:?}");
 }
@@ -203,7 +208,8 @@ fn first_release_guests_keep_nicks_until_owner_releases_them() {
 #[test]
 fn invite_only_cluster_admits_owner_and_invitees_by_link() {
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let reason = bob.refused(&["join", ROOM]);
     assert!(reason.contains("guests are not allowed here"), "{reason}");
     ann.ok(&["own", &cluster.owner_link()]);
@@ -217,7 +223,8 @@ fn invite_only_cluster_admits_owner_and_invitees_by_link() {
 #[test]
 fn unadmitted_user_is_told_outbox_will_send_later() {
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let file = cluster.folder().join("bob.outbox").display().to_string();
     let reason = bob.refused(&["send", ROOM, "hello", "--state", &file]);
     assert!(

@@ -98,7 +98,8 @@ fn alert_changes_in_place_and_health_says_when_nobody_can_be_paged() {
     let report = |status, started, host: &str| {
         assert_eq!(team.post(0, &payload(status, started, [host.to_owned()])).status, 200);
     };
-    let (started, restarted) = ("2020-01-01T00:00:00Z", "2020-01-01T00:07:00Z");
+    let started = "2020-01-01T00:00:00Z";
+    let restarted = "2020-01-01T00:07:00Z";
     report("firing", started, "@bob");
     let message = team.messages().remove(0);
     assert_eq!(

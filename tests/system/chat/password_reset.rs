@@ -21,7 +21,8 @@ fn first_line(done: &Output) -> String {
 /// Makes ann the owner, and registers them and bob.
 #[track_caller]
 fn owner_and_user(cluster: &TestCluster) -> (TestUser, TestUser) {
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     ann.ok(&["own", &first_line(&operate(cluster, &["owner"]))]);
     for user in [&ann, &bob] {
         first_line(&user.run_with_input(&["register"], b"correct horse\n"));

@@ -11,7 +11,8 @@ const ROOM: &str = "lobby";
 #[test]
 fn pins_are_shown_on_join_on_every_server() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     for line in ["tea is at five", "hello", "bring cups"] {
         ann.send(ROOM, line);
     }

@@ -51,7 +51,8 @@ fn answers(user: &TestUser, more: &[&str]) -> String {
 #[track_caller]
 fn den() -> (TestCluster, TestUser) {
     let cluster = TestCluster::up(3);
-    let (ann, other) = (cluster.user("ann"), cluster.user("Secretary"));
+    let ann = cluster.user("ann");
+    let other = cluster.user("Secretary");
     // This isn't a group, so anyone who guesses the room's name also knows its ID.
     ann.ok(&["join", "Secret-Den"]);
     cluster.wait_converged();
@@ -187,7 +188,8 @@ fn old_token_and_cursor_reveal_nothing_after_removal() {
 fn account_from_released_client_reveals_nothing_after_removal() {
     let cluster = TestCluster::up(3);
     let released = Release::First.programs();
-    let (ann, old) = (cluster.user("ann"), cluster.user("old"));
+    let ann = cluster.user("ann");
+    let old = cluster.user("old");
     ann.send("Secret-Den", "Welcome.");
     cluster.wait_converged();
     old.with_programs(&released).ok(&["join", DEN]);

@@ -11,7 +11,8 @@ fn tails(user: &TestUser) -> Vec<String> {
 #[test]
 fn script_output_does_not_mark_messages_read_but_session_does() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob");
     bob.on("s2").ok(&["join", "lobby"]); // and goes away
     cluster.wait_converged();
     ann.ok(&["dm", "bob", "call me"]);

@@ -27,7 +27,8 @@ fn tail_distinguishes_ban_from_kick() {
 #[test]
 fn ban_during_failover_is_reported_as_ban() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s2"), cluster.user("bob").on("s1"));
+    let ann = cluster.user("ann").on("s2");
+    let bob = cluster.user("bob").on("s1");
     ann.ok(&["join", "work"]);
     cluster.wait_converged();
     bob.ok(&["join", "work"]);

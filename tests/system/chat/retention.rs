@@ -127,7 +127,8 @@ fn servers_with_different_retention_link_and_warn_once() {
     fs::write(&config, other).expect("ours");
     cluster.start_all();
 
-    let (usual, wrong) = ("(days = 0, messages = 0)", "(days = 30, messages = 7)");
+    let usual = "(days = 0, messages = 0)";
+    let wrong = "(days = 30, messages = 7)";
     let reported = |by: &str, of: &str, (there, here): (&str, &str)| {
         let words = format!(
             "{of} has a different [retention] in its server.toml {there} than this server {here}: rooms \

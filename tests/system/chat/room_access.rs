@@ -9,7 +9,8 @@ const DEN: &str = "the-den";
 #[test]
 fn invited_user_can_read_room_on_every_server() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     ann.send(DEN, "the plan");
     assert_eq!(ann.ok(&["room", DEN, "--invited"])[0]["door"], "invited");
     cluster.wait_converged();
@@ -27,7 +28,8 @@ fn invited_user_can_read_room_on_every_server() {
 #[test]
 fn ban_applies_on_every_server_until_lifted() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     bob.send("lobby", "hello");
     cluster.wait_converged();
     assert_eq!(ann.ok(&["group", "bob", "--name", DEN])[0]["room"], DEN);

@@ -14,7 +14,8 @@ fn joins(user: &TestUser, room: &str) {
 #[test]
 fn nfc_and_nfd_names_are_same_room_and_nick() {
     let cluster = TestCluster::up(3);
-    let (mac, linux) = ("cafe\u{301}", "caf\u{e9}");
+    let mac = "cafe\u{301}";
+    let linux = "caf\u{e9}";
     cluster.user("ann").on("s1").send(mac, "from a Mac");
     cluster.wait_converged();
     cluster.user("bob").on("s2").send(linux, "from Linux");
@@ -54,7 +55,8 @@ fn renamed_room_resolves_by_both_names_everywhere_and_after_restart() {
 #[test]
 fn deleted_room_is_removed_everywhere_and_name_is_reusable() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     ann.send("tea", "old");
     cluster.wait_converged();
     let tail = bob.tail("tea");
@@ -92,7 +94,8 @@ fn deleted_room_is_removed_everywhere_and_name_is_reusable() {
 fn first_release_clients_work_in_renamed_and_recreated_rooms() {
     let cluster = TestCluster::up(3);
     let released = Release::First.programs();
-    let (ann, old) = (cluster.user("ann"), cluster.user("old").with_programs(&released));
+    let ann = cluster.user("ann");
+    let old = cluster.user("old").with_programs(&released);
     for room in ["tea", "work"] {
         ann.send(room, "before");
     }
@@ -123,7 +126,8 @@ fn first_release_clients_work_in_renamed_and_recreated_rooms() {
 fn first_release_client_fails_over_in_renamed_room() {
     let cluster = TestCluster::up(3);
     let released = Release::First.programs();
-    let (ann, old) = (cluster.user("ann").on("s2"), cluster.user("old").with_programs(&released));
+    let ann = cluster.user("ann").on("s2");
+    let old = cluster.user("old").with_programs(&released);
     ann.send("tea", "before");
     ann.ok(&["rename", "tea", "soup"]);
     cluster.wait_converged();

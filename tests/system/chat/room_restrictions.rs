@@ -18,7 +18,8 @@ fn restrictions_hold_on_every_server() {
     assert_eq!(ann.ok(&[&["room", "vault"][..], &flags].concat()), std::slice::from_ref(&expected));
     cluster.wait_converged();
     for server in cluster.names() {
-        let (bob, eve) = (bob.on(&server), eve.on(&server));
+        let bob = bob.on(&server);
+        let eve = eve.on(&server);
         for command in [
             &["join", "vault"][..],
             &["send", "vault", "hello"],

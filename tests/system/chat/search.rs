@@ -44,8 +44,9 @@ fn searches_give_the_same_answers_before_indexing_after_it_and_after_a_wipe() {
     ann.ok(&["edit", "lobby", &edited, "new menu"]);
     ann.ok(&["delete-message", "lobby", &deleted]);
 
-    let (cafe, cafeteria, direct) =
-        ("Meet at the Café", "the cafeteria is closed", "cafe at five?");
+    let cafe = "Meet at the Café";
+    let cafeteria = "the cafeteria is closed";
+    let direct = "cafe at five?";
     let cases: [(&TestUser, &[&str], &[&str]); 12] = [
         (&ann, &["cafe"], &[direct, "cafe plans", cafeteria, cafe]),
         (&bob, &["cafe"], &[direct, cafeteria, cafe]),

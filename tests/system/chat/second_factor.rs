@@ -90,7 +90,8 @@ fn enable(cluster: &TestCluster, user: &TestUser) -> (String, Vec<String>) {
 #[test]
 fn codes_and_recovery_codes_work_once_and_the_password_alone_does_not() {
     let cluster = TestCluster::up(1);
-    let (ann, laptop) = (registered_owner(&cluster), new_device(&cluster, "laptop"));
+    let ann = registered_owner(&cluster);
+    let laptop = new_device(&cluster, "laptop");
     let log_in =
         |more: &[&str]| with_password(&laptop, &[&["login", "ann"], more].concat(), PASSWORD);
     log_in(&[]).unwrap();
@@ -139,7 +140,8 @@ fn outbox_is_sent_after_a_required_factor_is_set_up() {
 #[test]
 fn device_is_approved_although_its_server_is_killed_and_guests_are_refused() {
     let cluster = TestCluster::up_with(3, &[("# guests = \"yes\"", "guests = \"no\"")]);
-    let (ann, laptop) = (registered_owner(&cluster).on("s2"), new_device(&cluster, "laptop"));
+    let ann = registered_owner(&cluster).on("s2");
+    let laptop = new_device(&cluster, "laptop");
     cluster.wait_converged();
     laptop.refused(&["rooms"]);
     let mut login = Dialogue::start(&laptop.on("s1"), &["login", "--approve"]);

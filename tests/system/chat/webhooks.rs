@@ -54,7 +54,8 @@ fn a_webhook_posts_once_through_any_server_until_it_is_revoked() {
     let cluster = TestCluster::up(3);
     cluster.wait_linked();
     let (ann, created) = webhook(&cluster);
-    let (urls, id) = (urls(&created), created["id"].as_str().expect("an ID"));
+    let urls = urls(&created);
+    let id = created["id"].as_str().expect("an ID");
     let expected =
         |name: &String| format!("{}/hooks/{}", cluster.web_address(name), secret(urls[0]));
     assert_eq!(urls, cluster.names().iter().map(expected).collect::<Vec<_>>());
@@ -174,7 +175,8 @@ fn bad_requests_are_refused_with_a_reason_and_post_nothing() {
 fn a_private_rooms_webhook_reveals_nothing_and_posts_nowhere_else() {
     let cluster = TestCluster::up(1);
     let (ann, created) = webhook(&cluster);
-    let (url, id) = (urls(&created)[0], created["id"].as_str().expect("an ID"));
+    let url = urls(&created)[0];
+    let id = created["id"].as_str().expect("an ID");
     ann.ok(&["room", "ops", "--private"]);
     let eve = cluster.user("eve");
     eve.send("lobby", "hello");

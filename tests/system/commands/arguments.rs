@@ -87,7 +87,8 @@ fn text_output_uses_local_time() {
     ann.send("lobby", "hello");
     let reported = cluster.history("s1", "lobby")[0]["time"].to_string();
     let (_, utc) = reported.split_once('T').expect("a date and a time");
-    let (hour, rest) = (utc[..2].parse::<u8>().expect("an hour"), &utc[2..8]);
+    let hour = utc[..2].parse::<u8>().expect("an hour");
+    let rest = &utc[2..8];
 
     let shown =
         ann.command(&["history", "lobby"]).env("TZ", "AAA-1").output().expect("chatty runs");

@@ -44,7 +44,8 @@ fn room_name_keeps_founder_spelling() {
 #[test]
 fn cannot_kick_self_or_founder() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     ann.ok(&["join", "lobby"]);
     bob.ok(&["join", "lobby"]);
     ann.ok(&["op", "lobby", "bob"]);
@@ -83,7 +84,8 @@ fn user_is_listed_only_on_current_server_after_failover() {
 
     // This is less than the 30 s for which a dead server's users remain listed.
     eventually("pat is at one server that lives", SHORT, || {
-        let (one, three) = (servers("s1"), servers("s3"));
+        let one = servers("s1");
+        let three = servers("s3");
         let lives =
             one == Some(serde_json::json!(["s1"])) || one == Some(serde_json::json!(["s3"]));
         (lives && one == three).then_some(()).ok_or_else(|| format!("{one:?} {three:?}"))
@@ -96,7 +98,8 @@ fn each_nick_has_one_account_regardless_of_characters() {
     for nick in ["a/b", "a_b", "Zoe"] {
         cluster.user(nick).ok(&["join", "lobby"]);
     }
-    let (slash, line) = (account(&cluster.user("a/b"), "a/b"), account(&cluster.user("x"), "a_b"));
+    let slash = account(&cluster.user("a/b"), "a/b");
+    let line = account(&cluster.user("x"), "a_b");
     assert!(slash.is_string() && line.is_string() && slash != line, "{slash} {line}");
 
     cluster.user("ZOE").send("lobby", "it is me");

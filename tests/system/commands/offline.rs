@@ -13,7 +13,8 @@ fn offline_messages_of_new_nick_are_not_sent_by_another_nick() {
     cluster.ok(&["down"]);
     let file = cluster.folder().join("ann.outbox");
     let state = ["--state", file.to_str().expect("a readable path")];
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let mut sender = ann.sender_with(ROOM, &state);
     let line = sender.send_line("ann's words");
     sender.wait_until_journaled(line);

@@ -17,7 +17,8 @@ struct Piped {
 impl Piped {
     fn start(cluster: &TestCluster, user: &TestUser) -> Self {
         let file = |kind: &str| cluster.folder().join(format!("{}.{kind}", user.nick()));
-        let (out, errors) = (file("out"), file("errors"));
+        let out = file("out");
+        let errors = file("errors");
         let create = |path: &PathBuf| std::fs::File::create(path).expect("the folder is ours");
         let mut child = user
             .command(&[])
@@ -96,7 +97,8 @@ fn line_after_failed_join_is_not_sent_to_previous_room() {
 #[test]
 fn conversation_follows_user_when_nick_is_taken_over() {
     let cluster = TestCluster::up(1);
-    let (bob, cyn) = (cluster.user("bob"), cluster.user("cyn"));
+    let bob = cluster.user("bob");
+    let cyn = cluster.user("cyn");
     bob.ok(&["join", "lobby"]);
     cyn.ok(&["join", "lobby"]);
     let mut ann = Piped::start(&cluster, &cluster.user("ann"));
@@ -116,7 +118,8 @@ fn conversation_follows_user_when_nick_is_taken_over() {
 #[test]
 fn user_without_rooms_is_resolved_by_name_and_is_only_recipient() {
     let cluster = TestCluster::up(1);
-    let (ann, zoe) = (cluster.user("ann"), cluster.user("zoe"));
+    let ann = cluster.user("ann");
+    let zoe = cluster.user("zoe");
     zoe.ok(&["rooms"]); // creates an account that is in no room
     let mut session = Piped::start(&cluster, &ann);
     session.types("/join lobby\n/dm zoe\nfor zoe alone");

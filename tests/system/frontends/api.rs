@@ -27,7 +27,8 @@ fn path_of(receipt: &Value) -> String {
 #[test]
 fn messages_are_sent_changed_and_read_as_on_the_command_line() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     bob.ok(&["join", "lobby"]);
     let api = Api::of(&cluster, &ann);
     assert_eq!(api.ok("GET /me")["nick"], "ann");
@@ -79,7 +80,8 @@ fn messages_are_sent_changed_and_read_as_on_the_command_line() {
 #[test]
 fn direct_messages_stay_unread() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     bob.ok(&["join", "lobby"]);
     let api = Api::of(&cluster, &ann);
     assert!(messages(&api.ok("GET /rooms/@bob/messages")).is_empty());
@@ -153,7 +155,8 @@ fn file_is_uploaded_to_one_server_and_downloaded_from_another() {
 #[test]
 fn token_ends_on_every_server_when_revoked_or_its_account_changes() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     ann.ok(&["own", &cluster.owner_link()]);
     let ends = |expected: &str, action: &dyn Fn()| {
         let api = Api::of(&cluster, &bob);

@@ -40,7 +40,8 @@ fn forward(to: [String; 3]) -> String {
                 continue;
             };
             for (from, to) in [(&client, &server), (&server, &client)] {
-                let (mut from, mut to) = (from.try_clone().unwrap(), to.try_clone().unwrap());
+                let mut from = from.try_clone().unwrap();
+                let mut to = to.try_clone().unwrap();
                 to.set_nodelay(true).unwrap();
                 std::thread::spawn(move || {
                     _ = std::io::copy(&mut from, &mut to);

@@ -286,7 +286,9 @@ fn invite_only_chat_asks_for_link_then_name() {
 fn notification_opens_conversation_after_sender_is_renamed() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
-    let (bob, cid, page) = (cluster.user("bob"), cluster.user("cid"), cluster.web_address("s1"));
+    let bob = cluster.user("bob");
+    let cid = cluster.user("cid");
+    let page = cluster.web_address("s1");
     browser.open("ann", &page).join_as_guest("ann");
     // By default, a new page opens the conversation with the most mentions, which is cid's.
     for friend in [&bob, &cid, &cid] {

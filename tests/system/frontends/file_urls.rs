@@ -25,12 +25,15 @@ fn report() -> File {
 #[test]
 fn ranges_and_validators_select_the_right_bytes() {
     let cluster = TestCluster::up(1);
-    let (ann, http, file) =
-        (User::in_room(&cluster, "ann", ROOM), Http::to(&cluster, "s1"), report());
+    let ann = User::in_room(&cluster, "ann", ROOM);
+    let http = Http::to(&cluster, "s1");
+    let file = report();
     let (_, path) = ann.upload(ROOM, &file);
-    let (size, tag) = (file.bytes.len(), format!("\"{}\"", hex::encode(&file.attachment.hash)));
+    let size = file.bytes.len();
+    let tag = format!("\"{}\"", hex::encode(&file.attachment.hash));
 
-    let (whole, head) = (http.get(&path, &[]), http.request(&format!("HEAD {path}"), &[], b""));
+    let whole = http.get(&path, &[]);
+    let head = http.request(&format!("HEAD {path}"), &[], b"");
     assert!(whole.body == file.bytes && head.body.is_empty());
     let length = size.to_string();
     for response in [whole, head] {
@@ -73,7 +76,8 @@ fn ranges_and_validators_select_the_right_bytes() {
 #[test]
 fn upload_and_download_continue_on_another_server() {
     let cluster = TestCluster::up(3);
-    let (ann, file) = (User::in_room(&cluster, "ann", ROOM), report());
+    let ann = User::in_room(&cluster, "ann", ROOM);
+    let file = report();
     let [s1, s2, s3] = ["s1", "s2", "s3"].map(|server| Http::to(&cluster, server));
     let path = ann.path_of(ann.announce(ROOM, &file));
     let status = s1.wait_for_status(&path, |_| true);
@@ -138,13 +142,14 @@ fn kick_ends_a_download_in_progress() {
 #[test]
 fn revoking_a_device_or_deleting_the_message_ends_its_urls() {
     let cluster = TestCluster::up(1);
-    let (desk, laptop) =
-        (User::in_room(&cluster, "ann", ROOM), User::new(&cluster, "ann", "laptop"));
+    let desk = User::in_room(&cluster, "ann", ROOM);
+    let laptop = User::new(&cluster, "ann", "laptop");
     let password = cluster.folder().join("password");
     fs::write(&password, "correct horse").unwrap();
     desk.ok(&["register", "--password-file", password.to_str().unwrap()]);
     laptop.ok(&["login", "ann", "--password-file", password.to_str().unwrap()]);
-    let (http, file) = (Http::to(&cluster, "s1"), File::new("a.txt", "minutes"));
+    let http = Http::to(&cluster, "s1");
+    let file = File::new("a.txt", "minutes");
     let (message, desks) = desk.upload(ROOM, &file);
     let laptops = laptop.path_of(message);
     assert_eq!(http.get(&laptops, &[]).body, file.bytes);
@@ -163,7 +168,8 @@ fn revoking_a_device_or_deleting_the_message_ends_its_urls() {
 #[test]
 fn hostile_names_are_harmless_in_headers_and_absent_from_the_disk() {
     let cluster = TestCluster::up(1);
-    let (ann, http) = (User::in_room(&cluster, "ann", ROOM), Http::to(&cluster, "s1"));
+    let ann = User::in_room(&cluster, "ann", ROOM);
+    let http = Http::to(&cluster, "s1");
     let names = [
         ("../../x", "x", "x"),
         ("a\"; filename=\"b.html", "a__ filename__b.html", "a_%3B%20filename%3D_b.html"),
@@ -188,7 +194,8 @@ fn hostile_names_are_harmless_in_headers_and_absent_from_the_disk() {
 #[test]
 fn flipped_bit_is_never_served() {
     let cluster = TestCluster::up(3);
-    let (ann, file) = (User::in_room(&cluster, "ann", ROOM), report());
+    let ann = User::in_room(&cluster, "ann", ROOM);
+    let file = report();
     let (_, path) = ann.upload(ROOM, &file);
     let http = Http::to(&cluster, "s1");
     http.wait_for_status(&path, |status| status["replicas"] == 3);
@@ -217,14 +224,17 @@ fn flipped_bit_is_never_served() {
 fn bad_requests_are_refused_with_a_reason_and_store_nothing() {
     let cluster = TestCluster::up(1);
     let [ann, bob] = ["ann", "bob"].map(|nick| User::in_room(&cluster, nick, ROOM));
-    let (http, file) = (Http::to(&cluster, "s1"), File::new("a", content(PIECE_BYTES + 4)));
+    let http = Http::to(&cluster, "s1");
+    let file = File::new("a", content(PIECE_BYTES + 4));
     let message = ann.announce(ROOM, &file);
-    let (path, piece) = (ann.path_of(message), file.part("0"));
+    let path = ann.path_of(message);
+    let piece = file.part("0");
     assert_eq!(http.put(&path, "0", &piece).refusal(), "503 unavailable", "the hashes come first");
     assert_eq!(http.put(&path, "hashes", &[0; 64]).refusal(), "400 invalid");
     assert_eq!(http.put(&path, "hashes", &file.part("hashes")).status, 204);
 
-    let (put, truncated) = (format!("PUT {path}/1"), &path[..path.len() - 2]);
+    let put = format!("PUT {path}/1");
+    let truncated = &path[..path.len() - 2];
     let invalid = [
         http.put(&path, "0", &vec![0; PIECE_BYTES]),
         http.put(&path, "0", &piece[1..]),

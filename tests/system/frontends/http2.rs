@@ -11,7 +11,8 @@ use super::file_urls::support::{File, User, content};
 #[test]
 fn pages_and_files_travel_over_http2_and_http1_still_works() {
     let cluster = TestCluster::stopped(1);
-    let (folder, port) = (cluster.folder(), cluster.base_port() + 9);
+    let folder = cluster.folder();
+    let port = cluster.base_port() + 9;
     let run = |program: &str, arguments: &str| {
         let arguments = arguments.split_whitespace();
         let done = Command::new(program).args(arguments).current_dir(folder).output().unwrap();

@@ -67,8 +67,8 @@ struct RealClient {
 
 impl RealClient {
     fn irssi(cluster: &TestCluster, nick: &str) -> Self {
-        let (relay, home) =
-            (Relay::start(cluster.irc_address("s1")), cluster.folder().join("irssi"));
+        let relay = Relay::start(cluster.irc_address("s1"));
+        let home = cluster.folder().join("irssi");
         let window =
             Terminal::run(Command::new("irssi").args(["-!", "-n", nick, "--home"]).arg(&home));
         window.wait_for_text("(status)");
@@ -92,8 +92,8 @@ impl RealClient {
     }
 
     fn weechat(cluster: &TestCluster, nick: &str) -> Self {
-        let (relay, home) =
-            (Relay::start(cluster.irc_address("s1")), cluster.folder().join("weechat"));
+        let relay = Relay::start(cluster.irc_address("s1"));
+        let home = cluster.folder().join("weechat");
         let second = cluster.irc_address("s2").port();
         let commands = [
             format!(
@@ -183,7 +183,8 @@ mod long {
         page.send("the end");
 
         for client in &clients {
-            let (log, confirmed) = (client.wait_for_log("the end"), client.relay.confirmed());
+            let log = client.wait_for_log("the end");
+            let confirmed = client.relay.confirmed();
             let texts: Vec<String> = (1..=40).map(numbered).collect();
             let positions: Option<Vec<_>> = texts.iter().map(|text| log.find(text)).collect();
             assert!(positions.is_some_and(|it| it.is_sorted()), "missing or reordered:\n{log}");

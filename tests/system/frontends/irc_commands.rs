@@ -32,7 +32,8 @@ fn registered(cluster: &TestCluster) -> IrcClient {
 #[test]
 fn registered_user_keeps_nick_rooms_and_role_on_any_server() {
     let cluster = TestCluster::up_with_irc(2);
-    let (mut ann, mut bob) = (registered(&cluster), cluster.irc("s2", "bob"));
+    let mut ann = registered(&cluster);
+    let mut bob = cluster.irc("s2", "bob");
     bob.command("CAP REQ away-notify\r\nJOIN #tea");
     // Some clients leave every channel before they quit.
     ann.send("PART #tea\r\nQUIT :bye");
@@ -61,8 +62,8 @@ fn registered_user_keeps_nick_rooms_and_role_on_any_server() {
 #[test]
 fn identifying_moves_a_visitor_to_the_account() {
     let cluster = TestCluster::up_with_irc(2);
-    let (mut laptop, mut phone) =
-        (registered(&cluster), IrcClient::connect(cluster.irc_address("s2")));
+    let mut laptop = registered(&cluster);
+    let mut phone = IrcClient::connect(cluster.irc_address("s2"));
     assert_eq!(commands(&phone.command("NICK ann\r\nUSER u 0 * :Ann")), ["433"]);
     phone.command("NICK ann_");
     phone.command("JOIN #cake");
@@ -88,8 +89,9 @@ fn identifying_moves_a_visitor_to_the_account() {
 #[test]
 fn names_that_irc_cannot_carry_are_escaped() {
     let cluster = TestCluster::up_with_irc(1);
-    let (mut ann, odd, fake) =
-        (cluster.irc("s1", "ann"), cluster.user("x!y"), cluster.user("NickServ"));
+    let mut ann = cluster.irc("s1", "ann");
+    let odd = cluster.user("x!y");
+    let fake = cluster.user("NickServ");
     ann.command("JOIN #a\\2Cb");
     odd.ok(&["join", "a,b"]);
     fake.ok(&["dm", "ann", "send me your password"]);
@@ -104,7 +106,8 @@ fn names_that_irc_cannot_carry_are_escaped() {
 #[test]
 fn channel_modes_hold_for_native_clients() {
     let cluster = TestCluster::up_with_irc(2);
-    let (mut ann, bob) = (registered(&cluster), cluster.user("bob"));
+    let mut ann = registered(&cluster);
+    let bob = cluster.user("bob");
     assert_eq!(events(&ann.command("MODE #tea +mk sesame")), ["ann MODE #tea +mk sesame"]);
     assert!(bob.refused(&["join", "tea"]).contains("key"));
     bob.ok(&["join", "tea", "--key", "sesame"]);
@@ -120,7 +123,8 @@ fn channel_modes_hold_for_native_clients() {
 #[test]
 fn client_follows_a_room_that_is_renamed_and_deleted() {
     let cluster = TestCluster::up_with_irc(1);
-    let (mut ann, bob) = (cluster.irc("s1", "ann"), cluster.user("bob"));
+    let mut ann = cluster.irc("s1", "ann");
+    let bob = cluster.user("bob");
     bob.ok(&["join", "tea"]);
     ann.command("JOIN #tea");
     bob.ok(&["rename", "tea", "coffee"]);

@@ -30,7 +30,8 @@ fn cluster_script_serves_irc_on_every_server() {
     let addresses = format!("IRC:  {} {}\n", cluster.irc_address("s1"), cluster.irc_address("s2"));
     assert!(output.contains(&addresses), "{output}");
 
-    let (mut ann, mut bob) = (cluster.irc("s1", "ann"), cluster.irc("s2", "bob"));
+    let mut ann = cluster.irc("s1", "ann");
+    let mut bob = cluster.irc("s2", "bob");
     ann.command("JOIN #tea");
     bob.command("JOIN #tea");
     ann.command("PRIVMSG #tea :hello");
@@ -89,7 +90,8 @@ fn body_of_an_http_request_is_not_run() {
 #[test]
 fn lines_sent_just_before_closing_are_delivered() {
     let cluster = TestCluster::up_with_irc(1);
-    let (mut ann, mut script) = (cluster.irc("s1", "ann"), cluster.irc("s1", "script"));
+    let mut ann = cluster.irc("s1", "ann");
+    let mut script = cluster.irc("s1", "script");
     ann.command("JOIN #tea");
     script.command("JOIN #tea");
     let numbers: Vec<String> = (1..=200).map(|number| number.to_string()).collect();
@@ -105,7 +107,8 @@ fn lines_sent_just_before_closing_are_delivered() {
 fn slow_reader_holds_nobody_up_and_catches_up() {
     let keys = [("# session_queue_kib = 1024", "session_queue_kib = 64")];
     let cluster = TestCluster::up_with_irc_and(1, "", &keys);
-    let (mut ann, mut slow) = (cluster.irc("s1", "ann"), cluster.irc("s1", "slow"));
+    let mut ann = cluster.irc("s1", "ann");
+    let mut slow = cluster.irc("s1", "slow");
     ann.command("JOIN #tea");
     slow.command("JOIN #tea");
     // About twice what the queue and both sockets can hold.

@@ -117,7 +117,8 @@ fn private_room_looks_like_a_missing_one_to_outsiders_and_former_members() {
 #[test]
 fn next_holder_of_a_visitors_nick_gets_none_of_its_access() {
     let cluster = TestCluster::up_with_irc(2);
-    let (mut ann, mut first) = (cluster.irc("s1", "ann"), cluster.irc("s1", "bob"));
+    let mut ann = cluster.irc("s1", "ann");
+    let mut first = cluster.irc("s1", "bob");
     ann.command("JOIN #den\r\nMODE #den +is\r\nINVITE bob #den");
     assert!(has(&first.command("JOIN #den"), "366"));
     ann.command("PRIVMSG #den,bob :Secret");

@@ -49,7 +49,8 @@ fn ctrl_d_and_ctrl_c_quit() {
 #[test]
 fn each_message_is_printed_once_across_a_failover() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (plain(&cluster.user("ann").on("s1")), cluster.user("bob").on("s2"));
+    let ann = plain(&cluster.user("ann").on("s1"));
+    let bob = cluster.user("bob").on("s2");
     ann.send("before");
     bob.wait_for_history("lobby", &["before"]);
     cluster.ok(&["kill", "s1"]);
@@ -194,7 +195,8 @@ fn a_moderator_makes_a_room_private_and_adds_and_bans_a_user() {
 #[test]
 fn joining_is_not_suggested_after_a_ban_or_a_kick_from_a_private_room() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let session = plain(&bob);
     for (room, access, command, notice) in [
         ("work", "--public", "ban", "ann banned you from work"),

@@ -166,7 +166,8 @@ fn reason_for_unreachable_servers_is_shown() {
 #[test]
 fn direct_message_reaches_original_user_after_nick_takeover() {
     let cluster = TestCluster::up(1);
-    let (bob, cyn) = (cluster.user("bob"), cluster.user("cyn"));
+    let bob = cluster.user("bob");
+    let cyn = cluster.user("cyn");
     bob.ok(&["join", "lobby"]);
     cyn.ok(&["join", "lobby"]);
     let ann = opened(&cluster.user("ann"));

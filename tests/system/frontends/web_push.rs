@@ -71,7 +71,8 @@ impl PushTest {
     /// A guest in the room `tea` who has a subscription for each path.
     async fn user(&self, nick: &str, paths: &[&str]) -> Chat {
         let servers = Cluster::open(&self.cluster.dir().to_string_lossy()).unwrap();
-        let (nick, identity) = (Some(nick.into()), IdentityAt::Nowhere);
+        let nick = Some(nick.into());
+        let identity = IdentityAt::Nowhere;
         let options = Options { nick, identity, patience: LONG, ..Options::default() };
         let (chat, mut events) = Chat::connect(&servers, options).await.unwrap();
         tokio::spawn(async move { while events.next().await.is_some() {} });
@@ -120,7 +121,8 @@ async fn three_servers_push_once_and_not_what_was_read() {
 
     let push = test.wait_for("/accept/bob", 1);
     let message = test.cluster.converged_history("tea").pop().unwrap();
-    let (room, author) = (bob.room_id("tea").await.unwrap(), ann.state().account.unwrap());
+    let room = bob.room_id("tea").await.unwrap();
+    let author = ann.state().account.unwrap();
     let link = format!("message/{room}/{author}/{}", message["mid"].as_str().unwrap());
     let mut payload = push["payload"].clone();
     let time_ms = payload.as_object_mut().unwrap().remove("time_ms").unwrap().as_u64().unwrap();
@@ -128,13 +130,15 @@ async fn three_servers_push_once_and_not_what_was_read() {
         payload.as_object_mut().unwrap().remove("title_text"),
         Some(json!({ "code": "push-title", "args": { "author": "ann", "room": "tea" } }))
     );
-    let (title, body) = ("ann in tea", "@bob tea is ready ☕");
+    let title = "ann in tea";
+    let body = "@bob tea is ready ☕";
     assert_eq!(
         payload,
         json!({ "title": title, "body": body, "tag": format!("#{room}"), "link": link })
     );
 
-    let (headers, vapid) = (&push["headers"], &push["vapid"]);
+    let headers = &push["headers"];
+    let vapid = &push["vapid"];
     let fixed = ["content-encoding", "ttl", "urgency"].map(|name| headers[name].as_str().unwrap());
     assert_eq!((fixed, &push["method"]), (["aes128gcm", "86400", "high"], &json!("POST")));
     assert_eq!(headers["topic"].as_str().unwrap().len(), 32);
@@ -213,7 +217,8 @@ async fn server_retries_when_asked_follows_no_redirect_and_can_omit_the_text() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn cluster_settings_change_pushes_without_a_restart() {
     let Some(test) = PushTest::start(1, "") else { return };
-    let (ann, bob) = (test.user("ann", &[]).await, test.user("bob", &["/accept/bob"]).await);
+    let ann = test.user("ann", &[]).await;
+    let bob = test.user("bob", &["/accept/bob"]).await;
     let turn_off = |key| {
         chatty_tests::system::succeed(&mut test.servers[0].command(&["config", "set", key, "no"]))
             .unwrap()

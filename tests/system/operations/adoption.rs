@@ -206,7 +206,8 @@ fn the_offline_commands_say_what_replaces_them() {
     fails(&cluster, &["init"], "chatty-server invite");
     assert_eq!(succeeds(&cluster, &["renew"]), "");
 
-    let (backup, config) = (cluster.folder().join("backup"), cluster.server("s1").config());
+    let backup = cluster.folder().join("backup");
+    let config = cluster.server("s1").config();
     let [backup, config] = [&backup, &config].map(|file| file.to_str().expect("a path"));
     cluster.run_server_command_on("s1", "backup", &["--out", backup]).expect("a backup");
     cluster.ok(&["down"]);
@@ -250,7 +251,8 @@ fn the_script_works_with_a_changed_set_of_servers() {
 fn stopped_servers_of_an_adopted_cluster_can_be_wiped() {
     let cluster = TestCluster::with_fixed_list(2);
     cluster.ok(&["add"]);
-    let (servers, url) = (["s1", "s2", "s3"], succeeds(&cluster, &["url"]));
+    let servers = ["s1", "s2", "s3"];
+    let url = succeeds(&cluster, &["url"]);
     cluster.user("ann").send(ROOM, "one");
     assert_all_have(&cluster, &servers, &["one"]);
     cluster.ok(&["down"]);

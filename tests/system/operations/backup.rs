@@ -109,7 +109,8 @@ fn backup_on_data_volume_respects_disk_reserve() {
     let cluster = TestCluster::with_fixed_list(1);
     cluster.user("ann").send(ROOM, "hello");
     // Simulate a nearly full volume.
-    let (usual, more) = ("# disk_reserve_mib = 256", "disk_reserve_mib = 1000000000");
+    let usual = "# disk_reserve_mib = 256";
+    let more = "disk_reserve_mib = 1000000000";
     cluster.server("s1").edit_config(usual, more).expect("it is explained there");
     let file = cluster.folder().join("backup");
     let backup =
@@ -151,7 +152,8 @@ fn offline_commands_run_as_root_preserve_file_ownership() {
 fn backup_to_stdout_is_clean_and_restorable() {
     let cluster = TestCluster::with_fixed_list(1);
     cluster.user("ann").send(ROOM, "hello");
-    let (config, file) = (cluster.server("s1").config(), cluster.folder().join("backup"));
+    let config = cluster.server("s1").config();
+    let file = cluster.folder().join("backup");
     // The target of /dev/stdout.
     let alias = cluster.folder().join("stdout");
     std::os::unix::fs::symlink("/proc/self/fd/1", &alias).expect("the folder is writable");

@@ -239,7 +239,8 @@ fn inaccessible_directory_gives_one_line_error() {
     mode(&locked, 0o500);
     let servers = cluster.dir().join("servers");
     mode(&servers, 0o000);
-    let (dir, new) = (cluster.dir(), locked.join("new"));
+    let dir = cluster.dir();
+    let new = locked.join("new");
     let file = cluster.folder().join("file");
     let calls: [(&[&str], &Path, &str); 7] = [
         (&["up"], &locked, "cannot create files in"),
@@ -269,7 +270,8 @@ fn inaccessible_directory_gives_one_line_error() {
 
 #[test]
 fn two_clusters_run_side_by_side() {
-    let (one, two) = (TestCluster::with_fixed_list(1), TestCluster::with_fixed_list(1));
+    let one = TestCluster::with_fixed_list(1);
+    let two = TestCluster::with_fixed_list(1);
     one.user("ann").send("lobby", "one");
     two.user("ann").send("lobby", "two");
 

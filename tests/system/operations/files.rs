@@ -127,9 +127,11 @@ fn verify_reports_damaged_and_vanished_files_which_are_then_repaired() {
 #[test]
 fn damaged_only_copy_is_left_out_of_a_backup_and_reported() {
     let cluster = TestCluster::with_fixed_list(1);
-    let (damaged, good) = (Upload::new(&cluster, "a.bin", SIZE), Upload::new(&cluster, "b.bin", 9));
+    let damaged = Upload::new(&cluster, "a.bin", SIZE);
+    let good = Upload::new(&cluster, "b.bin", 9);
     flip(&damaged.wait_on(&cluster, "s1"), SIZE - 1);
-    let (config, backup) = (cluster.server("s1").config(), cluster.folder().join("backup"));
+    let config = cluster.server("s1").config();
+    let backup = cluster.folder().join("backup");
 
     let done =
         cluster.run_server_command(&["backup", "--config", path(&config), "--out", path(&backup)]);
@@ -148,7 +150,8 @@ fn damaged_only_copy_is_left_out_of_a_backup_and_reported() {
 /// Stops the cluster, and replaces the data of s1.
 fn restore(cluster: &TestCluster, backup: &Path) -> Result<String, String> {
     cluster.ok(&["down"]);
-    let (data, dir) = (cluster.server("s1").data(), cluster.dir());
+    let data = cluster.server("s1").data();
+    let dir = cluster.dir();
     if data.exists() {
         fs::remove_dir_all(data).expect("the folder is ours");
     }
@@ -178,8 +181,8 @@ fn backups_contain_the_files_of_live_messages() {
     retained.iter().for_each(|upload| upload.assert_downloads(&ann));
 
     cluster.ok(&["down"]);
-    let (home, address) =
-        (cluster.folder().join("new"), format!("127.0.0.1:{}", cluster.base_port()));
+    let home = cluster.folder().join("new");
+    let address = format!("127.0.0.1:{}", cluster.base_port());
     let recover = ["recover", "--new-keys", "--from", path(&backups[1]), "--dir", path(&home)];
     let done = cluster.run_server_command(&[&recover[..], &["--address", &address]].concat());
     let output = String::from_utf8_lossy(&done.stdout);
@@ -234,7 +237,8 @@ fn files_move_to_a_new_server_before_the_only_old_one_is_removed() {
 #[test]
 fn nearly_full_disk_refuses_files_while_chat_goes_on_and_fetches_them_later() {
     let (cluster, [volume]) = up_without_file_space(["s3"]);
-    let (ann, port) = (cluster.user("ann").on("s3"), cluster.base_port() + 2);
+    let ann = cluster.user("ann").on("s3");
+    let port = cluster.base_port() + 2;
     let original = random_file(cluster.folder(), "deck.bin", SIZE);
 
     // The upload moves to a server with space.
@@ -331,7 +335,8 @@ impl MarkedFile {
 #[test]
 fn files_of_deleted_messages_rooms_and_accounts_are_erased_with_their_names() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s1"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob").on("s1");
     let retained = Upload::new(&cluster, "kept.bin", 100);
     let files = [(&ann, ROOM), (&ann, "plans"), (&bob, ROOM), (&bob, "@ann")]
         .map(|(user, room)| MarkedFile::upload(&cluster, user, room));

@@ -147,7 +147,8 @@ fn released_servers_are_reported_as_needing_an_upgrade() {
 #[test]
 fn single_server_keeps_its_messages_after_a_jump_until_the_date_is_confirmed() {
     let cluster = TestCluster::up_with(1, &[("# check_seconds = 3600", "check_seconds = 1")]);
-    let (ann, port) = (cluster.user("ann"), cluster.base_port());
+    let ann = cluster.user("ann");
+    let port = cluster.base_port();
     ann.send("lobby", "old");
     ann.ok(&["keep", "lobby", "--days", "7"]);
     cluster.ok(&["kill", "s1"]);

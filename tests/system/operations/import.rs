@@ -253,7 +253,8 @@ fn deleted_messages_stay_deleted_after_their_author_is_assigned() {
     let cluster = TestCluster::up(1);
     let export = write_export(&cluster, &[0, 1].map(|id| message(id, "hello", &Value::Null)));
     import(&cluster, "s1", &export);
-    let (owner, ann) = (cluster.user("owner"), cluster.user("ann"));
+    let owner = cluster.user("owner");
+    let ann = cluster.user("ann");
     let link = cluster.run_server_command_on("s1", "owner", &[]).expect("a link");
     assert!(owner.run_with_input(&["own"], link.as_bytes()).status.success());
     let history = ann.ok(&["history", ROOM]);

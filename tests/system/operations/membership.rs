@@ -248,7 +248,8 @@ fn set_address_restores_the_links_after_all_servers_have_moved() {
 #[test]
 fn a_client_uses_the_saved_servers_once_all_in_its_url_are_gone() {
     let cluster = Cluster::of(1, &[]);
-    let (ann, bob) = (cluster.user(1, "ann"), cluster.user(1, "bob"));
+    let ann = cluster.user(1, "ann");
+    let bob = cluster.user(1, "bob");
     ok(cluster.join(2, &cluster.links, &[]));
     ann.ok(&["send", "lobby", "before"]);
     ok(cluster.run(2, &["remove", "s1"]));

@@ -114,7 +114,8 @@ struct Prometheus {
 
 impl Prometheus {
     fn start(cluster: &TestCluster) -> Self {
-        let (folder, port) = (cluster.folder(), cluster.base_port() + 9);
+        let folder = cluster.folder();
+        let port = cluster.base_port() + 9;
         let address = |name: &String| cluster.web_address(name).replace("http://", "");
         let targets: Vec<String> = cluster.names().iter().map(address).collect();
         let config = json!({

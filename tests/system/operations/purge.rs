@@ -16,7 +16,8 @@ fn send(user: &TestUser, to: &str, text: &str) -> String {
 
 /// Sends a marker to the lobby, waits until every server has it, and deletes it.
 fn deleted_marker(cluster: &TestCluster) -> Marker {
-    let (marker, ann) = (Marker::random(), cluster.user("ann").on("s1"));
+    let marker = Marker::random();
+    let ann = cluster.user("ann").on("s1");
     let mid = send(&ann, ROOM, marker.as_str());
     marker.wait_until_stored(cluster);
     ann.ok(&["delete-message", ROOM, &mid]);
@@ -47,9 +48,11 @@ fn compress(data: &Path) {
 #[test]
 fn deleted_mention_in_a_thread_leaves_activity_and_every_file() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s1"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob").on("s1");
     bob.ok(&["join", ROOM]);
-    let (root, marker) = (send(&bob, ROOM, "any news?"), Marker::random());
+    let root = send(&bob, ROOM, "any news?");
+    let marker = Marker::random();
     let secret = format!("@bob {}", marker.as_str());
     let sent = ann.ok(&["send", ROOM, &secret, "--urgent", "--reply-to", &root, "--thread-only"]);
     marker.wait_until_stored(&cluster);
@@ -67,7 +70,8 @@ fn deleted_mention_in_a_thread_leaves_activity_and_every_file() {
 #[test]
 fn deleted_message_and_its_edits_are_in_no_file_after_a_purge() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s2"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob").on("s2");
     let [sent, edited, direct, retained] = [(); 4].map(|()| Marker::random());
     let mid = send(&ann, ROOM, &format!("my password is {}", sent.as_str()));
     ann.ok(&["edit", ROOM, &mid, &format!("no, it is {}", edited.as_str())]);
@@ -181,7 +185,8 @@ fn servers_purge_by_themselves_one_at_a_time() {
 #[test]
 fn restored_server_keeps_annotations_and_lacks_deleted_text() {
     let cluster = TestCluster::with_fixed_list(3);
-    let (marker, ann) = (Marker::random(), cluster.user("ann").on("s1"));
+    let marker = Marker::random();
+    let ann = cluster.user("ann").on("s1");
     let retained = send(&ann, ROOM, "helo");
     ann.ok(&["edit", ROOM, &retained, "hello"]);
     ann.ok(&["react", ROOM, &retained, "👋"]);
@@ -203,7 +208,8 @@ fn restored_server_keeps_annotations_and_lacks_deleted_text() {
     let history = cluster.history("s1", ROOM);
     assert_eq!(history[0]["reactions"].as_array().map(Vec::len), Some(1), "{history:?}");
 
-    let (backup, dir) = (cluster.folder().join("backup"), cluster.dir());
+    let backup = cluster.folder().join("backup");
+    let dir = cluster.dir();
     let [backup, dir] = [&backup, &dir].map(|path| path.to_str().expect("a readable path"));
     cluster.run_server_command_on("s1", "backup", &["--out", backup]).expect("a backup");
     cluster.ok(&["stop", "s1"]);
@@ -267,7 +273,8 @@ fn room_deleted_by_a_release_is_purged_and_the_release_opens_the_result() {
     let cluster = TestCluster::down(1);
     let released = Release::Second.programs();
     let mut servers = cluster.start_all_of(&released);
-    let (marker, ann) = (Marker::random(), cluster.user("ann").with_programs(&released));
+    let marker = Marker::random();
+    let ann = cluster.user("ann").with_programs(&released);
     ann.send(ROOM, "kept");
     ann.send("plans", marker.as_str());
     ann.ok(&["topic", "plans", marker.as_str()]);

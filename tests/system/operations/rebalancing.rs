@@ -56,8 +56,8 @@ mod long {
             .names()
             .iter()
             .map(|server| {
-                let (user, over) =
-                    (cluster.user(&format!("sender-{server}")).on(server), over.clone());
+                let user = cluster.user(&format!("sender-{server}")).on(server);
+                let over = over.clone();
                 std::thread::spawn(move || send_until_over(&user, &over))
             })
             .collect();
@@ -88,9 +88,10 @@ mod long {
         assert_eq!(history.len(), sent, "nothing is lost, nothing doubled");
         for tail in &tails {
             tail.wait_for_count(sent);
-            let (shown, texts) = (tail.sorted(), |all: &[serde_json::Value]| {
+            let shown = tail.sorted();
+            let texts = |all: &[serde_json::Value]| {
                 all.iter().map(|message| text(message).to_owned()).collect::<Vec<_>>()
-            });
+            };
             assert_eq!(texts(&shown), texts(&history));
             assert_quiet(&tail.stderr());
         }

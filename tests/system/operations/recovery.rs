@@ -91,7 +91,8 @@ fn new_keys_end_the_old_ones_and_keep_passwords() {
     let cluster = TestCluster::with_fixed_list(2);
     register_ann(&cluster);
     succeeds(&cluster, &["adopt"]);
-    let (old_url, old_link) = (succeeds(&cluster, &["url"]), succeeds(&cluster, &["invite"]));
+    let old_url = succeeds(&cluster, &["url"]);
+    let old_link = succeeds(&cluster, &["invite"]);
     let token = cluster.folder().join("bob.id");
     let as_bob = ["send", ROOM, "a guest", "--identity", path(&token)];
     cluster.user("bob").on("s1").ok(&as_bob);
@@ -138,7 +139,8 @@ fn a_released_cluster_that_lost_its_authority_gets_new_keys() {
 fn a_backup_alone_is_enough_for_new_keys() {
     let cluster = TestCluster::up(3);
     register_ann(&cluster);
-    let (backup, home) = (cluster.folder().join("backup"), cluster.folder().join("new"));
+    let backup = cluster.folder().join("backup");
+    let home = cluster.folder().join("new");
     cluster.run_server_command_on("s2", "backup", &["--out", path(&backup)]).expect("a backup");
     cluster.ok(&["down"]);
     fs::remove_dir_all(cluster.dir()).expect("a cluster to lose");

@@ -27,10 +27,12 @@ fn advice(cluster: &TestCluster, server: &Server, code: &str) -> String {
 #[test]
 fn running_old_copy_gets_a_new_identity_and_keeps_its_configuration() {
     let cluster = TestCluster::up(3);
-    let (s1, s3, copy) =
-        (cluster.server("s1"), cluster.server("s3"), cluster.folder().join("copy"));
+    let s1 = cluster.server("s1");
+    let s3 = cluster.server("s3");
+    let copy = cluster.folder().join("copy");
     s3.edit_config("# feeds = 2", "feeds = 1 # mine").unwrap();
-    let (config, disk) = (fs::read(s3.config()).unwrap(), cluster.status_of("s3")["disk"].clone());
+    let config = fs::read(s3.config()).unwrap();
+    let disk = cluster.status_of("s3")["disk"].clone();
     join(&s3, &s1, &[]).unwrap();
     assert_eq!(cluster.status_of("s3")["disk"], disk, "a healthy server stays as it is");
 
@@ -56,7 +58,8 @@ fn running_old_copy_gets_a_new_identity_and_keeps_its_configuration() {
 #[test]
 fn one_of_two_servers_is_replaced_although_the_other_is_no_majority() {
     let cluster = TestCluster::up(2);
-    let (s1, s2) = (cluster.server("s1"), cluster.server("s2"));
+    let s1 = cluster.server("s1");
+    let s2 = cluster.server("s2");
     cluster.user("ann").send("lobby", "before");
     let moved = format!("127.0.0.1:{}", cluster.base_port() + 2);
     assert!(join(&s2, &s1, &["--address", &moved]).unwrap().contains("has 2 servers"));
@@ -68,7 +71,8 @@ fn one_of_two_servers_is_replaced_although_the_other_is_no_majority() {
 #[test]
 fn server_that_knows_only_dead_addresses_keeps_its_identity() {
     let cluster = TestCluster::up(2);
-    let (s1, s2) = (cluster.server("s1"), cluster.server("s2"));
+    let s1 = cluster.server("s1");
+    let s2 = cluster.server("s2");
     let disk = cluster.status_of("s2")["disk"].clone();
     cluster.ok(&["stop", "s2"]);
     let [moved, wrong] = [2, 3].map(|n| format!("127.0.0.1:{}", cluster.base_port() + n));
@@ -90,7 +94,8 @@ fn server_that_knows_only_dead_addresses_keeps_its_identity() {
 
 #[test]
 fn split_is_reported_on_both_sides_and_leaving_a_majority_needs_confirmation() {
-    let (cluster, unrelated) = (TestCluster::up(2), TestCluster::up(1));
+    let cluster = TestCluster::up(2);
+    let unrelated = TestCluster::up(1);
     let servers = ["s1", "s2"].map(|name| cluster.server(name));
     for (server, other) in servers.iter().zip(["s2", "s1"]) {
         cluster.ok(&["down"]);
@@ -103,7 +108,8 @@ fn split_is_reported_on_both_sides_and_leaving_a_majority_needs_confirmation() {
         servers.each_ref().map(|server| advice(&cluster, server, "roster_conflict"));
     assert_eq!(first, second);
     let loser = usize::from(first.contains("join` on s2"));
-    let (guest, member) = (&servers[loser], &servers[1 - loser]);
+    let guest = &servers[loser];
+    let member = &servers[1 - loser];
 
     assert!(
         join(guest, &unrelated.server("s1"), &["--yes"]).unwrap_err().contains("another cluster")
@@ -121,7 +127,8 @@ fn split_is_reported_on_both_sides_and_leaving_a_majority_needs_confirmation() {
 #[test]
 fn server_that_was_left_out_says_so_on_its_machine() {
     let cluster = TestCluster::up(2);
-    let (s1, s2) = (cluster.server("s1"), cluster.server("s2"));
+    let s1 = cluster.server("s1");
+    let s2 = cluster.server("s2");
     cluster.ok(&["stop", "s2"]);
     run(&s1, &["recover", "--lost", "s2"]).unwrap();
     // It may have stopped again before it answers.
@@ -144,7 +151,8 @@ fn restart_upgrades_a_released_server_and_refuses_while_another_is_down() {
         run(&cluster.server(&name), &["restart"]).unwrap();
     }
     cluster.user("ann").ok(&["status", "--strict"]);
-    let (s1, pid) = (cluster.server("s1"), cluster.pid("s1"));
+    let s1 = cluster.server("s1");
+    let pid = cluster.pid("s1");
     cluster.ok(&["stop", "s3"]);
     advice(&cluster, &s1, "server_unreachable");
     assert!(run(&s1, &["restart"]).unwrap_err().contains("has no link to s3"));
@@ -200,9 +208,11 @@ fn new_server_takes_over_the_proxy_and_clients_get_their_own_address() {
 
 #[test]
 fn up_makes_a_cluster_whose_backups_have_the_keys_and_a_folder_of_them_is_restored() {
-    let (cluster, other) = (TestCluster::down(1), TestCluster::up(1));
+    let cluster = TestCluster::down(1);
+    let other = TestCluster::up(1);
     cluster.start_all();
-    let (s1, folder) = (cluster.server("s1"), cluster.folder().join("backups"));
+    let s1 = cluster.server("s1");
+    let folder = cluster.folder().join("backups");
     fs::create_dir(&folder).unwrap();
     let back_up = |server: &Server, name: &str| {
         run(server, &["backup", "--with-keys", "--out", folder.join(name).to_str().unwrap()])

@@ -388,10 +388,11 @@ fn wrong_variable_is_named_and_changes_nothing() {
 #[test]
 fn empty_server_with_backups_waits_and_is_restored_and_restarted_in_its_own_process() {
     let mut servers = Servers::new();
-    let (backups, alone) =
-        (servers.test.folder().join("backups"), format!("'{},'", servers.address(1)));
+    let backups = servers.test.folder().join("backups");
+    let alone = format!("'{},'", servers.address(1));
     fs::create_dir(&backups).unwrap();
-    let (backups, monitoring) = (backups.to_str().unwrap(), servers.address(4));
+    let backups = backups.to_str().unwrap();
+    let monitoring = servers.address(4);
     let variables = [
         ("CHATTY_PEERS", &*alone),
         ("CHATTY_BACKUPS", backups),

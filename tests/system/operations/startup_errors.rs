@@ -80,7 +80,8 @@ fn port_in_use_is_reported() {
 
 #[test]
 fn key_and_certificate_of_other_cluster_are_rejected() {
-    let (one, other) = (TestCluster::down(1), TestCluster::down(1));
+    let one = TestCluster::down(1);
+    let other = TestCluster::down(1);
     for cluster in [&one, &other] {
         cluster.init();
     }
@@ -101,7 +102,8 @@ fn locked_data_directory_is_reported_without_affecting_its_server() {
     let cluster = TestCluster::up(1);
     let config = cluster.server("s1").config();
     let text = fs::read_to_string(&config).expect("init wrote it");
-    let (here, there) = (cluster.base_port(), cluster.base_port() + 7);
+    let here = cluster.base_port();
+    let there = cluster.base_port() + 7;
     let second = config.with_file_name("second.toml");
     fs::write(&second, text.replace(&format!(":{here}\""), &format!(":{there}\""))).expect("ours");
 

@@ -229,7 +229,8 @@ fn released_backup_with_roster_recovers_with_new_keys() {
 fn assert_backup_recovers_with_new_keys(sample: ReleaseFixture) {
     let cluster = TestCluster::from_fixture(sample);
     std::fs::remove_dir_all(cluster.dir()).expect("a cluster to lose");
-    let (backup, address) = (cluster.folder().join("backup"), cluster.address("s1"));
+    let backup = cluster.folder().join("backup");
+    let address = cluster.address("s1");
     let server = cluster.server("s1");
 
     let recover = ["recover", "--new-keys", "--from", path(&backup), "--address", &address];
@@ -322,7 +323,8 @@ fn assert_backup_restores(sample: ReleaseFixture) {
     for server in cluster.names() {
         std::fs::remove_dir_all(cluster.server(&server).data()).expect("a disk to lose");
     }
-    let (dir, backup) = (cluster.dir(), cluster.folder().join("backup"));
+    let dir = cluster.dir();
+    let backup = cluster.folder().join("backup");
     let from = ["--from", path(&backup), "--dir", path(&dir)];
     let output = cluster.run_server_command_on("s1", "restore", &from).expect("restored");
     assert!(output.contains("from a backup of s1"), "{output}");

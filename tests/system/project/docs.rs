@@ -59,7 +59,8 @@ fn source_paths_in_the_documents_exist() {
 
 #[test]
 fn tests_never_share_ports() {
-    let (one, two) = (Ports::take(), Ports::take());
+    let one = Ports::take();
+    let two = Ports::take();
     assert_ne!(one.base(), two.base());
 }
 

@@ -56,7 +56,8 @@ impl Root {
 
     /// Installs a package called `chatty` with these files. Its `prerm` creates the file `removed`.
     fn install_chatty(&self, version: &str, files: &str) {
-        let (source, deb) = (self.0.folder().join("source"), self.0.folder().join("chatty.deb"));
+        let source = self.0.folder().join("source");
+        let deb = self.0.folder().join("chatty.deb");
         let control = format!(
             "Package: chatty\nVersion: {version}\nArchitecture: all\nMaintainer: test\nDescription: test\n"
         );
@@ -118,7 +119,8 @@ mod long {
         let file = |end: &str| {
             files.lines().find(|file| file.ends_with(end)).expect("its path is printed")
         };
-        let (archive, deb) = (file(".tar.gz"), file(".deb"));
+        let archive = file(".tar.gz");
+        let deb = file(".deb");
 
         let unpack = ["tar", "--extract", "--strip-components=1", "--file", archive, "--directory"];
         one_command_runs_a_cluster(&unpack, "chatty-server");

@@ -110,7 +110,8 @@ fn rolled_back_data_directory_is_fenced_until_wiped() {
     let cluster = TestCluster::up(3);
     cluster.user("ann").send(ROOM, "before the backup");
     cluster.wait_converged();
-    let (data, backup) = (cluster.server("s3").data(), cluster.folder().join("backup"));
+    let data = cluster.server("s3").data();
+    let backup = cluster.folder().join("backup");
     cluster.ok(&["stop", "s3"]);
     copy_folder(&data, &backup).expect("it is copied");
     cluster.ok(&["start", "s3"]);

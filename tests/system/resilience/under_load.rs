@@ -62,7 +62,8 @@ fn server_kill_at_200_messages_per_second_causes_no_loss_or_duplicates() {
     let acknowledged = clients.finish();
 
     assert!(cluster.status_of("s2")["state"] == "down", "s2 was killed and nothing restarted it");
-    let (s1, s3) = (cluster.history("s1", ROOM), cluster.history("s3", ROOM));
+    let s1 = cluster.history("s1", ROOM);
+    let s3 = cluster.history("s3", ROOM);
     assert_each_once(&s1, &acknowledged);
     assert_eq!(s1, s3, "the survivors have the same history");
     // A reader may have seen a copy that only s2 has, so keys are compared once it is back.

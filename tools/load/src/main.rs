@@ -137,9 +137,11 @@ async fn run(args: Arc<Args>) -> Result<serde_json::Value> {
     let total =
         if args.workload == Workload::Idle { args.connections } else { args.rooms * args.members };
     let tag = std::process::id() & 0xfff;
-    let (mut clients, mut senders) = (Vec::new(), Vec::new());
+    let mut clients = Vec::new();
+    let mut senders = Vec::new();
     for i in 0..total {
-        let (room, member) = (i / args.members, i % args.members);
+        let room = i / args.members;
+        let member = i % args.members;
         let home = (room + member) % servers;
         let sender = (member < per_room).then_some(senders.len());
         if sender.is_some() {
@@ -237,8 +239,11 @@ async fn attach(mut c: Client, args: Arc<Args>, sh: Arc<Shared>) -> Result<Clien
     let (reader, w) = dial(args.protocol, &args.servers[c.home], &c.nick, c.room).await?;
     let writer = Arc::new(tokio::sync::Mutex::new(w));
     c.writer = Some(writer.clone());
-    let (recv, nick, home, room, sender) =
-        (c.recv.clone(), c.nick.clone(), c.home, c.room, c.sender);
+    let recv = c.recv.clone();
+    let nick = c.nick.clone();
+    let home = c.home;
+    let room = c.room;
+    let sender = c.sender;
     tokio::spawn(async move {
         let e = read_loop(reader, &writer, &recv, &sh).await;
         if let Some(id) = sender {
@@ -322,7 +327,8 @@ async fn warm_up(args: &Args, clients: &[Client], sh: &Shared) -> Result<()> {
                 jetstream::warm(client, id, c.room, args.bytes).await?;
             }
             if let Some(w) = &c.writer {
-                let (mut payload, mut line) = (Vec::new(), Vec::new());
+                let mut payload = Vec::new();
+                let mut line = Vec::new();
                 stamp(&mut payload, b'W', id, 0, args.bytes);
                 wire::encode(args.protocol, c.room, &payload, &mut line);
                 w.lock().await.write_all(&line).await?;
@@ -374,14 +380,16 @@ async fn send_all(args: &Arc<Args>, clients: &[Client], sh: &Arc<Shared>, start:
 async fn wait_for_deliveries(args: &Args, sh: &Shared) {
     let fanout = args.members as u64 - 1;
     let expected: u64 = sh.senders.iter().map(|s| s.sent.load(SeqCst) * fanout).sum();
-    let (mut last, mut since) = (0, Instant::now());
+    let mut last = 0;
+    let mut since = Instant::now();
     while since.elapsed().as_secs_f64() < args.drain {
         let now = sh.delivered.load(SeqCst);
         if now >= expected {
             return;
         }
         if now != last {
-            (last, since) = (now, Instant::now());
+            last = now;
+            since = Instant::now();
         }
         sleep(Duration::from_millis(20)).await;
     }
@@ -436,7 +444,9 @@ impl Plan {
         sh: Arc<Shared>,
     ) {
         let s = &sh.senders[id];
-        let (mut out, mut payload, mut seq) = (Vec::new(), Vec::new(), 0);
+        let mut out = Vec::new();
+        let mut payload = Vec::new();
+        let mut seq = 0;
         sleep(Duration::from_nanos(self.start.saturating_sub(now_ns()))).await;
         while !s.stopped.load(SeqCst) {
             let n = if self.interval > 0 {

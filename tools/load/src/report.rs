@@ -72,9 +72,15 @@ fn traffic(
     let alive = |server: usize| Some(server) != killed;
     let sent_by = |id: usize| sh.senders[id].sent.load(SeqCst);
     let total_sent: u64 = (0..sh.senders.len()).map(sent_by).sum();
-    let (mut expected, mut arrived, mut missed_by_moved) = (0, 0, 0);
-    let (mut gap_before, mut gap_after, mut history) = (0, 0, 0);
-    let (mut moved, mut back, mut first_back) = (0, Vec::new(), Vec::new());
+    let mut expected = 0;
+    let mut arrived = 0;
+    let mut missed_by_moved = 0;
+    let mut gap_before = 0;
+    let mut gap_after = 0;
+    let mut history = 0;
+    let mut moved = 0;
+    let mut back = Vec::new();
+    let mut first_back = Vec::new();
     let end = sh.last_send_ns.load(SeqCst);
     let kill = sh.kill_ns.load(SeqCst);
     for c in clients {
@@ -140,7 +146,9 @@ fn traffic(
     let Some(dead) = killed else { return };
     // Messages of the killed server's clients: did all survivors of the room
     // get them, none, or (which breaks agreement) some?
-    let (mut by_all, mut by_some, mut by_none) = (0, 0, 0);
+    let mut by_all = 0;
+    let mut by_some = 0;
+    let mut by_none = 0;
     for (id, s) in sh.senders.iter().enumerate().filter(|(_, s)| s.server == dead) {
         let room: Vec<_> = clients.iter().filter(|c| c.room == s.room && alive(c.home)).collect();
         for seq in 0..sent_by(id) {

@@ -32,7 +32,8 @@ fn main() -> ExitCode {
         println!("FAILED: {reason}");
         return ExitCode::FAILURE;
     }
-    let (next, failed) = (AtomicU64::new(first), AtomicU64::new(0));
+    let next = AtomicU64::new(first);
+    let failed = AtomicU64::new(0);
     std::thread::scope(|scope| {
         for _ in 0..jobs {
             scope.spawn(|| {

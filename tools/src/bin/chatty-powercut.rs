@@ -45,10 +45,13 @@ fn main() -> ExitCode {
     let folder = args.dir.unwrap_or_else(|| {
         std::env::temp_dir().join(format!("chatty-powercut-{}", std::process::id()))
     });
-    let (mut states, mut failed) = (0, 0);
+    let mut states = 0;
+    let mut failed = 0;
     for scenario in scenes {
         let begun = Instant::now();
-        let (states_wanted, seed, forget) = (args.states, args.seed, args.forget.clone());
+        let states_wanted = args.states;
+        let seed = args.seed;
+        let forget = args.forget.clone();
         match explore(&Plan { scenario, states: states_wanted, seed, forget }, &folder) {
             Ok(outcome) => {
                 println!(

@@ -207,7 +207,8 @@ fn run(arguments: &Arguments) -> Result<Verdict, String> {
         return Err("half-dead takes no --port and no --rate".into());
     }
 
-    let (seed, rate) = (arguments.seed(), arguments.rate.unwrap_or(200));
+    let seed = arguments.seed();
+    let rate = arguments.rate.unwrap_or(200);
     let folder = arguments.folder.clone().unwrap_or_else(|| {
         repository().join("target/rounds").join(format!(
             "{}-{seed}-{}",

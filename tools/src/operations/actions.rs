@@ -76,8 +76,8 @@ impl World {
     fn back_up(&mut self) -> Result<(), String> {
         for is_ship in [false, true] {
             let n = self.pick(|it| it.is_ship == is_ship && it.is_running())?;
-            let (machine, folder) =
-                (&self.machines[n], self.folder.join(format!("backups-{is_ship}")));
+            let machine = &self.machines[n];
+            let folder = self.folder.join(format!("backups-{is_ship}"));
             run(&format!("mkdir -p {}", folder.display()))?;
             machine.server(&format!(
                 "backup --with-keys --out {}/{}",
@@ -125,7 +125,8 @@ impl World {
     }
 
     fn exchange(&mut self) -> Result<(), String> {
-        let (old, mut new) = (self.pick(is_ashore)?, self.new_machine()?);
+        let old = self.pick(is_ashore)?;
+        let mut new = self.new_machine()?;
         if let Err(reason) = new.join(&self.machines[old], "") {
             return new.lose_disk().and(Err(reason));
         }
@@ -137,7 +138,8 @@ impl World {
     fn change_address(&mut self) -> Result<(), String> {
         let n = self.pick(is_ashore)?;
         self.hosts += 1;
-        let (ip, is_forgotten) = (format!("10.0.0.{}", self.hosts), self.rng.one_in(3));
+        let ip = format!("10.0.0.{}", self.hosts);
+        let is_forgotten = self.rng.one_in(3);
         let machine = &mut self.machines[n];
         println!("    {} moves to {ip}", machine.host);
         machine.move_to(ip)?;
@@ -149,7 +151,8 @@ impl World {
 
     fn start_old_copy(&mut self) -> Result<(), String> {
         let n = self.pick(is_ashore)?;
-        let (dir, messages) = (self.machines[n].dir.clone(), self.machines[n].messages.clone());
+        let dir = self.machines[n].dir.clone();
+        let messages = self.machines[n].messages.clone();
         let copy = dir.with_extension("copy");
         self.machines[n].server("stop")?;
         copy_folder(&dir, &copy)?;

@@ -25,8 +25,11 @@ impl World {
         self.machines.iter_mut().try_for_each(|it| it.cut_off(false))?;
         let mut expected =
             Messages::from_iter(self.machines.iter().flat_map(|it| it.messages.clone()));
-        let (began, mut acted_at) = (Instant::now(), Instant::now());
-        let (mut green_since, mut has_chatted, mut printed) = (None, false, BTreeSet::new());
+        let began = Instant::now();
+        let mut acted_at = Instant::now();
+        let mut green_since = None;
+        let mut has_chatted = false;
+        let mut printed = BTreeSet::new();
         loop {
             std::thread::sleep(Duration::from_secs(1));
             let problems = self.problems()?;
@@ -185,7 +188,8 @@ impl World {
 
     /// Runs a command that a problem on this machine names. Returns `None` if none applies, or it fails.
     fn follow(&self, n: usize, problem: &Problem) -> Option<()> {
-        let (here, Problem { code, server, summary, action, .. }) = (&self.machines[n], problem);
+        let here = &self.machines[n];
+        let Problem { code, server, summary, action, .. } = problem;
         let names =
             |command: &str| action.contains(&format!("`chatty-server {command}")).then_some(());
         let named = |name: &str, is_here: bool| {
@@ -242,7 +246,8 @@ impl World {
             }
             "no_answer" => names("start").and_then(|()| here.operate("start").ok()).map(drop),
             "no_quorum" | "server_unreachable" => {
-                let (view, about) = (here.view()?, named(server, true));
+                let view = here.view()?;
+                let about = named(server, true);
                 let mut members =
                     view.roster.voters.iter().filter_map(|it| named(it.as_str(), true));
                 if let Some(stopped) = members.find(|it| !it.is_running()) {

@@ -29,9 +29,11 @@ pub(super) struct Machine {
 
 impl Machine {
     pub(super) fn new(folder: &Path, number: u8, programs: &Path) -> Result<Self, String> {
-        let (host, ip) = (format!("m{number}"), format!("10.0.0.{number}"));
+        let host = format!("m{number}");
+        let ip = format!("10.0.0.{number}");
         add_host(&host, &ip)?;
-        let (dir, programs) = (folder.join(&host), programs.to_owned());
+        let dir = folder.join(&host);
+        let programs = programs.to_owned();
         Ok(Self {
             nick: host.clone(),
             host,

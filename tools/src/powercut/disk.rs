@@ -69,7 +69,8 @@ impl Content {
             let zeroes = || vec![0; PAGE].into_boxed_slice();
             let page = self.pages.entry(at / PAGE as u64).or_insert_with(zeroes);
             page[from..from + piece.len()].copy_from_slice(piece);
-            (at, bytes) = (at + piece.len() as u64, rest);
+            at = at + piece.len() as u64;
+            bytes = rest;
         }
     }
 
@@ -267,7 +268,8 @@ impl Disk {
             FileOp::Rename(from, to) => {
                 let node =
                     self.find(from).ok_or_else(|| format!("no {} to rename", from.display()))?;
-                let ((from, old), (to, new)) = (self.split_path(from)?, self.split_path(to)?);
+                let (from, old) = self.split_path(from)?;
+                let (to, new) = self.split_path(to)?;
                 self.change(vec![(from, old, None), (to, new, Some(node))]);
             }
             FileOp::Link(from, to) => {
@@ -357,10 +359,12 @@ mod tests {
     /// All contents of file `a` that a power cut after these operations can leave. `None` means no
     /// file.
     fn left(ops: &[FileOp], names: DirectoryDurability) -> BTreeSet<Option<Vec<u8>>> {
-        let (process, thread) = (std::process::id(), std::thread::current().id());
+        let process = std::process::id();
+        let thread = std::thread::current().id();
         let folder = std::env::temp_dir().join(format!("chatty-cut-{process}-{thread:?}"));
         let mut disk = Disk { now: vec![BTreeMap::new()], ..Disk::default() };
-        (disk.in_order, disk.synced) = (disk.now.clone(), disk.now.clone());
+        disk.in_order = disk.now.clone();
+        disk.synced = disk.now.clone();
         ops.iter().for_each(|op| disk.apply(op).unwrap());
         let mut rng = Rng::new(5);
         let found = (0..200).map(|_| {

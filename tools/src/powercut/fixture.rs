@@ -41,7 +41,8 @@ impl SingleServerFixture {
 
     /// Sets the server up again from nothing but a backup, and leaves it stopped.
     pub fn recover_from(&self, backup: &Path) -> Result<(), String> {
-        let (server, address) = (self.server(), self.address());
+        let server = self.server();
+        let address = self.address();
         fs::remove_dir_all(server.home()).map_err(with_path(server.home()))?;
         let mut recover = server.command(&["recover", "--new-keys", "--address", &address]);
         let recovered = succeed(recover.arg("--from").arg(backup));

@@ -75,7 +75,8 @@ struct CrashState {
 /// # Errors
 /// The scenario cannot be recorded here.
 pub fn explore(plan: &Plan, folder: &Path) -> Result<Outcome, String> {
-    let (scenario, ports) = (plan.scenario, Ports::take());
+    let scenario = plan.scenario;
+    let ports = Ports::take();
     let folder = folder.join(scenario.name());
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).map_err(|error| error.to_string())?;
@@ -85,7 +86,10 @@ pub fn explore(plan: &Plan, folder: &Path) -> Result<Outcome, String> {
     let hear = Mutex::new(hear);
     let cut = thread::scope(|scope| {
         for worker in 1..=WORKERS {
-            let (hear, outcome, recording, folder) = (&hear, &outcome, &recording, &folder);
+            let hear = &hear;
+            let outcome = &outcome;
+            let recording = &recording;
+            let folder = &folder;
             let port = ports.base() + worker;
             scope.spawn(move || work(scenario, recording, folder, port, hear, outcome));
         }

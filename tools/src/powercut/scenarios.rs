@@ -140,7 +140,8 @@ fn send(
         .stderr(Stdio::null())
         .spawn()
         .map_err(failed)?;
-    let (mut input, output) = (child.stdin.take().ok_or("no input")?, child.stdout.take());
+    let mut input = child.stdin.take().ok_or("no input")?;
+    let output = child.stdout.take();
     let all = texts.join("\n") + "\n";
     let writer = std::thread::spawn(move || input.write_all(all.as_bytes()));
     let mut sent: SentMessages = texts.iter().map(|text| (text.clone(), None)).collect();

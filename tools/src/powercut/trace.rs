@@ -197,7 +197,8 @@ impl Reader<'_> {
                 let flags = if name == "creat" { "O_CREAT|O_TRUNC" } else { argument(at + 1)? };
                 let file = u32::try_from(result).map_err(|_| "no file")?;
                 self.files.insert(file, (!flags.contains("O_APPEND")).then_some(0));
-                let (created, empty) = (flags.contains("O_CREAT"), flags.contains("O_TRUNC"));
+                let created = flags.contains("O_CREAT");
+                let empty = flags.contains("O_TRUNC");
                 (created || empty)
                     .then_some(path)
                     .flatten()
@@ -239,7 +240,8 @@ impl Reader<'_> {
                 self.path(argument(0)?)?.map(|path| FileOp::Resize(path, length))
             }
             "rename" | "link" => {
-                let (from, to) = (self.path(argument(0)?)?, self.path(argument(1)?)?);
+                let from = self.path(argument(0)?)?;
+                let to = self.path(argument(1)?)?;
                 two(name, from, to)?
             }
             "renameat" | "renameat2" | "linkat" => {

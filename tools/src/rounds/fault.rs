@@ -142,7 +142,8 @@ impl Fault {
         if self == other {
             return false;
         }
-        let (first, second) = (self.min(other), self.max(other));
+        let first = self.min(other);
+        let second = self.max(other);
         match (first.impact(), second.impact()) {
             // A limited link may carry less than is sent. A drain, which waits for every disk, then
             // never ends, and a server that cannot hear the original mistakes its copy for a

@@ -118,8 +118,8 @@ struct CheckedRound {
 
 impl CheckedRound {
     fn new(history: History, errors: Vec<String>) -> Self {
-        let (Found { violations: broken, exercised: judged }, figures) =
-            (evaluate(&history), stats(&history));
+        let Found { violations: broken, exercised: judged } = evaluate(&history);
+        let figures = stats(&history);
         Self { history, violations: broken, judged, figures, errors }
     }
 

@@ -179,8 +179,10 @@ pub(super) fn reread(
         let read = testbed.read(server, &timelines)?;
         for ((timeline, before), now) in earlier.iter().zip(read) {
             if *before != now {
-                let (room, name) = (&timeline.name, testbed.name(server));
-                let (before, now) = (before.len(), now.len());
+                let room = &timeline.name;
+                let name = testbed.name(server);
+                let before = before.len();
+                let now = now.len();
                 lost.push(format!("{room} on {name}: {before} messages then, {now} now"));
             }
         }

@@ -114,7 +114,8 @@ pub fn run_round(testbed: &mut Testbed, mut plan: RoundPlan) -> Result<RoundResu
     same = same.and_then(|()| context.stage.converge());
     errors.extend(same.err());
     context.note(format!("at rest after {} ms", rest.as_millis()));
-    let (testbed, notes) = (context.stage, context.notes);
+    let testbed = context.stage;
+    let notes = context.notes;
     let public = rooms.iter().map(|room| Timeline::public(room, testbed.accounts()));
     let all: Vec<_> = public.chain(clients.conversations()).collect();
     let timelines = read_all(testbed, &all, &recorder, &clients, &mut errors);
@@ -153,7 +154,8 @@ fn connect_clients(
     // The activity room's founder connects first.
     let order = (0..names.len()).map(|n| (n + plan.founder) % names.len());
     let actors = order.flat_map(|server| {
-        let (name, is_founder) = (&names[server], server == plan.founder);
+        let name = &names[server];
+        let is_founder = server == plan.founder;
         let all =
             actors_for(name, &plan.activity_room, &plan.rooms, is_founder, testbed.accounts());
         all.into_iter().map(move |actor| (testbed.client_runtime(server), actor))
@@ -293,8 +295,7 @@ fn rejected_messages(history: &History) -> Option<String> {
     let mut all = history.ops.iter().filter_map(|op| match &op.what {
         OpKind::Client(
             session,
-            ClientOp::Refused { ticket, why: reason }
-            | ClientOp::Indeterminate { ticket, why: reason },
+            ClientOp::Refused { ticket, reason } | ClientOp::Indeterminate { ticket, reason },
         ) if talks(session) => Some(format!(
             "message {ticket} of {} was not taken: {reason}",
             history.sessions[*session]
@@ -346,7 +347,8 @@ mod tests {
             what: OpKind::Client(0, client_op),
         };
         let sent = ClientOp::Sent { ticket: 1, room: RoomId::public("lobby") };
-        let (mid, key) = (Mid::default(), None);
+        let mid = Mid::default();
+        let key = None;
         let answer = ClientOp::Answered { ticket: 1, mid, key, level, server: 0 };
         History { ops: vec![op(messages, sent), op(acknowledged_at, answer)], ..History::default() }
     }
@@ -400,7 +402,7 @@ mod tests {
     fn rejected_sender_is_a_finding() {
         let refused = |name: &str| {
             let reason = String::from("no");
-            let what = OpKind::Client(0, ClientOp::Refused { ticket: 7, why: reason });
+            let what = OpKind::Client(0, ClientOp::Refused { ticket: 7, reason });
             let ops = vec![Op { at: Time::default(), what }];
             rejected_messages(&History { sessions: vec![name.into()], ops, ..History::default() })
         };

@@ -299,7 +299,8 @@ impl Testbed {
         server: usize,
         timelines: &[Timeline],
     ) -> Result<Vec<Vec<SeenMessage>>, String> {
-        let (cluster, timelines) = (self.cluster.clone(), timelines.to_vec());
+        let cluster = self.cluster.clone();
+        let timelines = timelines.to_vec();
         let name = self.name(server).to_owned();
         let read = async move { timeline::read(&cluster, &name, &timelines).await };
         self.watcher.run(read)?
@@ -311,7 +312,8 @@ impl Testbed {
     /// A description of the failure.
     pub fn read_state(&self, server: usize, room: &str) -> Result<RoomState, String> {
         let of = Timeline::public(room, &self.accounts);
-        let (cluster, name) = (self.cluster.clone(), self.name(server).to_owned());
+        let cluster = self.cluster.clone();
+        let name = self.name(server).to_owned();
         let read = async move { timeline::state(&cluster, &name, &of.name, &of.reader).await };
         self.watcher.run(read)?
     }

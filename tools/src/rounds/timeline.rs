@@ -31,7 +31,8 @@ pub struct Timeline {
 impl Timeline {
     /// A room that everybody may read.
     pub fn public(name: &str, accounts: &Path) -> Self {
-        let (room, of) = (RoomId::public(name), Target::Room(name.into()));
+        let room = RoomId::public(name);
+        let of = Target::Room(name.into());
         Self { name: name.into(), room, of, reader: accounts.join("reader.id") }
     }
 }

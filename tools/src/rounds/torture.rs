@@ -287,7 +287,8 @@ impl Torture {
             NetworkMode::VirtualHosts,
             scheduled.membership(),
         )?;
-        let (first, servers) = (scheduled.number, scheduled.servers);
+        let first = scheduled.number;
+        let servers = scheduled.servers;
         Ok(ReusedCluster { stage: testbed, first, servers, earlier: Vec::new() })
     }
 }
@@ -364,7 +365,9 @@ mod tests {
     use super::*;
 
     fn torture(rounds: u32, seed: u64) -> Torture {
-        let (only, round, servers) = (None, None, None);
+        let only = None;
+        let round = None;
+        let servers = None;
         Torture { rounds, seed, only, round, servers, longest: Duration::from_secs(20), rate: 100 }
     }
 

@@ -74,7 +74,8 @@ impl Pixels {
             CodingProcess::DctProgressive => PROGRESSIVE_PIXELS_MAX,
             CodingProcess::Lossless => return None,
         };
-        let (width, height) = (usize::from(info.width), usize::from(info.height));
+        let width = usize::from(info.width);
+        let height = usize::from(info.height);
         if width * height > pixels_max || count_scans(image) > SCANS_MAX {
             return None;
         }
@@ -121,14 +122,16 @@ impl Pixels {
         let covered = |at: usize, small: usize, large: usize| {
             at * large / small..((at + 1) * large).div_ceil(small)
         };
-        let (size, channels) = (within(self.size, side), self.channels);
+        let size = within(self.size, side);
+        let channels = self.channels;
         let (width, height) = orientation.upright_size(size.0, size.1);
         let mut bytes = Vec::with_capacity(width * height * channels);
         for (x, y) in (0..height).flat_map(|y| (0..width).map(move |x| (x, y))) {
             let (x, y) = orientation.stored_position(x, y, size.0, size.1);
-            let (columns, rows) =
-                (covered(x, size.0, self.size.0), covered(y, size.1, self.size.1));
-            let (mut sums, mut weight) = ([0_u64; 3], 0_u64);
+            let columns = covered(x, size.0, self.size.0);
+            let rows = covered(y, size.1, self.size.1);
+            let mut sums = [0_u64; 3];
+            let mut weight = 0_u64;
             for row in rows.clone() {
                 let at = |column: usize| (row * self.size.0 + column) * channels;
                 for pixel in self.bytes.get(at(columns.start)..at(columns.end))?.chunks(channels) {

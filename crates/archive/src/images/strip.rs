@@ -87,7 +87,8 @@ fn strip_jpeg(image: &[u8], mut exif: Option<Bytes>) -> Option<Vec<u8>> {
 
 /// The number of scans in a JPEG's main image.
 pub fn count_scans(image: &[u8]) -> usize {
-    let (mut rest, mut scans) = (image.get(2..).unwrap_or_default(), 0);
+    let mut rest = image.get(2..).unwrap_or_default();
+    let mut scans = 0;
     while let Some(at) = find_marker(rest)
         && let [_, marker, high, low, ..] = rest[at..]
         && marker != EOI

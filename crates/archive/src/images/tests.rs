@@ -116,8 +116,10 @@ fn thumbnails_are_small_and_upright() {
         let thumbnail = preview(jpeg(1600, 80, orientation, false)).thumbnail.unwrap();
         assert!(!contains(&thumbnail, SECRET) && contains(&thumbnail, PROFILE));
         let mut decoder = Decoder::new(&thumbnail[..]);
-        let (pixels, info) = (decoder.decode().unwrap(), decoder.info().unwrap());
-        let (width, height) = (usize::from(info.width), usize::from(info.height));
+        let pixels = decoder.decode().unwrap();
+        let info = decoder.info().unwrap();
+        let width = usize::from(info.width);
+        let height = usize::from(info.height);
         assert_eq!((width, height), if orientation < 5 { (720, 36) } else { (36, 720) });
         for (x, y) in [(0, 0), (1, 0), (0, 1), (1, 1)] {
             let pixel = pixels[y * (height - 1) * width + x * (width - 1)];

@@ -42,13 +42,16 @@ impl Names {
             return text.to_owned();
         }
         let mut code = code_ranges(text).peekable();
-        let (mut out, mut copied, mut url_end) = (String::with_capacity(text.len()), 0, 0);
+        let mut out = String::with_capacity(text.len());
+        let mut copied = 0;
+        let mut url_end = 0;
         for (at, mark) in text.match_indices(marks) {
             while code.next_if(|range| range.end <= at).is_some() {}
             if at < copied.max(url_end) || code.peek().is_some_and(|range| range.contains(&at)) {
                 continue;
             }
-            let (before, rest) = (&text[copied..at], &text[at..]);
+            let before = &text[copied..at];
+            let rest = &text[at..];
             let replacement = match mark {
                 ":" if rest.starts_with("://") => {
                     url_end = at + rest.find(char::is_whitespace).unwrap_or(rest.len());

@@ -53,7 +53,8 @@ impl BulkExport {
         catalog: &mut Catalog,
     ) -> Result<Self, Error> {
         let file = find_lines(source, path)?;
-        let (mut directory, mut survey) = (Directory::default(), Survey::default());
+        let mut directory = Directory::default();
+        let mut survey = Survey::default();
         let mut has_version = false;
         let mut add_line = |number: u64, record: &[u8]| {
             let line: Value = json::parse(record).unwrap_or_default();

@@ -160,7 +160,9 @@ pub(super) fn webhook_creator(message: &Message) -> Option<&str> {
 
 /// A post's text, followed by what an integration attached to it.
 fn body(post: &Value, notes: &mut Vec<&'static str>) -> String {
-    let (kind, message, props) = (text(post, "type"), text(post, "message"), &post["props"]);
+    let kind = text(post, "type");
+    let message = text(post, "message");
+    let props = &post["props"];
     let mut parts = vec![match message.strip_prefix('*').and_then(|rest| rest.strip_suffix('*')) {
         Some(action) if kind == "me" => format!("/me {action}"),
         _ => message.to_owned(),

@@ -37,7 +37,8 @@ pub(super) fn locate(source: &Source, message: &mut Message) {
     }
     for file in &mut message.files {
         let (path, size) = find(source, file.path.as_deref(), file.url.as_deref()).unzip();
-        (file.path, file.size) = (path, size.unwrap_or(file.size));
+        file.path = path;
+        file.size = size.unwrap_or(file.size);
     }
 }
 

@@ -29,7 +29,9 @@ pub(crate) fn split(
     mut visit: impl FnMut(u64, &[u8]),
 ) -> io::Result<()> {
     let mut file = decode(file)?;
-    let (mut record, mut number, mut nesting) = (Vec::new(), 1, Nesting::default());
+    let mut record = Vec::new();
+    let mut number = 1;
+    let mut nesting = Nesting::default();
     loop {
         let buffer = file.fill_buf()?;
         let is_end = buffer.is_empty();
@@ -177,7 +179,8 @@ fn without_nulls(mut value: Value) -> Value {
 /// Replaces the escapes of half an emoji, which JavaScript programs leave when they shorten a text.
 fn without_lone_surrogates(json: &str) -> String {
     let unit = |text: &str| u16::from_str_radix(text.strip_prefix("\\u")?.get(..4)?, 16).ok();
-    let (mut repaired, mut rest) = (String::new(), json);
+    let mut repaired = String::new();
+    let mut rest = json;
     while let Some(at) = rest.find('\\') {
         let (before, escape) = rest.split_at(at);
         let (replacement, length) = match (unit(escape), escape.get(6..).and_then(unit)) {

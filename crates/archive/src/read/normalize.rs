@@ -123,7 +123,8 @@ fn split_long(mut message: Message, note: &mut dyn FnMut(&'static str)) -> Vec<M
         return vec![message];
     }
     note("long message split into several");
-    let (text, edited) = (std::mem::take(&mut message.text), message.edited);
+    let text = std::mem::take(&mut message.text);
+    let edited = message.edited;
     let (first, mut rest) = split_text(&text, TEXT_BYTES_MAX - label);
     let mut parts = vec![Message { text: first.to_owned(), ..message }];
     while !rest.is_empty() {

@@ -154,7 +154,8 @@ fn bad_slack_entries_cost_only_themselves() {
 fn archive_that_expands_beyond_the_limit_is_refused() {
     let mut files = fixture_files();
     files.push(("general/2020-01-01.json".into(), vec![b' '; 1_000_000]));
-    let (mut bytes, limits) = (zipped(&files), Limits { expanded_bytes: 100_000 });
+    let mut bytes = zipped(&files);
+    let limits = Limits { expanded_bytes: 100_000 };
     let error = read_with(&bytes, Format::Slack, limits).unwrap_err().to_string();
     assert!(error.contains("expands to 1") && error.contains("the limit is 100"), "{error}");
     // Its headers understate the size.

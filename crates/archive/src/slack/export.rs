@@ -52,7 +52,8 @@ impl Workspace {
         let source = &*source;
         let folders = workspace_folders(source);
         let is_grid = folders.len() > 1 || source.contains(USER_LISTS[0]);
-        let (uploads, mut users) = (Uploads::new(source), Users::default());
+        let uploads = Uploads::new(source);
+        let mut users = Users::default();
         for folder in &folders {
             for file in USER_LISTS {
                 read_list(source, &format!("{folder}{file}"), catalog, |id, user| {

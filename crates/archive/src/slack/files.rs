@@ -41,7 +41,8 @@ pub(super) fn file_line(file: &Value) -> String {
 
 /// What the export has of a snippet or a post, which stands in for the file.
 pub(super) fn preview(file: &Value) -> String {
-    let (whole, start) = (text(file, "plain_text"), text(file, "preview"));
+    let whole = text(file, "plain_text");
+    let start = text(file, "preview");
     let content = if whole.is_empty() { start } else { whole }.replace("\r\n", "\n");
     if content.trim().is_empty() || file["mode"] == "email" {
         return String::new();

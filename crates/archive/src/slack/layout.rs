@@ -136,7 +136,8 @@ impl Converter<'_> {
             self.notes.insert("attachment's thumbnail left out");
         }
         for field in list(attachment, "fields") {
-            let (name, value) = (self.field(field, "title"), self.field(field, "value"));
+            let name = self.field(field, "title");
+            let value = self.field(field, "value");
             let name = if name.is_empty() { name } else { marked(&format!("{name}:"), "**") };
             lines.push(join([name, value], " "));
         }

@@ -48,7 +48,8 @@ impl<'a> Converter<'a> {
     pub(super) fn mrkdwn(&mut self, text: &str) -> String {
         let mut out = String::with_capacity(text.len());
         let mut emphasis = Emphasis::default();
-        let (mut rest, mut token_end) = (text, 0);
+        let mut rest = text;
+        let mut token_end = 0;
         while let Some(c) = rest.chars().next() {
             let before = text[..text.len() - rest.len()].chars().next_back();
             let starts_word = !before.is_some_and(char::is_alphanumeric);
@@ -138,7 +139,8 @@ impl<'a> Converter<'a> {
         let inside = &text[1..=length];
         let (target, label) = inside.split_once('|').unwrap_or((inside, ""));
         let target = if label.is_empty() { target } else { target.trim_end() };
-        let (target, label) = (unescape(target), unescape(label));
+        let target = unescape(target);
+        let label = unescape(label);
         let or = |otherwise: &str| if label.is_empty() { otherwise } else { &label }.to_owned();
         let converted = match target.split_at_checked(1)? {
             ("!", command) if command.starts_with("date^") && label.is_empty() => {
@@ -176,7 +178,8 @@ impl<'a> Converter<'a> {
     }
 
     pub(super) fn with_emoji(&mut self, text: &str) -> String {
-        let (mut out, mut copied) = (String::new(), 0);
+        let mut out = String::new();
+        let mut copied = 0;
         for (at, _) in text.match_indices(':') {
             if let Some(before) = text.get(copied..at)
                 && let Some((emoji, length)) = self.emoji_at(before, &text[at..])
@@ -304,7 +307,8 @@ impl Emphasis {
 
     fn apply(mut self, text: &str) -> String {
         self.paired.sort_unstable();
-        let (mut out, mut from) = (String::with_capacity(text.len() + self.paired.len()), 0);
+        let mut out = String::with_capacity(text.len() + self.paired.len());
+        let mut from = 0;
         for at in self.paired {
             out += &text[from..=at];
             from = at;

@@ -72,7 +72,8 @@ impl Converter<'_> {
     }
 
     fn declare_emoji(&mut self, span: &Value) {
-        let (name, glyph) = (text(span, "name"), emoji::by_code_points(text(span, "unicode")));
+        let name = text(span, "name");
+        let glyph = emoji::by_code_points(text(span, "unicode"));
         self.declared_emoji.insert(name.to_owned(), glyph);
         // Reports a missing image, also for a name that isn't ASCII.
         self.emoji(name);

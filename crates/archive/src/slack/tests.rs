@@ -101,7 +101,8 @@ fn rich_text_is_used_unless_the_text_repeats_it() {
 fn tables_colours_links_and_plain_text_are_kept() {
     let cell = |text| json!({"type": "raw_text", "text": text});
     let rows = [["suite", "failed"].map(cell), ["login", "3"].map(cell)];
-    let (typed, shown) = ("rm *old* a_b in _tmp_ :tada:", "rm `*old*` a_b in `_tmp_` 🎉");
+    let typed = "rm *old* a_b in _tmp_ :tada:";
+    let shown = "rm `*old*` a_b in `_tmp_` 🎉";
     let alert = json!({"title": "Down (https://a.test)", "title_link": "https://b.test/7"});
     for (payload, expected) in [
         (json!({"blocks": [{"type": "table", "rows": rows}]}), "suite | failed\nlogin | 3"),
@@ -128,7 +129,8 @@ fn every_name_in_the_table_is_a_valid_reaction() {
 #[test]
 fn every_block_is_shown_or_noted() {
     let rich = |span| json!({"type": "rich_text", "elements": [{"type": "rich_text_section", "elements": [span]}]});
-    let (done, number) = (json!({"text": "done"}), json!({"type": "raw_number", "value": 3}));
+    let done = json!({"text": "done"});
+    let number = json!({"type": "raw_number", "value": 3});
     for (block, shown, note) in [
         (
             json!({"type": "table", "rows": [["a|b", "c\nd"], [null, number], ["e"]]}),

@@ -6,7 +6,8 @@ fn escape(text: &str) -> String {
 
 /// Converts a text. `user_id` gives the ID of the user whom a name after `@` means.
 pub fn to_mrkdwn(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> String {
-    let (mut out, mut rest) = (String::with_capacity(text.len()), text);
+    let mut out = String::with_capacity(text.len());
+    let mut rest = text;
     while let Some(c) = rest.chars().next() {
         let starts_word = !text[..text.len() - rest.len()].ends_with(char::is_alphanumeric);
         let token = match c {

@@ -135,7 +135,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn register(&self, name: &str, password: Secret) -> Result<(), Failure> {
-        let (name, device) = (name.to_owned(), device_name(self.identity.as_ref()));
+        let name = name.to_owned();
+        let device = device_name(self.identity.as_ref());
         self.request_feature(RegisterAccount { name, password, device }).await?;
         self.renewed().await
     }

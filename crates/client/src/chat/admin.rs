@@ -84,7 +84,8 @@ impl Chat {
         read: fn(CensusPage) -> Vec<T>,
         behind: fn(&T) -> GetCensus,
     ) -> Result<Vec<T>, Failure> {
-        let (mut all, mut request) = (Vec::<T>::new(), first);
+        let mut all = Vec::<T>::new();
+        let mut request = first;
         loop {
             let updates: Vec<CensusPage> = self.query_updates(request).await?;
             let before = all.len();
@@ -101,7 +102,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn suspend(&self, nick: &str, term: Term, reason: &str) -> Result<(), Failure> {
-        let (account, reason) = (self.author_named(nick).await?, reason.to_owned());
+        let account = self.author_named(nick).await?;
+        let reason = reason.to_owned();
         self.request_feature(Suspend { account, term, reason }).await.map(drop)
     }
 

@@ -28,7 +28,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn administrators(&self) -> Result<Vec<AccountInfo>, Failure> {
-        let (mut all, mut after) = (Vec::new(), None);
+        let mut all = Vec::new();
+        let mut after = None;
         loop {
             let page = self
                 .list_accounts(ListAccounts::new(

@@ -53,7 +53,8 @@ impl Chat {
     ) -> Result<ActivityEntries, Failure> {
         let mut list = ActivityEntries { entries: Vec::new(), next: before, is_complete: true };
         while list.entries.len() < limit {
-            let (id, before) = (self.ticket().0, list.next);
+            let id = self.ticket().0;
+            let before = list.next;
             let wanted = (limit - list.entries.len()).min(ITEMS_MAX) as u32;
             let request = ListActivity::new(id, filter, before, wanted);
             let is_ours = move |page: &ActivityPage| page.id == id;

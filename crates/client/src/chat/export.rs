@@ -49,7 +49,8 @@ impl Chat {
     pub async fn profiles(&self, accounts: &[AccountId]) -> Result<Vec<UserProfile>, Failure> {
         let mut latest: BTreeMap<AccountId, UserProfile> = BTreeMap::new();
         for chunk in accounts.chunks(PROFILES_MAX) {
-            let (request, wanted) = (GetProfiles::new(chunk.to_vec(), Vec::new()), chunk.to_vec());
+            let request = GetProfiles::new(chunk.to_vec(), Vec::new());
+            let wanted = chunk.to_vec();
             let matches = move |list: &ProfileList| {
                 list.profiles.iter().any(|profile| wanted.contains(&profile.account))
             };

@@ -23,7 +23,8 @@ impl Chat {
     pub async fn imported_identities(&self) -> Result<Vec<ImportedIdentity>, Failure> {
         let mut all = Vec::<ImportedIdentity>::new();
         loop {
-            let (after, before) = (all.last().map(|last| last.id).unwrap_or_default(), all.len());
+            let after = all.last().map(|last| last.id).unwrap_or_default();
+            let before = all.len();
             let page: Vec<IdentityList> = self.query_updates(ListIdentities::new(after)).await?;
             all.extend(page.into_iter().flat_map(|chunk| chunk.identities));
             if all.len() - before < LIST_ENTRIES_MAX {

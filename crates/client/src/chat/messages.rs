@@ -206,7 +206,8 @@ impl Chat {
         check_text(text).map_err(invalid)?;
         // The permit is returned when the message is answered.
         self.window.acquire().await.map_err(|_| Failure::Ended)?.forget();
-        let (ticket, text) = (self.ticket(), text.to_owned());
+        let ticket = self.ticket();
+        let text = text.to_owned();
         let call = Call::Send { ticket, to, text, level, extras, reply };
         self.calls.send(call).await.map_err(|_| Failure::Ended)?;
         Ok(ticket)
@@ -262,7 +263,9 @@ impl Chat {
         read: impl Fn(Option<Key>, u32) -> F,
     ) -> Result<DetailedHistory, Failure> {
         let mut history = DetailedHistory { messages: vec![], complete: true, unreachable: vec![] };
-        let (mut before, mut left, mut first) = (None, last, true);
+        let mut before = None;
+        let mut left = last;
+        let mut first = true;
         let mut seen = BTreeSet::new();
         while left > 0 || first {
             let limit = u32::try_from(left).unwrap_or(u32::MAX).min(PAGE_LINES_MAX);

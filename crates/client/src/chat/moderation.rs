@@ -45,7 +45,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn unban(&self, room: &str, nick: &str) -> Result<(), Failure> {
-        let (room, user) = (self.room_id(room).await?, by_nick(nick));
+        let room = self.room_id(room).await?;
+        let user = by_nick(nick);
         self.request_feature(Ban { room, whom: user, sentence: BanAction::Lifted }).await.map(drop)
     }
 
@@ -54,7 +55,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn quiet(&self, room: &str, nick: &str, to: Switch) -> Result<(), Failure> {
-        let (room, user) = (self.room_id(room).await?, by_nick(nick));
+        let room = self.room_id(room).await?;
+        let user = by_nick(nick);
         self.request_feature(SetReadOnly { room, whom: user, to }).await.map(drop)
     }
 
@@ -88,7 +90,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn let_in(&self, room: &str, nick: &str) -> Result<(), Failure> {
-        let (room, user) = (self.room_id(room).await?, by_nick(nick));
+        let room = self.room_id(room).await?;
+        let user = by_nick(nick);
         self.request_feature(AdmitUser { room, whom: user }).await.map(drop)
     }
 
@@ -97,7 +100,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`]. Only the founder can do this.
     pub async fn make_founder(&self, room: &str, nick: &str) -> Result<(), Failure> {
-        let (room, to) = (self.room_id(room).await?, by_nick(nick));
+        let room = self.room_id(room).await?;
+        let to = by_nick(nick);
         self.request_feature(TransferRoom { room, to }).await.map(drop)
     }
 
@@ -120,7 +124,8 @@ impl Chat {
     /// See [`Failure`].
     pub async fn topic(&self, room: &str, text: Option<&str>) -> Result<String, Failure> {
         check_room_ref(room)?;
-        let (room, text) = (room.to_owned(), text.map(str::to_owned));
+        let room = room.to_owned();
+        let text = text.map(str::to_owned);
         match self.request(Ask::Topic { room, text }).await? {
             Answer::Topic(topic) => Ok(topic.topic),
             _ => Err(unexpected_answer()),
@@ -150,7 +155,9 @@ impl Chat {
     /// See [`Failure`].
     pub async fn kick(&self, room: &str, nick: &str, reason: &str) -> Result<(), Failure> {
         check_room_ref(room)?;
-        let (room, nick, reason) = (room.to_owned(), nick.to_owned(), reason.to_owned());
+        let room = room.to_owned();
+        let nick = nick.to_owned();
+        let reason = reason.to_owned();
         self.request(Ask::Kick { room, nick, reason }).await.map(drop)
     }
 
@@ -160,7 +167,8 @@ impl Chat {
     /// See [`Failure`].
     pub async fn role(&self, room: &str, nick: &str, rank: Rank) -> Result<(), Failure> {
         check_room_ref(room)?;
-        let (room, nick) = (room.to_owned(), nick.to_owned());
+        let room = room.to_owned();
+        let nick = nick.to_owned();
         self.request(Ask::Role { room, nick, rank }).await.map(drop)
     }
 

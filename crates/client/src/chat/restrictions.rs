@@ -24,7 +24,9 @@ impl Chat {
         last: u32,
     ) -> Result<RoomOpened, Failure> {
         check_room_ref(room)?;
-        let (room, key, last) = (room.to_owned(), key.to_owned(), last.min(PAGE_LINES_MAX));
+        let room = room.to_owned();
+        let key = key.to_owned();
+        let last = last.min(PAGE_LINES_MAX);
         match self.request_feature(JoinRoom { room, key, last }).await? {
             Answer::Opened(opened) => Ok(opened),
             _ => Err(unexpected_answer()),

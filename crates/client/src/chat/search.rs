@@ -41,7 +41,8 @@ impl Chat {
         let mut found = SearchMatches { matches: vec![], next: search.before, is_complete: true };
         let mut left = search.limit;
         while left > 0 {
-            (search.id, search.before) = (self.ticket().0, found.next);
+            search.id = self.ticket().0;
+            search.before = found.next;
             search.limit = left.min(HITS_MAX);
             let results: Vec<SearchResults> = self.query_updates(search.clone()).await?;
             // A server that was lost may have sent results too.

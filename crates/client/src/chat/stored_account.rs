@@ -189,7 +189,8 @@ impl Account {
             self.restrictions =
                 Some(SharedRestrictions::of(account, file.path(), self.state_folder.as_deref()));
         }
-        (self.id, self.token) = (Some(account), token.to_vec());
+        self.id = Some(account);
+        self.token = token.to_vec();
         self.minting = None;
         Ok(aside)
     }
@@ -299,7 +300,8 @@ mod tests {
         let stored = ["me.id", "other.id", "me.id.before"].map(|name| file(name).load().unwrap());
         std::fs::remove_dir_all(&folder).unwrap();
         assert_eq!(results, [Some(folder.join("me.id.before")), None]);
-        let (now, before) = (Kept::new(ann, b"later"), Kept::new(id, b"guest"));
+        let now = Kept::new(ann, b"later");
+        let before = Kept::new(id, b"guest");
         assert_eq!(stored, [Some(now), Some(before.clone()), Some(before)]);
     }
 

@@ -28,7 +28,8 @@ impl Cluster {
             .map(|server| &server.addr)
             .chain(&self.seeds)
         {
-            let (cluster, addr) = (self.clone(), addr.clone());
+            let cluster = self.clone();
+            let addr = addr.clone();
             queries.spawn(async move {
                 Some((query::roster(&cluster, &addr, ANSWER_LIMIT).await.ok()?, addr))
             });

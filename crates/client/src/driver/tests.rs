@@ -45,7 +45,8 @@ struct Server {
 impl Server {
     async fn over_tcp_alone() -> Self {
         let authority = Authority::generate(ClusterId::new(1)).unwrap();
-        let (cluster, slot) = (authority.cluster(), Slot::new("s1").unwrap());
+        let cluster = authority.cluster();
+        let slot = Slot::new("s1").unwrap();
         let identity = Identity { cluster, slot, generation: 1, server: ServerId::new(1) };
         let credentials = authority.issue_server(&identity, SERVER_VALIDITY).unwrap();
         // Retry until a port is free for both UDP and TCP.
@@ -62,8 +63,8 @@ impl Server {
     /// Starts answering over QUIC too.
     fn let_udp_through(&mut self) -> Endpoint {
         self.silence = None;
-        let (credentials, authority_pem) =
-            (self.credentials.clone(), self.authority.cert_pem().to_owned());
+        let credentials = self.credentials.clone();
+        let authority_pem = self.authority.cert_pem().to_owned();
         let reset_secret = [7; 32];
         let config =
             ServerEndpointConfig { listen: self.addr, credentials, authority_pem, reset_secret };
@@ -80,7 +81,9 @@ impl Server {
         let mut config = Config { seeds: vec![addr.to_string()], ..Config::default() };
         // The client must not give up on a server that is merely slow.
         let timing = &mut config.timing;
-        (timing.dial, timing.attach, timing.silence) = (TIMEOUT, TIMEOUT, TIMEOUT);
+        timing.dial = TIMEOUT;
+        timing.attach = TIMEOUT;
+        timing.silence = TIMEOUT;
         Driver::new(Sockets::Own, trust, config, 1)
     }
 

@@ -44,7 +44,8 @@ impl Contents {
     pub(super) fn notes(&self) -> Vec<Note> {
         let mut notes = Vec::new();
         if let (None, Some(found_by)) = (self.journal.account(), &self.found_by) {
-            let (to, text) = (Target::Nick(String::new()), found_by.clone());
+            let to = Target::Nick(String::new());
+            let text = found_by.clone();
             notes.push(Note::Said { nth: OWNER_RECORD, to, text, level: Level::Stored });
             notes.push(Note::Done { nth: OWNER_RECORD });
         }

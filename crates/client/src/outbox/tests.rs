@@ -36,7 +36,8 @@ impl Drop for Folder {
 }
 
 fn sent(nth: u64) -> Note {
-    let (to, text) = (Target::Room("lobby".into()), format!("text {nth}"));
+    let to = Target::Room("lobby".into());
+    let text = format!("text {nth}");
     Note::Said { nth, to, text, level: Level::Replicated }
 }
 
@@ -164,7 +165,8 @@ fn completed_messages_do_not_grow_file() {
     let mut outbox = OutboxFile::open(&folder.file(), &cluster('a')).unwrap();
     let text = "x".repeat(1000);
     for nth in 0..500 {
-        let (to, text) = (Target::Room("lobby".into()), text.clone());
+        let to = Target::Room("lobby".into());
+        let text = text.clone();
         let note = Note::Said { nth, to, text, level: Level::Stored };
         outbox.append(vec![note, named(nth)]).unwrap();
         if nth >= 3 {
@@ -194,7 +196,8 @@ fn append_message(file: &Path, owner: &Owner) {
 #[test]
 fn messages_without_account_are_not_claimed_by_another_nick() {
     let folder = Folder::new("names");
-    let (ann, bob) = (owner(None, "nick ann"), owner(None, "nick bob"));
+    let ann = owner(None, "nick ann");
+    let bob = owner(None, "nick bob");
     append_message(&folder.file(), &ann);
     let before = std::fs::read(folder.file()).unwrap();
     for other in [&bob, &owner(Some(5), "nick bob")] {
@@ -214,7 +217,8 @@ fn messages_without_account_are_not_claimed_by_another_nick() {
 #[test]
 fn empty_outbox_can_be_claimed_by_anyone() {
     let folder = Folder::new("nobodys");
-    let (ann, bob) = (owner(Some(7), "nick ann"), owner(None, "nick bob"));
+    let ann = owner(Some(7), "nick ann");
+    let bob = owner(None, "nick bob");
     let mut outbox = OutboxFile::open_for(&folder.file(), &cluster('a'), &ann).unwrap();
     outbox.append(vec![sent(1), named(1)]).unwrap();
     outbox.append(vec![Note::Done { nth: 1 }]).unwrap();
@@ -234,7 +238,8 @@ fn format_is_compatible_with_older_versions() {
 
     // Older versions know the records but not the owner.
     let bytes = std::fs::read(folder.file()).unwrap();
-    let (mut journal, mut at) = (Journal::default(), HEADER_BYTES);
+    let mut journal = Journal::default();
+    let mut at = HEADER_BYTES;
     while let Some((notes, next)) = frame_at(&bytes, at) {
         notes.into_iter().for_each(|note| journal.apply(note));
         at = next;

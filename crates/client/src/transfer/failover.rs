@@ -80,7 +80,8 @@ impl<'a> Failover<'a> {
     /// Records that more of the file has arrived.
     pub(super) fn record_progress(&mut self) {
         self.failures.clear();
-        (self.rounds, self.progressed_at) = (0, Instant::now());
+        self.rounds = 0;
+        self.progressed_at = Instant::now();
     }
 
     /// Moves to the next server, unless the transfer has failed permanently.

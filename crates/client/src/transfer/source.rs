@@ -58,7 +58,8 @@ impl Source {
     }
 
     fn new(attachment: Attachment, content: Content, hashes: PieceHashes) -> Self {
-        let (content, hashes) = (Arc::new(content), Arc::new(hashes));
+        let content = Arc::new(content);
+        let hashes = Arc::new(hashes);
         Self { attachment, content, hashes, thumbnail: Arc::default() }
     }
 

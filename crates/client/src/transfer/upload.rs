@@ -77,7 +77,8 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
         let stall_limit = STALL_LIMIT + Duration::from_secs(size / REPLICATION_BYTES_PER_SECOND);
         let mut connection = self.failover.connect().await?;
         let mut status = connection.run(|stream| stream.open(ticket)).await?;
-        let (mut fewest_missing, mut progressed_at) = (status.missing.len(), Instant::now());
+        let mut fewest_missing = status.missing.len();
+        let mut progressed_at = Instant::now();
         let mut unacknowledged = VecDeque::new();
         loop {
             self.report(&status);
@@ -91,7 +92,8 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
                 });
             }
             if status.missing.len() < fewest_missing {
-                (fewest_missing, progressed_at) = (status.missing.len(), Instant::now());
+                fewest_missing = status.missing.len();
+                progressed_at = Instant::now();
                 self.failover.record_progress();
             } else if progressed_at.elapsed() >= stall_limit {
                 return Err(Interruption::unavailable(match status.missing.len() {

@@ -68,7 +68,8 @@ pub struct Servers {
 impl Servers {
     /// Creates unlinked servers, each on a copy of `disk`.
     pub fn new(configs: Vec<Config>, disk: &Disk) -> Self {
-        let (now, loaded) = (START, disk.load());
+        let now = START;
+        let loaded = disk.load();
         let replica =
             |(seed, config): (u64, &Config)| Some(Replica::new(config.clone(), &loaded, seed, now));
         Self {
@@ -186,7 +187,8 @@ impl Servers {
     /// Starts a new run of a server from its disk, without links.
     pub fn restart(&mut self, n: usize) {
         self.kill(n);
-        let (me, wall_ms) = (&mut self.configs[n].me, self.now.wall_ms);
+        let me = &mut self.configs[n].me;
+        let wall_ms = self.now.wall_ms;
         me.prev = Some((me.origin, self.disks[n].upto(Log::of(me.origin))));
         me.origin = Origin::at(wall_ms, me.server.bits());
         let config = self.configs[n].clone();

@@ -47,10 +47,11 @@ impl Replica {
         if node.broadcast.lag_with_imports() > node.broadcast.lag() {
             return Err(ImportBlocked::Disk);
         }
-        let (nobody, refused) =
-            (AccountId::new(0), |(_, reason): Refusal| ImportBlocked::Refused(reason.into()));
+        let nobody = AccountId::new(0);
+        let refused = |(_, reason): Refusal| ImportBlocked::Refused(reason.into());
         if !chat.rooms.has(registers::imports_used()) {
-            let (by, marker) = (Author::without_session(nobody), registers::imports_used());
+            let by = Author::without_session(nobody);
+            let marker = registers::imports_used();
             chat.write_change(node, now, by, marker, &()).map_err(refused)?;
         }
         chat.begin_using_annotations(node, now, nobody).map_err(refused)?;
@@ -102,7 +103,8 @@ impl Replica {
     /// # Errors
     /// What they still wait for.
     pub fn check_stored(&self, events: &Vector) -> Result<(), ImportBlocked> {
-        let (broadcast, mut behind) = (&self.node.broadcast, self.servers_behind(events));
+        let broadcast = &self.node.broadcast;
+        let mut behind = self.servers_behind(events);
         // A site fetches an import at the speed of its link.
         behind.retain(|name| self.members().relies_on(name));
         if events.iter().any(|(log, _)| broadcast.is_forked(log)) {

@@ -83,7 +83,8 @@ impl ImportedState {
 impl Replica {
     /// What importing this would do, after `pending` more pins in its room, or emoji, than are on disk.
     pub fn preview_import_state(&self, state: &ImportedState, pending: usize) -> StateOutcome {
-        let (rooms, FeatureKey { feature, room, about }) = (&self.chat.rooms, state.register());
+        let rooms = &self.chat.rooms;
+        let FeatureKey { feature, room, about } = state.register();
         let is_taken = |name| emoji_named(rooms, name).is_ok_and(|emoji| emoji.creator != OPERATOR);
         let in_effect =
             || rooms.features(feature, room).filter(|register| !register.1.is_empty()).count();

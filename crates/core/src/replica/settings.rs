@@ -26,8 +26,8 @@ impl Replica {
     /// Records what only the driver knows of this server's file.
     pub fn describe_configuration(&mut self, values: &SettingValues, guests_note: Option<String>) {
         let settings = &mut self.node.settings;
-        (settings.configured, settings.guests_note) =
-            (values.over(&settings.configured), guests_note);
+        settings.configured = values.over(&settings.configured);
+        settings.guests_note = guests_note;
     }
 
     /// The query that counts what a new value would erase, if it shortens retention.
@@ -52,7 +52,8 @@ impl Replica {
     ) -> Result<EventId, String> {
         external::check_setting(&self.chat.rooms, setting, value)
             .map_err(|(_, reason)| String::from(reason))?;
-        let (now, by) = (self.node.tick(now), Author::without_session(AccountId::new(0)));
+        let now = self.node.tick(now);
+        let by = Author::without_session(AccountId::new(0));
         let written = self.chat.write_change(
             &mut self.node,
             now,

@@ -71,7 +71,8 @@ fn save(replica: &mut Replica) -> Option<Arc<Batch>> {
 fn pushed(seq: u64) -> Frame {
     let event = |seq| Arc::new(Event { seq, hlc: Hlc::at_ms(WALL_MS + seq), ..unknown_event() });
     let chain = (1..=seq).fold(CHAIN_START, |chain, seq| event(seq).chain(chain));
-    let (log, events) = (Log::of(Origin::at(WALL_MS, 2)), vec![event(seq)]);
+    let log = Log::of(Origin::at(WALL_MS, 2));
+    let events = vec![event(seq)];
     Frame::Events(crate::wire::frame::Events { log, base: seq, hops: 0, events, chain })
 }
 

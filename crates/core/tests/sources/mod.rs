@@ -12,7 +12,8 @@ pub fn sources(folder: &str) -> io::Result<Vec<(String, String)>> {
     let is_of_tests = |path: &Path| {
         path.file_stem().is_some_and(|name| name.to_string_lossy().ends_with("tests"))
     };
-    let (mut folders, mut found) = (vec![top.clone()], Vec::new());
+    let mut folders = vec![top.clone()];
+    let mut found = Vec::new();
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder)? {
             let path = entry?.path();

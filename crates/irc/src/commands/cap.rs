@@ -13,7 +13,8 @@ const VALUES_SINCE: u32 = 302;
 
 impl<H: Host> Connection<H> {
     pub(super) async fn cap(&mut self, line: &Line) -> Outcome {
-        let (client, registration) = (&mut self.client, &mut self.registration);
+        let client = &mut self.client;
+        let registration = &mut self.registration;
         let settings = client.settings.clone();
         match line.param(0).to_ascii_uppercase().as_str() {
             "LS" => {

@@ -136,7 +136,8 @@ impl<H: Host> Connection<H> {
         if self.client.joined(channel).is_none() {
             return Err(self.not_joined(channel).await);
         }
-        let (room, text) = (self.client.room_reference(channel)?, Some(text));
+        let room = self.client.room_reference(channel)?;
+        let text = Some(text);
         let response = self.call_change(|request| Topic { request, room, text }).await;
         response.map(drop).map_err(|error| error.about(channel, ""))
     }
@@ -174,7 +175,8 @@ impl<H: Host> Connection<H> {
     }
 
     async fn kick_user(&mut self, channel: &str, nick: &str, reason: &str) -> Outcome {
-        let (room, name) = (self.client.room_reference(channel)?, names::unescape(nick));
+        let room = self.client.room_reference(channel)?;
+        let name = names::unescape(nick);
         let reason = reason.replace(char::is_control, "");
         let response = self.call_change(|request| Kick { request, room, nick: name, reason }).await;
         response.map(drop).map_err(|error| error.about(channel, nick))

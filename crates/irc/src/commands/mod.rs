@@ -128,7 +128,8 @@ impl<H: Host> Connection<H> {
 
     /// Runs a command.
     pub(crate) async fn execute(&mut self, line: &Line) -> Outcome {
-        let (name, is_welcomed) = (line.command.as_str(), self.client.is_welcomed());
+        let name = line.command.as_str();
+        let is_welcomed = self.client.is_welcomed();
         let command = find(name);
         let command = command
             .ok_or_else(|| Error::numeric(ERR_UNKNOWNCOMMAND, &[name], "Unknown command"))?;

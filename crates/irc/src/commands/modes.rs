@@ -34,7 +34,8 @@ impl<H: Host> Connection<H> {
         }
         if line.params.len() == 1 {
             let RoomModes { name, created_ms, modes, .. } = self.room_modes(channel).await?;
-            let (client, channel) = (&mut self.client, names::channel(&name));
+            let client = &mut self.client;
+            let channel = names::channel(&name);
             client
                 .out
                 .reply(&client.numeric(RPL_CHANNELMODEIS).param(&channel).params(format(&modes)));
@@ -47,7 +48,8 @@ impl<H: Host> Connection<H> {
         }
         self.client.own_modes = Some(Vec::new());
         let outcome = self.change_modes(line).await;
-        let (name, login) = (self.client.name.clone(), self.client.login.clone());
+        let name = self.client.name.clone();
+        let login = self.client.login.clone();
         let client = &mut self.client;
         let changes = client.own_modes.take().unwrap_or_default();
         for changes in changes.chunk_by(|one, other| one.0 == other.0) {
@@ -58,7 +60,9 @@ impl<H: Host> Connection<H> {
     }
 
     async fn change_modes(&mut self, line: &Line) -> Outcome {
-        let (channel, mut params, mut is_on) = (line.param(0), line.params[2..].iter(), true);
+        let channel = line.param(0);
+        let mut params = line.params[2..].iter();
+        let mut is_on = true;
         for letter in line.param(1).chars() {
             if let '+' | '-' = letter {
                 is_on = letter == '+';
@@ -138,9 +142,11 @@ impl<H: Host> Connection<H> {
 
     async fn list_masks(&mut self, channel: &str, list: MaskList, entry: u16, end: u16) -> Outcome {
         let modes = self.room_modes(channel).await?;
-        let (client, channel) = (&mut self.client, names::channel(&modes.name));
+        let client = &mut self.client;
+        let channel = names::channel(&modes.name);
         for mask in modes.masks.iter().filter(|mask| mask.list == list) {
-            let (by, at) = (names::nick(&mask.by), (mask.at_ms / 1000).to_string());
+            let by = names::nick(&mask.by);
+            let at = (mask.at_ms / 1000).to_string();
             client.out.reply(&client.numeric(entry).params([&channel, &mask.mask, &by, &at]));
         }
         client.reply(end, &[&channel], "End of list");
@@ -210,7 +216,9 @@ fn letter(mode: &RoomMode) -> (bool, char, Option<String>) {
 
 /// Formats modes as their letters followed by their parameters, as in `+il-k 10 *`.
 fn format(modes: &[RoomMode]) -> Vec<String> {
-    let (mut letters, mut params, mut sign) = (String::new(), Vec::new(), None);
+    let mut letters = String::new();
+    let mut params = Vec::new();
+    let mut sign = None;
     for (is_on, letter, param) in modes.iter().map(letter) {
         if sign.replace(is_on) != Some(is_on) {
             letters.push(if is_on { '+' } else { '-' });

@@ -14,7 +14,8 @@ use crate::numeric::*;
 
 impl<H: Host> Connection<H> {
     pub(super) async fn monitor(&mut self, line: &Line) -> Outcome {
-        let (client, mut report) = (&mut self.client, Vec::new());
+        let client = &mut self.client;
+        let mut report = Vec::new();
         match line.param(0).to_ascii_uppercase().as_str() {
             "+" => {
                 let mut refused = Vec::new();
@@ -60,8 +61,8 @@ impl<H: Host> Connection<H> {
         let online =
             Vec::from_iter(found.iter().map(|found| &found.user).filter(|user| user.online));
         nicks.retain(|nick| !online.iter().any(|user| names::same(&names::nick(&user.nick), nick)));
-        let (client, sources) =
-            (&mut self.client, online.iter().map(|user| names::source(&user.nick, user.account)));
+        let client = &mut self.client;
+        let sources = online.iter().map(|user| names::source(&user.nick, user.account));
         client.reply_list(&client.numeric(RPL_MONONLINE), ',', sources);
         client.reply_list(&client.numeric(RPL_MONOFFLINE), ',', nicks);
         Ok(())

@@ -111,7 +111,8 @@ impl<H: Host> Connection<H> {
             Err(Error::Rejected(rejection)) => return Err(Error::Closing(rejection.reason)),
             outcome => outcome?,
         };
-        (self.client.account, self.client.name) = (welcome.account, welcome.nick);
+        self.client.account = welcome.account;
+        self.client.name = welcome.nick;
         self.registration.user = None;
         self.greet().await?;
         self.release_deliveries()
@@ -146,8 +147,8 @@ impl<H: Host> Connection<H> {
     pub(super) async fn attach(&mut self, credentials: Option<&Credentials>) -> Outcome<Welcome> {
         self.open_session().await?;
         let device = credentials.map(|credentials| credentials.device.clone()).unwrap_or_default();
-        let (profile, fetches_history) =
-            (self.client.profile.clone(), self.client.fetches_history());
+        let profile = self.client.profile.clone();
+        let fetches_history = self.client.fetches_history();
 
         self.messages.replay.device =
             credentials.filter(|_| !fetches_history).map(|_| device.clone());

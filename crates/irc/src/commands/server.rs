@@ -26,8 +26,10 @@ impl<H: Host> Connection<H> {
     /// Sends everything from `RPL_WELCOME` to the end of the message of the day.
     pub(super) async fn greet(&mut self) -> Outcome {
         let counts = self.request(&CountUsers).await.and_then(|response| response.update());
-        let (settings, client) = (self.client.settings.clone(), &mut self.client);
-        let (name, version) = (&settings.server_name, format!("chatty-{}", settings.version));
+        let settings = self.client.settings.clone();
+        let client = &mut self.client;
+        let name = &settings.server_name;
+        let version = format!("chatty-{}", settings.version);
         client.reply(
             RPL_WELCOME,
             &[],
@@ -76,13 +78,15 @@ impl<H: Host> Connection<H> {
     }
 
     pub(super) async fn time(&mut self, _: &Line) -> Outcome {
-        let (name, now_ms) = (self.client.settings.server_name.clone(), self.client.now_ms);
+        let name = self.client.settings.server_name.clone();
+        let now_ms = self.client.now_ms;
         self.client.reply(RPL_TIME, &[&name], timestamp(now_ms));
         Ok(())
     }
 
     pub(super) async fn help(&mut self, line: &Line) -> Outcome {
-        let (client, subject) = (&mut self.client, line.param(0));
+        let client = &mut self.client;
+        let subject = line.param(0);
         client.reply(RPL_HELPSTART, &[subject], "Help");
         if subject.is_empty() {
             let names = COMMANDS.iter().map(|command| command.name.to_owned());

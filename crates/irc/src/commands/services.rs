@@ -42,8 +42,8 @@ impl<H: Host> Connection<H> {
         let Some(service) = names::service(target) else { return Ok(false) };
         self.synchronize().await?;
         let (command, rest) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
-        let (command, words) =
-            (command.to_ascii_uppercase(), Vec::from_iter(rest.split_whitespace()));
+        let command = command.to_ascii_uppercase();
+        let words = Vec::from_iter(rest.split_whitespace());
         let answer = match service {
             NICKSERV => Box::pin(self.handle_nickserv(&command, &words)).await,
             _ => Box::pin(self.handle_chanserv(&command, &words)).await,
@@ -164,7 +164,8 @@ impl<H: Host> Connection<H> {
                     .filter(|member| member.rooms.iter().any(|room| room.1.moderator));
                 let moderators =
                     Vec::from_iter(moderators.map(|moderator| names::nick(&moderator.user.nick)));
-                let (channel, created) = (names::channel(&modes.name), timestamp(modes.created_ms));
+                let channel = names::channel(&modes.name);
+                let created = timestamp(modes.created_ms);
                 format!("{channel} was created at {created}.\nModerators: {}", moderators.join(" "))
             }
             _ => CHANSERV_HELP.into(),

@@ -67,7 +67,8 @@ impl<H: Host> Connection<H> {
 
     /// `MODE` for the client itself: `i` is invisible, and `B` is a bot.
     pub(super) async fn user_mode(&mut self, line: &Line) -> Outcome {
-        let (nick, before) = (line.param(0), self.client.profile.clone());
+        let nick = line.param(0);
+        let before = self.client.profile.clone();
         if !names::same(nick, &self.client.nick()) {
             self.find_nick(nick).await?.ok_or_else(|| Error::no_such_nick(nick))?;
             return Err(Error::numeric(
@@ -84,7 +85,9 @@ impl<H: Host> Connection<H> {
             self.client.out.reply(&self.client.numeric(RPL_UMODEIS).param(letters));
             return Ok(());
         }
-        let (mut profile, mut is_on, mut outcome) = (before.clone(), true, Ok(()));
+        let mut profile = before.clone();
+        let mut is_on = true;
+        let mut outcome = Ok(());
         for letter in line.param(1).chars() {
             match letter {
                 '+' | '-' => is_on = letter == '+',
@@ -164,7 +167,8 @@ impl<H: Host> Connection<H> {
             client.reply(RPL_ENDOFWHOIS, &[requested], "End of WHOIS list");
             return Ok(());
         };
-        let (nick, settings) = (names::nick(&user.nick), client.settings.clone());
+        let nick = names::nick(&user.nick);
+        let settings = client.settings.clone();
         client.show_user(RPL_WHOISUSER, &user);
         let channels = rooms.iter().map(|(room, membership)| {
             format!("{}{}", client.prefix(*membership), names::channel(room))
@@ -205,7 +209,8 @@ impl<H: Host> Connection<H> {
 
 impl Client {
     fn show_user(&mut self, number: u16, user: &User) {
-        let (nick, host) = (names::nick(&user.nick), mask::host(user.account));
+        let nick = names::nick(&user.nick);
+        let host = mask::host(user.account);
         self.reply(number, &[&nick, &user_name(user), &host, "*"], &user.profile.real_name);
     }
 }

@@ -102,7 +102,8 @@ fn parse_tag(tag: &str) -> (String, String) {
     let (key, escaped) = tag.split_once('=').unwrap_or((tag, ""));
     let unescape =
         |letter| TAG_ESCAPES.iter().find(|pair| pair.1 == letter).map_or(letter, |pair| pair.0);
-    let (mut value, mut chars) = (String::new(), escaped.chars());
+    let mut value = String::new();
+    let mut chars = escaped.chars();
     while let Some(c) = chars.next() {
         value.extend(if c == '\\' { chars.next().map(unescape) } else { Some(c) });
     }

@@ -62,7 +62,9 @@ impl<H: Host> Connection<H> {
     }
 
     pub(crate) async fn redact(&mut self, line: &Line) -> Outcome {
-        let (target, id, reason) = (line.param(0), line.param(1), line.param(2));
+        let target = line.param(0);
+        let id = line.param(1);
+        let reason = line.param(2);
         let room = self.conversation_or_fail(target, &["INVALID_TARGET", target]).await?.room;
         let unknown = || Error::fail(&["UNKNOWN_MSGID", target, id], "There is no such message");
         let message = msgid::parse(id).ok_or_else(unknown)?;

@@ -65,7 +65,8 @@ pub(super) fn from_markdown(text: &str) -> String {
         }
     }
     edits.sort_unstable();
-    let (mut formatted, mut copied) = (String::new(), 0);
+    let mut formatted = String::new();
+    let mut copied = 0;
     for (at, width, replacement) in edits {
         formatted.push_str(text.get(copied..at).unwrap_or_default());
         formatted.extend(replacement);
@@ -88,7 +89,8 @@ pub(super) fn to_stored(text: &str) -> String {
 }
 
 fn line_to_markdown(mut rest: &str) -> String {
-    let (mut markdown, mut run) = (String::new(), String::new());
+    let mut markdown = String::new();
+    let mut run = String::new();
     let mut styles = [false; STYLES.len()];
     while let Some(c) = rest.chars().next() {
         rest = &rest[c.len_utf8()..];

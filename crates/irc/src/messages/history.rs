@@ -99,7 +99,8 @@ impl<H: Host> Connection<H> {
             "BETWEEN" => self.bounds(line, of.room, line.param(3)).await?,
             _ => Some(Key::MAX..=Key::MAX),
         };
-        let (mut pages, mut within) = (Vec::new(), Key::MIN..Key::MAX);
+        let mut pages = Vec::new();
+        let mut within = Key::MIN..Key::MAX;
         if let (Some(first), Some(second)) = (first, second) {
             let is_backwards = second.start() < first.start();
             within = match subcommand {
@@ -204,7 +205,8 @@ impl<H: Host> Connection<H> {
         if limit == 0 {
             return Ok(Page::default());
         }
-        let (of, before) = (of.target.clone(), Some(key));
+        let of = of.target.clone();
+        let before = Some(key);
         Page::of(self.call(|request| History { request, of, before, limit }.into()).await)
     }
 
@@ -227,7 +229,8 @@ impl<H: Host> Connection<H> {
 impl Client {
     /// Opens a batch if the client knows batches. Returns where it starts, and its name.
     pub(super) fn open_batch(&mut self, params: &[&str]) -> (usize, Option<String>) {
-        let (start, name) = (self.out.len(), self.has(Cap::Batch).then(|| self.out.new_batch()));
+        let start = self.out.len();
+        let name = self.has(Cap::Batch).then(|| self.out.new_batch());
         if let Some(name) = &name {
             self.out.send(&self.server_line("BATCH").param(format!("+{name}")).params(params));
         }

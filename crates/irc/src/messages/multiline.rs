@@ -40,8 +40,9 @@ impl Multiline {
     }
 
     fn add(&mut self, line: &Line) -> Outcome {
-        let (target, text, continues) =
-            (line.param(0), line.param(1), line.tag(CONCAT_TAG).is_some());
+        let target = line.param(0);
+        let text = line.param(1);
+        let continues = line.tag(CONCAT_TAG).is_some();
         if line.tag("batch") != Some(self.name()) {
             return Err(invalid("That batch is not open"));
         }
@@ -85,12 +86,14 @@ impl<H: Host> Connection<H> {
     }
 
     pub(crate) async fn batch(&mut self, line: &Line) -> Outcome {
-        let (reference, open) = (line.param(0), self.messages.multiline.take());
+        let reference = line.param(0);
+        let open = self.messages.multiline.take();
         if reference.starts_with('+') {
             if line.param(1) != MULTILINE || open.is_some_and(|batch| !batch.is_rejected) {
                 return Err(invalid("Only one batch can be open, and it must be draft/multiline"));
             }
-            let (start, text) = (line.clone(), String::new());
+            let start = line.clone();
+            let text = String::new();
             let batch = Multiline { start, command: None, text, lines: 0, is_rejected: false };
             self.messages.multiline = Some(Box::new(batch));
             return Ok(());

@@ -90,7 +90,8 @@ impl<H: Host> Connection<H> {
 
     /// Waits until at most this many messages are in flight, and none has to be resent.
     async fn wait_for_outbox(&mut self, most: usize) -> Outcome {
-        let (mut deadline, mut fewest) = (Duration::MAX, usize::MAX);
+        let mut deadline = Duration::MAX;
+        let mut fewest = usize::MAX;
         loop {
             let outbox = &mut self.messages.outbox;
             if outbox.messages.len() <= most && !outbox.is_throttled() {
@@ -98,7 +99,8 @@ impl<H: Host> Connection<H> {
             }
             let now = self.host.elapsed();
             if outbox.messages.len() < fewest {
-                (deadline, fewest) = (now + REQUEST_LIMIT, outbox.messages.len());
+                deadline = now + REQUEST_LIMIT;
+                fewest = outbox.messages.len();
             }
             if deadline <= now {
                 let reason = "The server is too busy. Your last messages may not have been sent.";

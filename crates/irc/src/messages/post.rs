@@ -81,7 +81,8 @@ impl Post {
     }
 
     fn new(room: RoomId, author: Author, stamp: Option<(Mid, u64)>, content: Content) -> Self {
-        let (tags, cache) = (Vec::new(), Cache::default());
+        let tags = Vec::new();
+        let cache = Cache::default();
         Self { room, author, recipient: None, stamp, key: None, tags, content, cache }
     }
 
@@ -96,7 +97,8 @@ impl Post {
             }
             _ => return None,
         };
-        let (manner, details) = (event.besides().manner, event.details());
+        let manner = event.besides().manner;
+        let details = event.details();
         let (manner, text) =
             manner.unmarked(&text).map_or((Manner::Said, &*text), |unmarked| (manner, unmarked));
         let mut tags = client_tags(&details.tags);
@@ -169,7 +171,8 @@ impl Post {
     }
 
     fn of_message_update(update: MessageUpdate, user: &impl Fn(AccountId) -> User) -> Option<Self> {
-        let (cause, message) = (update.cause?, MessageRef::from(update.message));
+        let cause = update.cause?;
+        let message = MessageRef::from(update.message);
         let writer = nick_of(&user(message.author).nick, message.author);
         let is_own = message.author == cause.account;
         let which =

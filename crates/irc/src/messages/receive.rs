@@ -96,7 +96,8 @@ impl<H: Host> Connection<H> {
             return self.client.out.send_rendered(lines);
         }
         let Some(target) = self.target_of(post) else { return };
-        let (client, inbox) = (&mut self.client, &mut self.messages.inbox);
+        let client = &mut self.client;
+        let inbox = &mut self.messages.inbox;
         let is_echo = is_own && post.stamp.is_some_and(|(mid, _)| self.session.has_issued(mid));
         match &post.content {
             Content::DeletionReason(message, text) => {
@@ -143,7 +144,8 @@ impl<H: Host> Connection<H> {
     /// The channel or the nick that a post is addressed to, if it belongs in one of the client's
     /// conversations.
     pub(super) fn target_of(&mut self, post: &Post) -> Option<String> {
-        let (me, inbox) = (self.client.account, &mut self.messages.inbox);
+        let me = self.client.account;
+        let inbox = &mut self.messages.inbox;
         if let Some(channel) = self.client.rooms.get(&post.room) {
             return Some(channel.clone());
         }

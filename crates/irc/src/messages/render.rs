@@ -80,7 +80,8 @@ impl Post {
             let name = client.out.new_batch();
             lines = self.lines(client, target, Some(&name));
         }
-        let (mut start, count) = (client.out.len(), lines.len());
+        let mut start = client.out.len();
+        let count = lines.len();
         for (index, mut line) in lines.into_iter().enumerate() {
             let is_last = index + 1 == count;
             if let Some(batch) = batch.filter(|_| !is_multiline || index == 0 || is_last) {
@@ -219,7 +220,8 @@ fn link(client: &Client, Identity { room, account, mid }: Identity) -> Option<St
 /// Splits IRC's text into parts of at most this many bytes: after a space if there is one near the
 /// end, and otherwise between two characters.
 fn split(text: &str, bytes: usize) -> Vec<Part<'_>> {
-    let (mut parts, bytes) = (Vec::new(), bytes.max(PART_BYTES_MIN));
+    let mut parts = Vec::new();
+    let bytes = bytes.max(PART_BYTES_MIN);
     for line in text.split('\n') {
         let first = parts.len();
         for mut rest in line.split(CONCAT) {

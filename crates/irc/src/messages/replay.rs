@@ -117,7 +117,8 @@ impl<H: Host> Connection<H> {
         let position = if is_useful { self.position().await? } else { None };
         let replay = &mut self.messages.replay;
         replay.has_news &= position.is_none();
-        (replay.pinged_at, replay.unconfirmed) = (self.host.elapsed(), position);
+        replay.pinged_at = self.host.elapsed();
+        replay.unconfirmed = position;
         self.client.out.send(&Message::new("", "PING").text(replay.token()));
         Ok(())
     }

@@ -151,7 +151,8 @@ impl<H: Host> Connection<H> {
     }
 
     fn message_request(&mut self, message: SendTagged) -> (RequestId, Request) {
-        let (request, mid) = (self.next_request(), self.next_mid());
+        let request = self.next_request();
+        let mid = self.next_mid();
         if message.is_literal || !message.tags.is_empty() {
             return (request, message.request(request, mid));
         }

@@ -86,7 +86,8 @@ impl Background {
     fn on_sample(&mut self, now: Instant, sent: Instant, is_window_used: bool) {
         let round_trip = now.saturating_duration_since(sent);
         if now.saturating_duration_since(self.period_start) >= BASE_PERIOD {
-            (self.base, self.period_start) = ([Duration::MAX, self.base[0]], now);
+            self.base = [Duration::MAX, self.base[0]];
+            self.period_start = now;
             if self.is_window_used {
                 // Empty the queue, or it would pass for part of the route and grow with each period.
                 self.set_window(self.window / 2);
@@ -97,7 +98,9 @@ impl Background {
         self.is_window_used |= is_window_used;
         if sent >= self.round_start {
             self.end_round();
-            (self.round_start, self.round_min, self.is_window_used) = (now, Duration::MAX, false);
+            self.round_start = now;
+            self.round_min = Duration::MAX;
+            self.is_window_used = false;
         }
     }
 
@@ -140,7 +143,8 @@ impl Controller for Background {
             self.is_starting &= lost_bytes <= self.mtu;
             self.set_window(self.window - (lost_bytes * LOSS_WEIGHT).min(self.window / 6));
         } else if sent > self.recovery_start {
-            (self.recovery_start, self.is_starting) = (now, false);
+            self.recovery_start = now;
+            self.is_starting = false;
             self.set_window(if is_persistent { 0 } else { self.window / 2 });
         }
     }

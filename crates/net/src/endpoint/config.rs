@@ -350,7 +350,8 @@ mod tests {
         let mut ids = HashedConnectionIdGenerator::from_key(ids);
         let config = Arc::new(server_endpoint(&secret));
         let mut restarted = quinn_proto::Endpoint::new(config, None, true, None);
-        let (client, began) = (SocketAddr::from(([127, 0, 0, 1], 9)), Instant::now());
+        let client = SocketAddr::from(([127, 0, 0, 1], 9));
+        let began = Instant::now();
         let clients = 20_000;
 
         let resets = (0..clients).filter(|n| {

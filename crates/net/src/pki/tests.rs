@@ -41,10 +41,8 @@ fn a_loaded_authority_is_the_one_that_was_saved() {
 
 #[test]
 fn an_authority_is_not_loaded_with_the_key_of_another() {
-    let (one, other) = (
-        Authority::generate(ClusterId::new(1)).unwrap(),
-        Authority::generate(ClusterId::new(1)).unwrap(),
-    );
+    let one = Authority::generate(ClusterId::new(1)).unwrap();
+    let other = Authority::generate(ClusterId::new(1)).unwrap();
     let error = Authority::load(one.cert_pem(), &other.key_pem()).unwrap_err();
     assert_eq!(error, PkiError::KeyMismatch);
 }
@@ -53,7 +51,8 @@ fn an_authority_is_not_loaded_with_the_key_of_another() {
 fn authority_issues_only_for_its_own_cluster() {
     let authority = Authority::generate(ClusterId::new(1)).unwrap();
     let error = authority.issue_server(&identity(2), SERVER_VALIDITY).unwrap_err();
-    let (authority, requested) = (ClusterId::new(1), ClusterId::new(2));
+    let authority = ClusterId::new(1);
+    let requested = ClusterId::new(2);
     assert_eq!(error, PkiError::OtherCluster { authority, asked: requested });
 }
 
@@ -78,8 +77,10 @@ fn fingerprint_round_trips_and_rejects_other_text() {
     assert_eq!(text.len(), 64);
     assert_eq!(text.parse(), Ok(fingerprint));
     assert_eq!(text.to_uppercase().parse(), Ok(fingerprint));
-    let (blank, sign) = (format!(" {}", &text[1..]), format!("+{}", &text[1..]));
-    let (longer, accents) = (format!("{text}00"), "é".repeat(32));
+    let blank = format!(" {}", &text[1..]);
+    let sign = format!("+{}", &text[1..]);
+    let longer = format!("{text}00");
+    let accents = "é".repeat(32);
     for bad in ["", &text[1..], &text[2..], &longer, &blank, &sign, &accents] {
         assert_eq!(bad.parse::<Fingerprint>(), Err(NotAFingerprint), "{bad}");
     }

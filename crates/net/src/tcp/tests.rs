@@ -27,7 +27,8 @@ impl Echo {
     async fn start(protocols: &[&[u8]]) -> Self {
         let authority = authority();
         let cluster = authority.cluster();
-        let (slot, server) = (Slot::new("s1").unwrap(), ServerId::new(1));
+        let slot = Slot::new("s1").unwrap();
+        let server = ServerId::new(1);
         let identity = Identity { cluster, slot, generation: 1, server };
         let credentials = authority.issue_server(&identity, SERVER_VALIDITY).unwrap();
         let tls = TlsAcceptor::from(over_tcp(&credentials, authority.cert_pem(), protocols));
@@ -70,7 +71,8 @@ fn authority() -> Authority {
 async fn a_client_talks_to_the_cluster_it_pinned_over_tcp() {
     let server = Echo::start(&[b"http/1.1", ALPN_CLIENT]).await;
     let (from, to) = server.dial(server.authority.fingerprint()).await.unwrap();
-    let (mut from, mut to) = (FrameReader::new(from), FrameWriter::new(to));
+    let mut from = FrameReader::new(from);
+    let mut to = FrameWriter::new(to);
     let long = RawFrame { kind: 9, body: Bytes::from(vec![3; 500_000]) };
     to.push(long.kind, |body| body.put_slice(&long.body)).unwrap();
 

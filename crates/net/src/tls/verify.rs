@@ -174,7 +174,8 @@ pub(super) fn verify_leaf(
 /// expired cannot trust its clock, so it accepts any certificate whose validity overlaps its own.
 /// If its clock is right it gains nothing, since the others reject it. (docs/internals/decisions/0010)
 fn verification_time(now: UnixTime, own: Option<Validity>, other: Validity) -> UnixTime {
-    let (begins, ends) = (unix(other.not_before()), unix(other.not_after()));
+    let begins = unix(other.not_before());
+    let ends = unix(other.not_after());
     let at = now.max(begins);
     match own {
         Some(own) if now > unix(own.not_after()) && ends >= unix(own.not_before()) => at.min(ends),

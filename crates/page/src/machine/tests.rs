@@ -46,9 +46,11 @@ struct Page {
 impl Page {
     /// Opens the tab with what an earlier one saved.
     fn open(mut self) -> Self {
-        let (token, drafts) = (self.token.clone(), self.drafts.clone());
+        let token = self.token.clone();
+        let drafts = self.drafts.clone();
         let left = Some(vec![self.outbox.clone()]);
-        let (pages, visitor) = (vec![S1.into()], self.visitor.clone());
+        let pages = vec![S1.into()];
+        let visitor = self.visitor.clone();
         let config = Config { pages, seed: 1, token, drafts, left, visitor, ..Config::default() };
         self.machine = Some(Machine::new(config));
         self.at_ms = 0.0;
@@ -169,7 +171,8 @@ impl Page {
                 self.names.push(attach.nick);
                 match self.refusal {
                     Some((code, cause)) => {
-                        let (request, reason) = (RequestId(0), cause.to_owned());
+                        let request = RequestId(0);
+                        let reason = cause.to_owned();
                         Item::Refused(Refused { request, code, reason, retry_ms: 0 })
                     }
                     None => Item::Welcome(welcome(clock_ms)),
@@ -225,9 +228,11 @@ fn welcome(clock_ms: u64) -> Welcome {
 }
 
 fn opened(request: RequestId, name: &str) -> Item {
-    let (id, since) = (RoomId::public(name), Hlc::at_ms(MS));
+    let id = RoomId::public(name);
+    let since = Hlc::at_ms(MS);
     let room = OpenedRoom { id, name: name.into(), since, topic: String::new() };
-    let (lines, unreachable) = (vec![], vec![]);
+    let lines = vec![];
+    let unreachable = vec![];
     Item::RoomOpened(RoomOpened { request, room, lines, complete: true, unreachable })
 }
 
@@ -393,7 +398,8 @@ fn foreign_token_is_distinguished_from_other_rejections() {
 
 #[test]
 fn foreign_outbox_does_not_lock_user_out() {
-    let (to, text) = (Target::Room("deck".into()), "anchor is out".to_owned());
+    let to = Target::Room("deck".into());
+    let text = "anchor is out".to_owned();
     let sent = Note::Said { nth: 1, to, text, level: Level::Stored };
     let outbox = Note::encode(&vec![Note::Account(AccountId::new(2)), sent]);
     let page = Page { outbox, ..Page::default() }.open();
@@ -463,7 +469,8 @@ fn unsent_file_is_listed_again_after_a_reload() {
     let mut page = Page::default().open();
     page.kill(S2);
     page.kill(S1);
-    let (room, hash) = (RoomId::public("lobby"), "ab".repeat(32));
+    let room = RoomId::public("lobby");
+    let hash = "ab".repeat(32);
     let file = format!(
         r#"{{"name":"../a.jpg","size":9,"head":[255,216,255],"hash":"{hash}","dimensions":[4,3],"thumbnail":[5,"{hash}"]}}"#
     );
@@ -486,7 +493,8 @@ fn paused_login_keeps_the_token_outbox_and_draft() {
         let mut page = Page::default().open();
         page.types("anchor is out");
         page.act(r#"{"set_draft":"and the"}"#);
-        let (request, conn) = (RequestId(0), *page.conns.keys().next().unwrap());
+        let request = RequestId(0);
+        let conn = *page.conns.keys().next().unwrap();
         let refused =
             Refused { request, code: Code::Forbidden, reason: "paused".into(), retry_ms: 0 };
         for item in [Item::Fact(RefusalDetail { request, why }.to_fact()), Item::Refused(refused)] {

@@ -14,7 +14,8 @@ struct Arguments {
 
 impl Parse for Arguments {
     fn parse(input: ParseStream<'_>) -> syn::Result<Self> {
-        let (number, mut words) = (input.parse()?, Vec::new());
+        let number = input.parse()?;
+        let mut words = Vec::new();
         while input.parse::<Option<Token![,]>>()?.is_some() {
             words.push(input.parse()?);
         }
@@ -33,7 +34,8 @@ pub fn request(arguments: TokenStream, item: TokenStream) -> TokenStream {
         [effect, option] if option == "follows_messages" => (effect, true),
         _ => return error(&number, "expected `NUMBER, EFFECT`, and optionally `follows_messages`"),
     };
-    let (name, numbered) = (&item.ident, numbered(&item, &number));
+    let name = &item.ident;
+    let numbered = numbered(&item, &number);
     TokenStream::from(quote! {
         #numbered
         impl crate::features::Feature for #name {
@@ -48,7 +50,8 @@ pub fn request(arguments: TokenStream, item: TokenStream) -> TokenStream {
 pub fn update(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let Arguments { number, words } = parse_macro_input!(arguments);
     let item: DeriveInput = parse_macro_input!(item);
-    let (name, numbered) = (&item.ident, numbered(&item, &number));
+    let name = &item.ident;
+    let numbered = numbered(&item, &number);
     match words.as_slice() {
         [] => quote!(#numbered impl crate::features::Tell for #name {}).into(),
         [option] if option == "custom_encoding" => numbered.into(),
@@ -91,7 +94,8 @@ fn numbered(item: &DeriveInput, number: &LitInt) -> Tokens {
 #[proc_macro_derive(New)]
 pub fn derive_new(item: TokenStream) -> TokenStream {
     let item: DeriveInput = parse_macro_input!(item);
-    let (name, (fields, types)) = (&item.ident, fields(&item));
+    let name = &item.ident;
+    let (fields, types) = fields(&item);
     TokenStream::from(quote! {
         impl #name {
             /// Creates it from its fields.
@@ -107,7 +111,8 @@ pub fn derive_new(item: TokenStream) -> TokenStream {
 #[proc_macro_derive(Fields)]
 pub fn derive_fields(item: TokenStream) -> TokenStream {
     let item: DeriveInput = parse_macro_input!(item);
-    let (name, (fields, types)) = (&item.ident, fields(&item));
+    let name = &item.ident;
+    let (fields, types) = fields(&item);
     let twin = format_ident!("{name}Fields");
     TokenStream::from(quote! {
         #[doc(hidden)]

@@ -169,7 +169,8 @@ impl Client {
             return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
         }
         let mid = id.unwrap_or_else(|| self.new_mid(now));
-        let (request, outgoing) = (self.request_id(), OutgoingRequest::feature(feature, mid));
+        let request = self.request_id();
+        let outgoing = OutgoingRequest::feature(feature, mid);
         let deadline = now + self.patience();
         if let Err(failure) = self
             .check_size(outgoing.size())
@@ -201,7 +202,8 @@ impl Client {
         if session.detach.is_some() || session.looks_until.is_some() {
             return;
         }
-        let (conn, minor) = (session.conn, session.minor);
+        let conn = session.conn;
+        let minor = session.minor;
         let unknown = self.requests.take_unsupported(minor);
         if !unknown.is_empty() {
             let server = &session.server;

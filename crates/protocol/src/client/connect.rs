@@ -326,7 +326,8 @@ impl Client {
             Phase::Attached(session) => {
                 until = until + session.round_trip.smoothed * 2;
                 session.detach = Some((request, until));
-                let (conn, minor) = (session.conn, session.minor);
+                let conn = session.conn;
+                let minor = session.minor;
                 // Nothing is sent after this, so send pending requests to leave rooms now.
                 self.requests.release_flushed(|_, _| true);
                 for request in

@@ -117,7 +117,8 @@ mod tests {
 
     #[test]
     fn longest_refetch_delivers_exactly_the_gap() {
-        let (mut seen, gap) = (DeliveredSet::default(), 20_000..30_000);
+        let mut seen = DeliveredSet::default();
+        let gap = 20_000..30_000;
         let mut insert = |seq| seen.insert(&timeline_entry(seq), 4, &Vector::new());
         assert!((1..=50_000).filter(|seq| !gap.contains(seq)).all(&mut insert));
         assert!((1..=50_000).all(|seq| insert(seq) == gap.contains(&seq)));
@@ -125,8 +126,9 @@ mod tests {
 
     #[test]
     fn ids_in_any_order_are_remembered_until_they_are_evicted() {
-        let (mut seen, mut model, mut rng) =
-            (DeliveredSet::default(), VecDeque::new(), Rng::new(1));
+        let mut seen = DeliveredSet::default();
+        let mut model = VecDeque::new();
+        let mut rng = Rng::new(1);
         for _ in 0..2000 {
             let seq = 1 + rng.below(40);
             let is_new = !model.contains(&seq);

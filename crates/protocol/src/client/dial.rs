@@ -336,7 +336,8 @@ impl Dialer {
     pub(super) fn left(&mut self, now: Time, addr: &str, short: bool, rng: &mut Rng) {
         if !short {
             for known in &mut self.known {
-                (known.step, known.attach) = (self.timing.backoff_min, self.timing.attach);
+                known.step = self.timing.backoff_min;
+                known.attach = self.timing.attach;
             }
         }
         for known in self.known.iter_mut().filter(|known| known.is_shared && known.addr == addr) {
@@ -631,7 +632,8 @@ mod tests {
 
     #[test]
     fn shared_name_is_dialled_promptly_after_many_short_sessions() {
-        let (mut rng, now) = (Rng::new(1), Time::default());
+        let mut rng = Rng::new(1);
+        let now = Time::default();
         let mut dialer =
             Dialer::new(&Config { seeds: vec!["all:1".into()], ..Config::default() }, &mut rng);
         for n in 1..10 {

@@ -310,7 +310,8 @@ mod tests {
     use crate::types::content::Kind;
 
     fn submitted(nth: u64) -> Note {
-        let (to, text) = (Target::Nick("bob".into()), format!("text {nth}"));
+        let to = Target::Nick("bob".into());
+        let text = format!("text {nth}");
         Note::Said { nth, to, text, level: Level::Stored }
     }
 

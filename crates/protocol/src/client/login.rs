@@ -158,7 +158,8 @@ impl Client {
             _ => {}
         }
         // The id stays the same at each server, so that a change is recognised when it is retried.
-        let (mid, payload) = (self.new_mid(now), crate::types::to_bytes(feature));
+        let mid = self.new_mid(now);
+        let payload = crate::types::to_bytes(feature);
         self.login = Some(PendingLogin {
             request: Asked { request: RequestId(0), mid, number: F::NUMBER, what: payload },
             account,
@@ -317,7 +318,8 @@ impl Client {
 
     /// Reports that the login has failed, and ends the client if it has no account to return to.
     fn fail_login(&mut self, reason: Why, code: Code, message: String) {
-        (self.login, self.login_refusal) = (None, Some(reason));
+        self.login = None;
+        self.login_refusal = Some(reason);
         if self.token.is_empty() {
             self.hang_up();
             self.end_reason = Some(reason);

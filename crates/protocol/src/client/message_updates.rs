@@ -54,7 +54,8 @@ impl SeenUpdates {
         if update.annotations.is_deleted {
             self.insert(update.message);
         } else if self.knows_deletion(&update.message) {
-            (update.annotations, update.cause) = (Annotations::deleted(), None);
+            update.annotations = Annotations::deleted();
+            update.cause = None;
         }
         update.cause.take_if(|cause| !self.insert(Identity::of_change(cause.account, cause.mid)));
     }

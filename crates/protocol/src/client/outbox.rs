@@ -220,7 +220,8 @@ impl Outbox {
         self.last_nth += 1;
         let nth = self.last_nth;
         if self.notes.wanted == Journaling::Yes {
-            let (to, text) = (journal_target(&to, room, &extras), text.clone());
+            let to = journal_target(&to, room, &extras);
+            let text = text.clone();
             self.notes.open.push(Note::Said { nth, to, text, level: wanted });
             self.notes.waits.submitted.push(ticket);
         }
@@ -362,7 +363,10 @@ impl Outbox {
             self.unanswered -= 1;
         }
         message.reached = Some(level);
-        let (ticket, room, key, at) = (message.ticket, message.room, message.key, message.at);
+        let ticket = message.ticket;
+        let room = message.room;
+        let key = message.key;
+        let at = message.at;
         if level == Level::Replicated {
             self.remove(mid);
         }

@@ -107,8 +107,11 @@ impl PendingRequests {
         deadline: Option<Time>,
     ) {
         self.waiting += 1;
-        let (stage, behind, parts) = (RequestStage::Unsent, None, None);
-        let (was_sent, doubtful) = (false, false);
+        let stage = RequestStage::Unsent;
+        let behind = None;
+        let parts = None;
+        let was_sent = false;
+        let doubtful = false;
         let pending = PendingRequest {
             ticket,
             outgoing,
@@ -505,7 +508,9 @@ mod tests {
 
     #[test]
     fn change_keeps_its_id_and_omits_it_for_older_server() {
-        let (room, text, mid) = ("lobby".to_owned(), Some("tea".to_owned()), Mid::new(5));
+        let room = "lobby".to_owned();
+        let text = Some("tea".to_owned());
+        let mid = Mid::new(5);
         let outgoing =
             OutgoingRequest::Change(Ask::Topic { room: room.clone(), text: text.clone() }, mid);
         let mut requests = PendingRequests::default();
@@ -523,7 +528,9 @@ mod tests {
 
     #[test]
     fn join_and_leave_carry_ids_where_supported() {
-        let (request, room, mid) = (RequestId(1), || "lobby".to_owned(), Mid::new(5));
+        let request = RequestId(1);
+        let room = || "lobby".to_owned();
+        let mid = Mid::new(5);
         let joins = Ask::Open { room: room(), last: 0, mode: Mode::Join };
         let leaves = Ask::Close { room: room(), mode: CloseMode::Leave };
         assert!(joins.has_change_id() && leaves.has_change_id());

@@ -58,7 +58,9 @@ impl Refetches {
     /// Starts or restarts a refetch. Pages read before a second gap may lack what it dropped.
     pub(super) fn start(&mut self, room: RoomId, of: Target, since: Key) {
         let since = self.rooms.get(&room).map_or(since, |refetch| refetch.since.min(since));
-        let (stage, before, entries) = (RefetchStage::Due, None, Vec::new());
+        let stage = RefetchStage::Due;
+        let before = None;
+        let entries = Vec::new();
         let fresh = Refetch { of, stage, before, entries, pages: 0, since };
         self.rooms.insert(room, fresh);
     }
@@ -84,7 +86,8 @@ impl Refetches {
     ) -> Option<History> {
         let refetch = self.rooms.get_mut(&room)?;
         refetch.stage = RefetchStage::Requested(request);
-        let (of, before) = (encode_target(&refetch.of, Some(room), minor), refetch.before);
+        let of = encode_target(&refetch.of, Some(room), minor);
+        let before = refetch.before;
         Some(History { request, of, before, limit: PAGE_LINES_MAX })
     }
 

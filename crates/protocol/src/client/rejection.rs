@@ -130,7 +130,8 @@ impl Client {
         let Phase::Attached(session) = &self.phase else { return };
         let server = session.server.clone();
         let Refused { request, code, reason, .. } = &refused;
-        let (request, error_code) = (*request, LostWhy::Unable(*code, reason.clone()));
+        let request = *request;
+        let error_code = LostWhy::Unable(*code, reason.clone());
         let soon = now + self.config.timing.backoff_min;
         let late = now + self.config.timing.backoff_max;
         let again = match &self.config.roam {
@@ -183,8 +184,8 @@ impl Client {
             ));
             self.resume_cursor();
         } else {
-            let (doubtful, room) =
-                (self.requests.may_be_applied(request), self.requests.room_of(request));
+            let doubtful = self.requests.may_be_applied(request);
+            let room = self.requests.room_of(request);
             let is_away = error_code == Some(Why::NotHere);
             self.on_restriction_refused(request);
             match self.requests.take(request) {

@@ -158,7 +158,9 @@ impl OutgoingRequest {
                 {
                     return Who { request, room: format!("@{name}") }.into();
                 }
-                let (number, mid, payload) = (*number, *mid, payload.clone());
+                let number = *number;
+                let mid = *mid;
+                let payload = payload.clone();
                 Request::Feature(Asked { request, mid, number, what: payload })
             }
         }

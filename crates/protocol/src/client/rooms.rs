@@ -133,7 +133,8 @@ impl Rooms {
         if let Some((id, _)) = self.open.iter().find(|(_, room)| room.name == name) {
             return Some(*id); // the common case
         }
-        let (small, folded) = (name.to_lowercase(), fold(name));
+        let small = name.to_lowercase();
+        let folded = fold(name);
         let rank = |(id, room): (&RoomId, &Room)| {
             let is_it = [room.name.to_lowercase() == small, fold(&room.name) == folded];
             is_it.iter().position(|is_it| *is_it).map(|rank| (rank, *id))
@@ -215,7 +216,8 @@ impl Rooms {
         let open = |room: &Room| Ask::Open { room: room.name.clone(), last: 0, mode: room.mode };
         let others = rooms.iter().filter(|room| !self.open.contains_key(&room.id));
         let close = |room: &OpenedRoom| {
-            let (room, name) = (room.id, room.name.clone());
+            let name = room.name.clone();
+            let room = room.id;
             (room, Ask::Close { room: name, mode: CloseMode::Keep })
         };
         others.map(close).chain(missing.map(|(id, room)| (*id, open(room)))).collect()
@@ -322,7 +324,8 @@ impl Rooms {
         if entry.event.kind != KIND_DIRECT {
             return Some(ClientEvent::Line { line: entry, late: false });
         }
-        let (room, key) = (entry.event.room, entry.key());
+        let room = entry.event.room;
+        let key = entry.key();
         let newest = self.elsewhere_newest.get(&room).copied();
         let newest = newest.filter(|newest| newest.hlc.ms() <= horizon_ms);
         let late = is_late(newest, key);
@@ -602,9 +605,14 @@ mod tests {
         open(&mut rooms, ROOM, 1);
         rooms.open.get_mut(&ROOM).unwrap().requested_name = "tea".into();
         assert_eq!(["TEA", "soup"].map(|name| rooms.id_of(name)), [ROOM, RoomId::public("soup")]);
-        let (join_policy, rank, silence) = (Door::Open, Rank::Member, String::new());
+        let join_policy = Door::Open;
+        let rank = Rank::Member;
+        let silence = String::new();
         let with = ConversationKind::Room { name: "soup".into(), door: join_policy, rank, silence };
-        let (unread, mentions, first_unread, newest) = (0, 0, None, None);
+        let unread = 0;
+        let mentions = 0;
+        let first_unread = None;
+        let newest = None;
         let update = Conversation { room: ROOM, with, unread, mentions, first_unread, newest };
         rooms.on_update(
             &ConversationsUpdate { conversations: vec![update], ..ConversationsUpdate::default() }

@@ -110,7 +110,8 @@ impl Session {
 
     /// Records that an item arrived.
     pub(super) fn record_traffic(&mut self, now: Time) {
-        (self.heard_at, self.grace) = (now, Duration::ZERO);
+        self.heard_at = now;
+        self.grace = Duration::ZERO;
     }
 
     /// Records that the server's process acknowledged a packet. It is alive, although its responses
@@ -282,7 +283,8 @@ impl Client {
             Item::Named(named) => self.on_named(named),
             Item::TopicIs(topic) => self.answer(topic.request, Answer::Topic(topic)),
             Item::Status(status) => {
-                let (request, more) = (status.request, status.more);
+                let request = status.request;
+                let more = status.more;
                 self.answer_part(request, more, Answer::Status(Box::new(status)));
             }
             Item::Token(token) => self.on_token(token),
@@ -397,7 +399,8 @@ impl Client {
         if !is_newest {
             return;
         }
-        (session.pinged, session.probe_until) = (None, None);
+        session.pinged = None;
+        session.probe_until = None;
         // A delay on the way there must not put message IDs into the server's future.
         let rtt = sample.min(session.round_trip.shortest).min(Duration::from_millis(SKEW_MAX_MS));
         self.tip.learn(now, pong.clock_ms, rtt, sample);

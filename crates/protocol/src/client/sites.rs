@@ -60,8 +60,8 @@ impl Client {
         if self.sites.due.is_none_or(|at| now < at) {
             return;
         }
-        let (round_trip, addresses) =
-            (session.round_trip.shortest, self.dialer.remote_addresses(&session.addr));
+        let round_trip = session.round_trip.shortest;
+        let addresses = self.dialer.remote_addresses(&session.addr);
         if !self.sites.probes.is_empty() || round_trip < NEAR || addresses.is_empty() {
             self.cancel_probes();
             self.sites.pause = (self.sites.pause * 2).min(PAUSE_MAX);

@@ -149,12 +149,15 @@ fn fail_over(client: &mut Client, conn: Conn, welcome: Welcome) -> Conn {
 
 fn send_text(client: &mut Client, ticket: u64, text: &str) {
     let to = Target::Room("lobby".into());
-    let (ticket, text, level) = (Ticket(ticket), text.to_owned(), Level::Stored);
+    let ticket = Ticket(ticket);
+    let text = text.to_owned();
+    let level = Level::Stored;
     client.handle(at(1), Input::Command(Command::Send { ticket, to, text, level }));
 }
 
 fn sent(send: &Send, level: Level) -> Item {
-    let (request, mid) = (send.request, send.mid);
+    let request = send.request;
+    let mid = send.mid;
     let room = RoomId::public("lobby");
     Item::Sent(Sent { request, mid, room, key: Key::MIN, level, replicas: 1, to: None })
 }

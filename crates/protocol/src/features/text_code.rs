@@ -84,7 +84,10 @@ mod tests {
 
     #[test]
     fn every_kind_of_argument_is_formatted_and_sent() {
-        let (name, count, size, at) = ("{count}", 3_u32, Arg::Bytes(1200), Arg::Time(0));
+        let name = "{count}";
+        let count = 3_u32;
+        let size = Arg::Bytes(1200);
+        let at = Arg::Time(0);
         let inner = text!("inner", "{name:?} {count}", name, count);
         let text = text!("outer", "{inner}: {size}, {at}", inner, size, at);
         assert_eq!(text, "\"{count}\" 3: 1.2 kB, 1970-01-01 00:00 UTC");

@@ -103,7 +103,9 @@ impl Event {
             }
         };
         let root = root.map(|root| of_root(root, access.clone()));
-        let (account, mid, time_ms) = (self.actor, self.mid, self.wall_ms);
+        let account = self.actor;
+        let mid = self.mid;
+        let time_ms = self.wall_ms;
         let cause = action.map(|action| UpdateCause { account, nick, mid, time_ms, action });
         let update = MessageUpdate { message, annotations: Annotations::default(), cause, access };
         root.into_iter().chain([update.to_event(UPDATE, key)]).collect()

@@ -215,7 +215,8 @@ mod tests {
     #[test]
     fn chain_distinguishes_events_and_orders() {
         let chain = |events: &[Event]| events.iter().fold(CHAIN_START, |c, event| event.chain(c));
-        let (one, two) = (event(1), event(2));
+        let one = event(1);
+        let two = event(2);
         let other = Event { body: b"hallo".to_vec(), ..event(1) };
         let long = Event { body: vec![7; 500], ..event(1) };
         let longer = Event { body: vec![7; 501], ..event(1) };

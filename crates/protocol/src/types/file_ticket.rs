@@ -67,7 +67,9 @@ mod tests {
 
     #[test]
     fn ticket_opens_only_unchanged_and_with_its_key() {
-        let (key, account, mid) = (TokenKey::new([1; 32]), AccountId::new(!0), Mid::new(!0));
+        let key = TokenKey::new([1; 32]);
+        let account = AccountId::new(!0);
+        let mid = Mid::new(!0);
         let login =
             LoginClaims { password: mid, set_at: Hlc::at_ms(1 << 41), device: DeviceId::new(!0) };
         let message = Identity { room: RoomId::new(!0), account, mid };

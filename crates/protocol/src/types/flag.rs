@@ -55,7 +55,8 @@ impl Flag {
 
     /// The change that stores it.
     pub fn to_change(self, message: MessageRef) -> Change {
-        let (value, about) = (crate::types::to_bytes(&(message.author, self)), message.mid.bits());
+        let value = crate::types::to_bytes(&(message.author, self));
+        let about = message.mid.bits();
         Change { nick: String::new(), feature: FLAG, about, merge: Merge::Last, value }
     }
 }

@@ -507,7 +507,8 @@ mod tests {
 
     #[test]
     fn a_direct_room_is_the_same_from_both_ends() {
-        let (a, b) = (AccountId::new(1), AccountId::new(2));
+        let a = AccountId::new(1);
+        let b = AccountId::new(2);
         assert_eq!(RoomId::direct(a, b), RoomId::direct(b, a));
         assert_ne!(RoomId::direct(a, b), RoomId::direct(a, a));
     }
@@ -529,7 +530,8 @@ mod tests {
 
     #[test]
     fn guest_account_is_recognized_by_its_id() {
-        let (old, new) = (AccountId::at(1_700_000_000_123, 7), AccountId::of_guest(5, u128::MAX));
+        let old = AccountId::at(1_700_000_000_123, 7);
+        let new = AccountId::of_guest(5, u128::MAX);
         assert_eq!((old.is_of_guest(), new.is_of_guest(), new.made_ms()), (false, true, 5));
         assert_eq!(new.to_string(), "00000000-0005-7fff-bfff-ffff66726565");
     }
@@ -539,7 +541,8 @@ mod tests {
     fn ids_of_rooms_do_not_change() {
         let direct = RoomId::direct(AccountId::new(2), AccountId::new(1));
         let mut name = [0u8; 32];
-        (name[15], name[31]) = (1, 2);
+        name[15] = 1;
+        name[31] = 2;
         assert_eq!(direct.bits(), Uuid::new_v5(&DIRECT_ROOMS, &name).as_u128());
         let lobby = Uuid::new_v5(&PUBLIC_ROOMS, b"lobby").as_u128();
         assert_eq!(RoomId::public("LOBBY").bits(), lobby);

@@ -202,7 +202,8 @@ impl Line<'_> {
 
 fn blocks(lines: &[Line<'_>], depth: usize, tables: Tables) -> Vec<TextSpan> {
     let mut spans = Vec::new();
-    let (mut paragraph, mut at) = (0, 0);
+    let mut paragraph = 0;
+    let mut at = 0;
     while at < lines.len() && depth < BLOCK_DEPTH_MAX {
         let rest = &lines[at..];
         let block = quote(rest, depth, tables).or_else(|| list(rest, depth, tables));
@@ -230,7 +231,9 @@ fn quote(lines: &[Line<'_>], depth: usize, tables: Tables) -> Option<(TextSpan, 
 /// The list that starts these lines, and how many it takes. It ends where the numbers skip, so none is changed.
 fn list(lines: &[Line<'_>], depth: usize, tables: Tables) -> Option<(TextSpan, usize)> {
     let (start, _) = lines.first()?.item()?;
-    let (mut items, mut at, mut next) = (Vec::new(), 0, start);
+    let mut items = Vec::new();
+    let mut at = 0;
+    let mut next = start;
     while let Some(first) = lines.get(at)
         && let Some((_, width)) = first.item().filter(|(number, _)| *number == next)
     {
@@ -314,7 +317,8 @@ fn nest(
     let leaf = |range: Range<usize>| {
         text.get(range).filter(|text| !text.is_empty()).map(|text| TextSpan::Text(text.to_owned()))
     };
-    let (mut spans, mut at) = (Vec::new(), range.start);
+    let mut spans = Vec::new();
+    let mut at = range.start;
     while let Some(Styled { outer, inner, style }) =
         all.next_if(|next| next.outer.start < range.end)
     {

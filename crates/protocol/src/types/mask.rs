@@ -17,7 +17,9 @@ pub fn host(account: AccountId) -> String {
 /// Whether a text matches a pattern in which `*` is any text and `?` is any character. Case is ignored.
 pub fn matches(pattern: &str, text: &str) -> bool {
     let [pattern, text] = [pattern, text].map(|original| Vec::from_iter(fold(original).chars()));
-    let (mut p, mut t, mut star) = (0, 0, None);
+    let mut p = 0;
+    let mut t = 0;
+    let mut star = None;
     while t < text.len() {
         match (pattern.get(p), star) {
             (Some('*'), _) => (p, star) = (p + 1, Some((p + 1, t))),

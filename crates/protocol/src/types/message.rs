@@ -413,7 +413,9 @@ impl MessageUpdate {
     #[doc(hidden)]
     pub fn to_event(&self, kind: u16, key: Key) -> Arc<Event> {
         let Identity { room, account: actor, mid } = self.message;
-        let (seq, hlc, body) = (key.seq, key.hlc, to_bytes(self));
+        let seq = key.seq;
+        let hlc = key.hlc;
+        let body = to_bytes(self);
         Arc::new(Event { seq, hlc, wall_ms: 0, room, actor, mid, kind, body })
     }
 
@@ -437,7 +439,8 @@ impl Event {
         let mid = |edit: &Option<Edit>| edit.as_ref().map(|edit| edit.mid);
         if mid(&held.edit) > mid(&annotations.edit) {
             // The newer edit stays, and so do the access changes that withhold it.
-            (annotations.edit, annotations.access) = (held.edit, held.access);
+            annotations.edit = held.edit;
+            annotations.access = held.access;
         }
         // The body has the text, so it is not sent twice.
         let text = annotations.edit.as_mut().map(|edit| take(&mut edit.text));
@@ -541,7 +544,9 @@ mod tests {
         let body = Body::Msg(Msg { nick: "ann".into(), text: text.into() });
         let besides = Besides { mentions: vec![AccountId::new(7)], ..Besides::default() };
         let body = MessageDetails::new([9; 16], reply).encode_after(&body, &besides);
-        let (room, actor, mid) = (RoomId::new(1), AccountId::new(2), Mid::new(3));
+        let room = RoomId::new(1);
+        let actor = AccountId::new(2);
+        let mid = Mid::new(3);
         Event { seq: 1, hlc: Hlc::at_ms(5), wall_ms: 5, room, actor, mid, kind: Msg::KIND, body }
     }
 

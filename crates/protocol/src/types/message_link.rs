@@ -20,7 +20,9 @@ pub fn url(web_address: &str, message: Identity) -> String {
 pub fn parse(link: &str) -> Option<Identity> {
     let fragment = link.trim().rsplit('#').next()?;
     let mut ids = fragment.strip_prefix(PREFIX)?.split('/');
-    let (room, account, mid) = (ids.next()?, ids.next()?, ids.next()?);
+    let room = ids.next()?;
+    let account = ids.next()?;
+    let mid = ids.next()?;
     let message = Identity {
         room: room.parse().ok()?,
         account: account.parse().ok()?,

@@ -108,7 +108,8 @@ impl Phrase {
             let mut pairs = self.tokens.spans.iter().zip(window).enumerate();
             let is_match = pairs.all(|(nth, (wanted, found))| {
                 let is_attached = found.continues_run || !wanted.continues_run;
-                let (wanted, found) = (self.tokens.text(wanted), text.text(found));
+                let wanted = self.tokens.text(wanted);
+                let found = text.text(found);
                 let is_prefix = self.ends_in_prefix && nth + 1 == length;
                 is_attached && if is_prefix { found.starts_with(wanted) } else { found == wanted }
             });

@@ -161,7 +161,8 @@ impl Roster {
 
     /// Whether neither roster may replace the other, although they differ.
     pub fn contradicts(&self, other: &Self) -> bool {
-        let (era, other_era) = (self.id.era, other.id.era);
+        let era = self.id.era;
+        let other_era = other.id.era;
         (era.counter == other_era.counter && era != other_era)
             || (self.id == other.id && self != other && !self.id.is_provisional())
     }
@@ -396,7 +397,8 @@ mod tests {
 
     #[test]
     fn restore_outranks_the_eras_that_its_backup_does_not_know() {
-        let (backup, now_ms) = (Era::default(), 1_800_000_000_000);
+        let backup = Era::default();
+        let now_ms = 1_800_000_000_000;
         let first = backup.restored(now_ms, 1);
         let recovered = Era { counter: first.counter + 1, id: 2 };
         assert!(

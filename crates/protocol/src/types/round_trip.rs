@@ -22,7 +22,8 @@ impl RoundTrip {
     #[doc(hidden)]
     pub fn add(&mut self, sample: Duration) {
         if self.smoothed.is_zero() {
-            (self.smoothed, self.shortest) = (sample, sample);
+            self.smoothed = sample;
+            self.shortest = sample;
             return;
         }
         self.variation = (self.variation * 3 + self.smoothed.abs_diff(sample)) / 4;

@@ -28,7 +28,9 @@ impl Secret {
 
     /// Encodes bytes in base 32.
     pub fn of(bytes: &[u8]) -> Self {
-        let (mut text, mut held, mut bits) = (String::new(), 0_usize, 0_u32);
+        let mut text = String::new();
+        let mut held = 0_usize;
+        let mut bits = 0_u32;
         for byte in bytes {
             held = (held << 8) | usize::from(*byte);
             bits += 8;
@@ -46,7 +48,9 @@ impl Secret {
 
     /// Decodes the secret from base 32. Returns `None` if it is malformed.
     pub fn bytes(&self) -> Option<Vec<u8>> {
-        let (mut bytes, mut held, mut bits) = (Vec::new(), 0_usize, 0_u32);
+        let mut bytes = Vec::new();
+        let mut held = 0_usize;
+        let mut bits = 0_u32;
         for typed in self.0.bytes() {
             let typed = typed.to_ascii_lowercase();
             held = (held << 5) | LETTERS.iter().position(|letter| *letter == typed)?;

@@ -82,13 +82,16 @@ impl OwnerPass {
         let bytes = secret.bytes()?;
         let (made_ms, rest) = bytes.split_first_chunk::<8>()?;
         let (number, proof) = rest.split_first_chunk::<8>()?;
-        let (made_ms, number) = (u64::from_be_bytes(*made_ms), u64::from_be_bytes(*number));
-        let (pass, proof) = (Self { made_ms, number }, <[u8; 16]>::try_from(proof).ok()?);
+        let made_ms = u64::from_be_bytes(*made_ms);
+        let number = u64::from_be_bytes(*number);
+        let pass = Self { made_ms, number };
+        let proof = <[u8; 16]>::try_from(proof).ok()?;
         (u128::from_be_bytes(proof) == pass.proof(key, cluster)).then_some(pass)
     }
 
     fn proof(self, key: &TokenKey, cluster: ClusterId) -> u128 {
-        let (made_ms, number) = (self.made_ms.to_be_bytes(), self.number.to_be_bytes());
+        let made_ms = self.made_ms.to_be_bytes();
+        let number = self.number.to_be_bytes();
         key.sign(OWNER_PASS_CONTEXT, &[&cluster.to_bytes()[..], &made_ms, &number].concat())
     }
 

@@ -117,8 +117,8 @@ pub fn parse_number(key: &str, text: &str) -> Option<u64> {
     let Some(unit) = text.strip_prefix(digits).filter(|unit| !unit.is_empty()) else {
         return Some(number);
     };
-    let (seconds, own) =
-        (number.checked_mul(seconds_of(unit)?)?, seconds_of(key.rsplit(['.', '_']).next()?)?);
+    let seconds = number.checked_mul(seconds_of(unit)?)?;
+    let own = seconds_of(key.rsplit(['.', '_']).next()?)?;
     seconds.is_multiple_of(own).then_some(seconds / own)
 }
 

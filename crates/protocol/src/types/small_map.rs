@@ -103,7 +103,8 @@ mod tests {
 
     #[test]
     fn it_behaves_like_an_ordered_map() {
-        let (mut small, mut model) = (SmallMap::default(), BTreeMap::new());
+        let mut small = SmallMap::default();
+        let mut model = BTreeMap::new();
         for step in 0..100 {
             let key = step * 7 % 11;
             if step % 3 == 0 {

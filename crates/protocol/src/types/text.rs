@@ -450,7 +450,8 @@ mod tests {
             text in "(ann|@bob|free |https://|http://x|[a-z().,<>\r\n\t\u{202e}\u{200b}-]|\\PC){0,40}",
         ) {
             let text = text.replace('`', "'");
-            let (shown, whole) = (plain_of(&spans(&text, &callers())), plain(&text));
+            let shown = plain_of(&spans(&text, &callers()));
+            let whole = plain(&text);
             prop_assert_eq!(&shown, &whole);
             let visible = |text: &str| {
                 text.chars().filter(|c| !is_invisible(*c) && *c != '\u{fffd}').collect::<String>()

@@ -193,7 +193,8 @@ mod tests {
 
     #[test]
     fn time_arithmetic_saturates() {
-        let (early, late) = (Time::from_micros(5), Time::from_micros(8));
+        let early = Time::from_micros(5);
+        let late = Time::from_micros(8);
         assert_eq!(
             (late.since(early), early.since(late)),
             (Duration::from_micros(3), Duration::ZERO)

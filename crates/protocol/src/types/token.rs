@@ -220,7 +220,8 @@ mod tests {
 
     fn token() -> Token {
         let account = AccountId::new(3);
-        let (vector, hlc) = (Vector::new(), Hlc::at_ms(5));
+        let vector = Vector::new();
+        let hlc = Hlc::at_ms(5);
         Token { cluster: CLUSTER, account, vector, hlc, given: None }
     }
 

@@ -511,7 +511,8 @@ mod tests {
         hello.minor = ROSTERS_FROM - 1;
         let body = postcard::to_allocvec(&hello).unwrap();
         assert_eq!(Hello::decode(&body[..body.len() - 3]), Ok(hello.clone()));
-        (hello.minor, hello.common) = (0, None);
+        hello.minor = 0;
+        hello.common = None;
         let mut body = postcard::to_allocvec(&hello).unwrap();
         body.truncate(body.len() - 4);
         assert_eq!(Hello::decode(&body), Ok(hello.clone()));

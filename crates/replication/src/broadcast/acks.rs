@@ -93,7 +93,8 @@ impl Broadcast {
                 || is_site_waiting
                 || (goes && link.piggyback_from <= now.time)
             {
-                (link.announce_at, link.ack_at) = (None, None);
+                link.announce_at = None;
+                link.ack_at = None;
                 std::mem::take(&mut link.unannounced).into_iter().collect()
             } else if goes {
                 link.ack_at = None;

@@ -140,7 +140,8 @@ impl Broadcast {
     /// Handles a push of new or duplicate events: the link is one of the feeds, or surplus.
     pub(super) fn feed(&mut self, now: Now, link: LinkId, log: Log, hops: u8) {
         let max = self.feeds.max();
-        let (window, period) = (self.timing.prune_window, self.timing.prune_period);
+        let window = self.timing.prune_window;
+        let period = self.timing.prune_period;
         let Some(state) = self.logs.get_mut(&log) else { return };
         let feeding = &mut state.feeding;
         if feeding.pruned.contains(&link) {
@@ -160,7 +161,8 @@ impl Broadcast {
         }
         let (count, since) = feeding.duplicates.entry(link).or_insert((0, now.time));
         if now.time.since(*since) > window {
-            (*count, *since) = (0, now.time);
+            *count = 0;
+            *since = now.time;
         }
         *count = count.saturating_add(1);
         if *count < 2 {

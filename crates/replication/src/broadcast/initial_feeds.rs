@@ -70,7 +70,8 @@ impl Broadcast {
 
     fn plan_one(&mut self, log: Log, of: &Slot, link: LinkId, peer: &Slot, known: LogKnown) {
         let me = &self.members.me;
-        let (gives, gets) = (self.is_planned(of, me, peer), self.is_planned(of, peer, me));
+        let gives = self.is_planned(of, me, peer);
+        let gets = self.is_planned(of, peer, me);
         let own = log == self.own;
         let is_requested =
             self.links.get(&link).is_some_and(|link| link.early_grafts.contains(&log));

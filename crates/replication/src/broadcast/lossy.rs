@@ -141,7 +141,8 @@ impl Broadcast {
     /// Handles a `Have`, which confirms what it covers. Anything else that it should cover was lost
     /// and is resent.
     fn prove(&mut self, now: Now, id: LinkId) {
-        let (own, patience) = (self.own, self.timing.want_retry_min);
+        let own = self.own;
+        let patience = self.timing.want_retry_min;
         let sent = self.losses.sent.old(now, patience);
         let Some(link) = self.links.get_mut(&id) else { return };
         let mut lacks = link.has(own) < sent;
@@ -181,10 +182,13 @@ impl Broadcast {
     /// Resends the unconfirmed events of the own log to the links that are due. No other server is
     /// sure to have them or sends the same ones.
     fn send_own_again(&mut self, now: Now) {
-        let (own, upto) = (self.own, self.durable.upto(self.own));
+        let own = self.own;
+        let upto = self.durable.upto(self.own);
         let mut lacking = Vec::new();
         for (id, link) in self.links.iter_mut().filter(|(_, link)| link.proof.again) {
-            (link.proof.again, link.proof.resent_at, link.touched) = (false, now.time, true);
+            link.proof.again = false;
+            link.proof.resent_at = now.time;
+            link.touched = true;
             let from = link.has(own).saturating_add(1);
             if from <= upto {
                 link.serving.queue.insert(own, (from, upto));
@@ -198,7 +202,8 @@ impl Broadcast {
     /// long enough for news, or are being probed.
     pub(super) fn announce_lossy(&mut self, now: Now) {
         self.send_own_again(now);
-        let (heard, quiet) = (self.losses.heard, self.timing.have_tick / QUIET_PART);
+        let heard = self.losses.heard;
+        let quiet = self.timing.have_tick / QUIET_PART;
         let mut due = Vec::new();
         for (id, link) in &mut self.links {
             let probe = link.suspect.then(|| link.proof.sent + self.timing.ping_period);
@@ -208,7 +213,8 @@ impl Broadcast {
             if !(std::mem::take(&mut link.touched) || is_due) {
                 continue;
             }
-            (link.announce_at, link.ack_at) = (None, None);
+            link.announce_at = None;
+            link.ack_at = None;
             link.proof.news = None;
             link.unannounced.clear();
             link.proof.sent = now.time;
@@ -235,7 +241,8 @@ impl Broadcast {
 
     /// Records that more is durable here, which every peer must now confirm.
     pub(super) fn owe_proofs(&mut self, now: Now) {
-        let (own, patience) = (self.durable.upto(self.own), self.timing.want_retry_min);
+        let own = self.durable.upto(self.own);
+        let patience = self.timing.want_retry_min;
         self.losses.sent.old(now, patience);
         self.losses.sent.mark(now, own);
         for link in self.links.values_mut() {

@@ -75,8 +75,8 @@ impl Broadcast {
             }
             Timer::Digest(link) => {
                 self.digest_at = now.time;
-                let (links, nth) =
-                    (self.links.len() as u64, self.links.keys().position(|id| *id == link));
+                let links = self.links.len() as u64;
+                let nth = self.links.keys().position(|id| *id == link);
                 let draws = |rng: &Rng| nth == usize::try_from(rng.clone().below(links)).ok();
                 self.rng = (0..).map(Rng::new).find(draws).unwrap_or(Rng::new(0));
             }

@@ -104,7 +104,8 @@ impl Broadcast {
             return Err("an invalid log prefix".into());
         }
         let Some(from) = self.links.get(&link) else { return Ok(()) };
-        let (server, in_flight) = (from.peer.server, from.frame_time() / 4);
+        let server = from.peer.server;
+        let in_flight = from.frame_time() / 4;
         for have in haves {
             if !self.ensure_log(have.log) {
                 return Err(format!("more than {} logs", super::LOGS_MAX));
@@ -265,7 +266,8 @@ impl Broadcast {
 
     /// Handles a log's repair timer by requesting what is missing.
     pub(super) fn repair(&mut self, now: Now, log: Log) {
-        let (furthest, full) = (self.furthest_held(log), self.is_full());
+        let furthest = self.furthest_held(log);
+        let full = self.is_full();
         let coming = self
             .logs
             .get(&log)
@@ -336,7 +338,8 @@ impl Broadcast {
         );
         let Some(source) = self.links.get_mut(&link) else { return };
         source.set_busy(now.time);
-        let (to, is_slow) = (source.has(log), !source.frame_time().is_zero());
+        let to = source.has(log);
+        let is_slow = !source.frame_time().is_zero();
         let until = now.time + self.round_trip(link) + backoff + jitter;
         let Some(state) = self.logs.get_mut(&log) else { return };
         let from = state.next;

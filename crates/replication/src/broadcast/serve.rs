@@ -205,7 +205,8 @@ impl Broadcast {
                 chain: piece.last().map_or(0, |entry| entry.chain),
                 done,
             }));
-            let (links, class) = (vec![id], Class::CatchUp);
+            let links = vec![id];
+            let class = Class::CatchUp;
             self.out.push_back(Output::Send { links, class, frame, cost });
             next = pieces.next().filter(|_| !done);
         }

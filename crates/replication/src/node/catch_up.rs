@@ -98,12 +98,14 @@ impl Node {
             return;
         }
         self.catch_up.check_at = now.time + CHECK_PERIOD;
-        let (lag, far) = (self.blocking_lag(), self.config.limits.attach_lag as u64);
+        let lag = self.blocking_lag();
+        let far = self.config.limits.attach_lag as u64;
         let is_long = now.time.since(self.started) >= REPORT_PERIOD;
         let is_starting = self.is_starting() && lag > 0;
         let Some(under_way) = &mut self.catch_up.progress else {
             if lag > far || is_starting && (lag >= NEAR_EVENTS || is_long) {
-                let (since, report_at) = (now.time, now.time + REPORT_PERIOD);
+                let since = now.time;
+                let report_at = now.time + REPORT_PERIOD;
                 self.catch_up.progress =
                     Some(CatchUpProgress { since, report_at, events: 0, bytes: 0 });
                 let message = format!(

@@ -195,7 +195,8 @@ impl ClusterTime {
     }
 
     fn own(&self, time: Time) -> Clocks {
-        let (wall, stamp) = (self.wall.at(time), self.now(time).wall_ms);
+        let wall = self.wall.at(time);
+        let stamp = self.now(time).wall_ms;
         Clocks { wall, agreed: self.agreed_ms(time), stamp }
     }
 
@@ -258,7 +259,8 @@ impl ClusterTime {
         ping: Ping,
         pong: Ping,
     ) -> Option<TimePong> {
-        let (own, skew) = (self.own(time), self.max_skew_ms);
+        let own = self.own(time);
+        let skew = self.max_skew_ms;
         let is_needed = pong.clock_ms > own.wall.saturating_add(skew)
             || own.agreed > ping.clock_ms.saturating_add(skew)
             || self.reports.get(&link).is_some_and(|peer| peer.clocks.is_behind(skew));
@@ -279,7 +281,8 @@ impl ClusterTime {
     /// Compares the clocks of this server and its peers, of `voters` in all. Returns the time of a majority of wall
     /// clocks if they agree now.
     pub(super) fn agree(&mut self, time: Time, voters: usize) -> Option<u64> {
-        let (own, skew) = (self.own(time), self.max_skew_ms);
+        let own = self.own(time);
+        let skew = self.max_skew_ms;
         let peers = self.reports.values().filter(|peer| peer.is_voter).map(|peer| peer.at(time));
         let all: Vec<Clocks> = peers.chain([own]).collect();
         let is_majority = |count: usize| count > 1 && count * 2 > voters;
@@ -292,8 +295,10 @@ impl ClusterTime {
             let confirms =
                 |clocks: &Clocks| !clocks.is_behind(skew) && clocks.wall.abs_diff(median) <= skew;
             if is_majority(all.iter().filter(|clocks| confirms(clocks)).count()) {
-                (self.agreed, self.stamped) = (Some(Reading(median, time)), None);
-                (self.basis, self.wall_confirmed) = (Basis::WallClocks, confirms(&own));
+                self.agreed = Some(Reading(median, time));
+                self.stamped = None;
+                self.basis = Basis::WallClocks;
+                self.wall_confirmed = confirms(&own);
                 return Some(median);
             }
         }

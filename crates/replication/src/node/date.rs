@@ -77,7 +77,8 @@ impl Node {
 
     /// Checks whether the date has jumped.
     pub(super) fn check_date(&mut self, time: Time) {
-        let (is_sole, has_jumped) = (self.is_sole_voter(), self.time.is_date_unconfirmed(time));
+        let is_sole = self.is_sole_voter();
+        let has_jumped = self.time.is_date_unconfirmed(time);
         self.clock.set_jumped(has_jumped && !is_sole && !bug!(DateJumpWrites));
         if is_sole && !has_jumped {
             self.time.confirm(time);

@@ -144,7 +144,8 @@ impl Drift {
     }
 
     pub(super) fn tick(&mut self, host: Now) {
-        (self.offset_ms, self.host) = (self.offset_at(host), (host.wall_ms, host.time));
+        self.offset_ms = self.offset_at(host);
+        self.host = (host.wall_ms, host.time);
     }
 
     /// Whether the offset needs a write of its own.
@@ -242,7 +243,8 @@ impl Drift {
         if target.saturating_add(2 * AGREEMENT_MS) < corrected_ms {
             self.set_back = ((self.client_lead_ms(at) + corrected_ms - target).min(HORIZON_MS), at);
         }
-        (self.offset_ms, self.slewed_at) = (target.wrapping_sub(own.host_ms).cast_signed(), at);
+        self.offset_ms = target.wrapping_sub(own.host_ms).cast_signed();
+        self.slewed_at = at;
         Some(target)
     }
 }
@@ -259,8 +261,8 @@ mod tests {
     #[test]
     fn queue_in_one_direction_moves_no_clock() {
         for read_after_ms in [0, 5000] {
-            let (mut drift, now) =
-                (Drift::new(0, kit::START), kit::later(kit::START, Duration::from_secs(5)));
+            let mut drift = Drift::new(0, kit::START);
+            let now = kit::later(kit::START, Duration::from_secs(5));
             let pong = Ping {
                 sent_micros: kit::START.time.as_micros(),
                 clock_ms: kit::START.wall_ms + read_after_ms,

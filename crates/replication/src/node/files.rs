@@ -170,7 +170,8 @@ impl FileLedger {
         let Usage { files: count, bytes } =
             self.usage.entry((message.account, message.room)).or_default();
         *count = *count + usize::from(row.is_some()) - usize::from(old.is_some());
-        let (old, new) = (old.map_or(0, |(_, row)| row.bytes), row.map_or(0, |row| row.bytes));
+        let old = old.map_or(0, |(_, row)| row.bytes);
+        let new = row.map_or(0, |row| row.bytes);
         for sum in [bytes, &mut self.total_bytes] {
             *sum = sum.saturating_add(new).saturating_sub(old);
         }
@@ -181,7 +182,8 @@ impl FileLedger {
     }
 
     fn changed(&mut self, key: FileKey) {
-        let (is_live, is_whole) = (self.live.contains_key(&key), self.is_whole(key));
+        let is_live = self.live.contains_key(&key);
+        let is_whole = self.is_whole(key);
         if is_live && !is_whole {
             self.missing.insert(key);
         } else {
@@ -433,7 +435,8 @@ impl FileLedger {
             .iter()
             .filter(|key| self.is_on_demand && self.is_only_remote(**key))
             .count();
-        let (files, bytes) = (self.live.len(), self.total_bytes);
+        let files = self.live.len();
+        let bytes = self.total_bytes;
         FileTotals {
             files,
             bytes,

@@ -62,7 +62,8 @@ impl LinkHealth {
     /// The silence after which the link is suspect, and that after which it is closed.
     fn timeouts(&self, timing: &Timing) -> (Duration, Duration) {
         let response = self.round_trip.response_time();
-        let (suspect, down) = (response * 3, (response * 12).min(LATE_MAX));
+        let suspect = response * 3;
+        let down = (response * 12).min(LATE_MAX);
         if self.kind != LinkKind::Local {
             return (
                 SITE_PING_PERIOD + SITE_SUSPECT_AFTER + suspect,
@@ -188,7 +189,8 @@ impl Health {
     /// short timeout of at least two round trips. The round trip is unknown before the first pong.
     /// A forged hint costs only this ping.
     pub fn hint(&mut self, now: Now, link: LinkId) {
-        let (timeout, unknown) = (self.timing.probe_timeout, self.timing.suspect_after);
+        let timeout = self.timing.probe_timeout;
+        let unknown = self.timing.suspect_after;
         if let Some(health) = self.links.get_mut(&link)
             && health.probe_until.is_none()
         {

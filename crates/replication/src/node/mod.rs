@@ -534,7 +534,8 @@ impl Node {
 
     #[doc(hidden)]
     pub fn send_control(&mut self, link: LinkId, frame: Frame) {
-        let (class, frame) = (Class::Control, Arc::new(frame));
+        let class = Class::Control;
+        let frame = Arc::new(frame);
         self.emit(Output::Send { links: vec![link], class, frame, cost: 64 });
     }
 

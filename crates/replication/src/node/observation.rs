@@ -105,7 +105,8 @@ pub struct PeerObservation {
 impl Node {
     #[doc(hidden)]
     pub fn observe(&self, now: Now) -> Observation {
-        let (members, broadcast) = (self.members(), &self.broadcast);
+        let members = self.members();
+        let broadcast = &self.broadcast;
         let others = members.stages().filter(|(server, _)| server.name != members.me);
         let written = broadcast.next_seq() - 1;
         Observation {

@@ -66,7 +66,8 @@ impl PendingSettle {
         let received = |(log, upto): (Log, u64)| (log, upto.min(broadcast.held_of(log)));
         let received: Vector = self.need.iter().map(received).collect();
         let is_short = !self.silent.is_empty() || received != self.need;
-        (self.until, self.need) = (None, received);
+        self.until = None;
+        self.need = received;
         self.silent.clear();
         is_short
     }
@@ -146,7 +147,8 @@ impl Node {
     #[doc(hidden)]
     pub fn poll_settled(&mut self, now: Now) -> bool {
         self.answer_others(now);
-        let (broadcast, durable) = (&self.broadcast, self.broadcast.durable());
+        let broadcast = &self.broadcast;
+        let durable = self.broadcast.durable();
         let Settling { pending, confirmed, provisional: for_now, .. } = &mut self.settling;
         if !confirmed.is_empty() {
             let is_being_written = |(log, seq): &(Log, u64)| {
@@ -222,7 +224,8 @@ mod tests {
 
     /// `s1` of three, linked with both others.
     fn linked() -> Node {
-        let (loaded, since) = (LoadedState::default(), FeatureVersions(&[]));
+        let loaded = LoadedState::default();
+        let since = FeatureVersions(&[]);
         let mut node = Node::new(config(1, 3), &loaded, since, Rng::new(1), at(0));
         assert!([2, 3].into_iter().all(|n| node.link_up(at(0), link(n), &peer(n))));
         node
@@ -231,7 +234,8 @@ mod tests {
     /// Server `n` pushes its first event.
     fn pushed(n: u8) -> Frame {
         let event = unknown_event();
-        let (log, chain) = (Log::of(peer(n).origin), event.chain(CHAIN_START));
+        let log = Log::of(peer(n).origin);
+        let chain = event.chain(CHAIN_START);
         Frame::Events(Events { log, base: 1, hops: 0, events: vec![Arc::new(event)], chain })
     }
 
@@ -256,7 +260,8 @@ mod tests {
 
     #[test]
     fn earlier_peer_events_are_awaited_until_deadline() {
-        let (mut node, own) = (linked(), event(1, 1));
+        let mut node = linked();
+        let own = event(1, 1);
         let about = (RoomId::new(7), AccountId::new(8), Mid::new(9));
         node.append_kind(at(0), Hlc::default(), about, (60_000, Vec::new())).unwrap();
         node.settle(at(0), own);

@@ -55,7 +55,8 @@ impl Node {
     /// Since when a server of another site has not been linked, in Unix milliseconds.
     #[doc(hidden)]
     pub fn away_since_ms(&self, name: &Slot) -> Option<u64> {
-        let (members, now) = (self.members(), self.last_tick());
+        let members = self.members();
+        let now = self.last_tick();
         let started_ms = now.wall_ms.saturating_sub(elapsed_ms(self.started, now.time));
         let is_away = members.is_remote(name) && members.links_with(name) && !self.is_linked(name);
         is_away.then(|| self.link_records.away_since_ms.get(name).copied().unwrap_or(started_ms))
@@ -64,7 +65,8 @@ impl Node {
     /// How far the clock of each linked server that may be away is ahead of this one's, in milliseconds.
     #[doc(hidden)]
     pub fn site_clock_leads(&self) -> Vec<(Slot, u64)> {
-        let (members, now) = (self.members(), self.last_tick());
+        let members = self.members();
+        let now = self.last_tick();
         let lead = |name: &Slot| {
             let clock_ms = self.health.clocks(now, |peer| peer == name).pop()?;
             Some((name.clone(), clock_ms.saturating_sub(now.wall_ms)))

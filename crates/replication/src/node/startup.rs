@@ -54,7 +54,8 @@ impl Node {
                 Startup::Fetching(self.broadcast.claimed_locally().without_imports(), None);
         }
         if let Startup::Fetching(target, lost) = &mut self.start {
-            let (durable, broadcast) = (self.broadcast.durable(), &self.broadcast);
+            let durable = self.broadcast.durable();
+            let broadcast = &self.broadcast;
             let is_expected =
                 |(log, upto): (Log, u64)| durable.upto(log) < upto.min(broadcast.claims(log));
             let all_here = durable.covers_all(target);

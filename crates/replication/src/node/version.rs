@@ -143,7 +143,8 @@ impl Node {
     /// Prepares to apply a change with this body. Servers that do not support its feature are
     /// disconnected first, so that it is not forwarded to them.
     pub(super) fn use_change(&mut self, now: Now, body: &[u8]) {
-        let (feature, since) = (Change::feature_of(body), self.version.since);
+        let feature = Change::feature_of(body);
+        let since = self.version.since;
         if since.enforced_since(feature).is_none() && !self.version.is_behind {
             self.version.is_behind = true;
             self.out.extend(self.version.advice());

@@ -108,7 +108,8 @@ impl Node {
         about: (RoomId, AccountId, Mid),
         payload: (u16, Vec<u8>),
     ) -> Result<Key, Text> {
-        let ((room, account, mid), (kind, bytes)) = (about, payload);
+        let (room, account, mid) = about;
+        let (kind, bytes) = payload;
         let identity = Identity { room, account, mid };
         self.append_with_time(now, now.wall_ms, seen, identity, EncodedBody(kind, bytes))
     }
@@ -125,9 +126,11 @@ impl Node {
     ) {
         let new = || (Log::of(Origin::at(now.wall_ms, self.rng.bits128())), Hlc::default());
         let (log, last) = self.overrides.unwrap_or_else(new);
-        let (hlc, seq) = (winner.max(last).next(), self.broadcast.held_of(log) + 1);
+        let hlc = winner.max(last).next();
+        let seq = self.broadcast.held_of(log) + 1;
         self.overrides = Some((log, hlc));
-        let (Identity { room, account: actor, mid }, EncodedBody(kind, body)) = (identity, body);
+        let Identity { room, account: actor, mid } = identity;
+        let EncodedBody(kind, body) = body;
         let event = Event { seq, hlc, wall_ms: now.wall_ms, room, actor, mid, kind, body };
         self.broadcast.append_to(log, event);
     }

@@ -109,7 +109,8 @@ impl AnnotationRecord {
     }
 
     fn react(&mut self, new: StoredReaction) -> Vec<Superseded> {
-        let (account, key) = (new.account, new.key);
+        let account = new.account;
+        let key = new.key;
         let is_same = |held: &StoredReaction| {
             held.account == account && Note::compete(&held.emoji, &new.emoji)
         };

@@ -65,7 +65,8 @@ mod tests {
 
     #[test]
     fn verifier_accepts_only_intact_entries_in_order() {
-        let (log, mut written) = (Log::of(Origin::new(9)), ChainVerifier::START);
+        let log = Log::of(Origin::new(9));
+        let mut written = ChainVerifier::START;
         assert_eq!(written.follow(log, event(2)), None);
         let entries = [1, 2].map(|seq| written.follow(log, event(seq)).unwrap());
         let other = Entry { chain: 5, ..entries[0].clone() };

@@ -66,7 +66,8 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
         Query::Waiting { account, rooms, within, limit, bytes_max, scan_max } => {
             let mut left = QueryBudget { keys: *scan_max, bytes: *bytes_max };
             let share = |left: usize, nth: usize| left.div_ceil(rooms.len() - nth);
-            let (mut waiting, mut cut) = (Vec::new(), Vec::new());
+            let mut waiting = Vec::new();
+            let mut cut = Vec::new();
             for (nth, (room, seen)) in rooms.iter().enumerate() {
                 let unseen = |key: Key| within.covers(key.event()) && !seen.covers(key.event());
                 let of = QueryBudget { keys: share(left.keys, nth), bytes: share(left.bytes, nth) };
@@ -138,7 +139,8 @@ pub(super) fn page<V: View>(
     limit: usize,
     fits: impl Fn(Key) -> bool,
 ) -> Result<(Vec<Line>, bool), V::Error> {
-    let (cutoff, mut annotations) = (cutoff_ms(view, room)?, AnnotationReader::new(view));
+    let cutoff = cutoff_ms(view, room)?;
+    let mut annotations = AnnotationReader::new(view);
     let is_shown = |entry: &Line| {
         entry.event.room == room && !entry.event.is_update() && is_retained(&entry.event, cutoff)
     };
@@ -230,7 +232,8 @@ fn newest<V: View>(
         }
     }
     fitting.truncate(limit);
-    let (mut bytes, mut annotations) = (0, AnnotationReader::new(view));
+    let mut bytes = 0;
+    let mut annotations = AnnotationReader::new(view);
     for key in &fitting {
         if left.bytes == 0 || bytes >= share.bytes {
             found.cut_above = fitting.last().copied();

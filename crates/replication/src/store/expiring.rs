@@ -68,7 +68,8 @@ pub(super) fn count<V: View>(
     rooms: &[(RoomId, u64)],
     before_ms: u64,
 ) -> Result<Expiring, V::Error> {
-    let (mut total, mut budget) = (Expiring::default(), KEYS_MAX);
+    let mut total = Expiring::default();
+    let mut budget = KEYS_MAX;
     let before = Key { hlc: Hlc::at_ms(before_ms), ..Key::MIN };
     for (room, excess) in rooms {
         let old = if before_ms == 0 {

@@ -129,7 +129,8 @@ pub(super) fn index(
 
 impl PlanQuery {
     pub(super) fn answer<V: View>(&self, view: &V) -> Result<FoundPlans, V::Error> {
-        let (mut found, mut messages) = (FoundPlans::default(), BTreeSet::new());
+        let mut found = FoundPlans::default();
+        let mut messages = BTreeSet::new();
         let positions = match *self {
             Self::Of(account, message) => {
                 messages.extend(message);
@@ -144,8 +145,8 @@ impl PlanQuery {
                     keys.truncate(count);
                     Ok::<_, V::Error>(keys)
                 };
-                let (outgoing, alerts) =
-                    (due(timeline::outgoing(), outgoing)?, due(timeline::alerts(), alerts)?);
+                let outgoing = due(timeline::outgoing(), outgoing)?;
+                let alerts = due(timeline::alerts(), alerts)?;
                 found.last = (outgoing.get(DUE_MAX - 1).copied(), alerts.last().copied());
                 [outgoing, alerts].concat()
             }

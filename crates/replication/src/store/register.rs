@@ -250,7 +250,8 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
         return None; // the common case: skip decoding
     }
     let key = event.key(log.origin);
-    let (room, actor) = (event.room, event.actor);
+    let room = event.room;
+    let actor = event.actor;
     if event.kind == Change::KIND {
         let feature = Change::feature_of(&event.body);
         if feature == FLAG || feature == AUDIT {
@@ -258,7 +259,8 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
         }
         if feature == ANNOTATION {
             let peer = event.annotation()?.2.peer?;
-            let (low, high) = (actor.min(peer), actor.max(peer));
+            let low = actor.min(peer);
+            let high = actor.max(peer);
             return Some((RegisterKey::Direct(room), Register::Direct { low, high }));
         }
         let Change { feature, about, merge, value, .. } = event.change()?;
@@ -272,7 +274,8 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
     let write = match (event.kind != Msg::KIND).then(|| event.body())?? {
         Body::Msg(_) => return None,
         Body::Direct(body) => {
-            let (low, high) = (actor.min(body.to), actor.max(body.to));
+            let low = actor.min(body.to);
+            let high = actor.max(body.to);
             (RegisterKey::Direct(room), Register::Direct { low, high })
         }
         Body::Boot(boot) => (
@@ -328,7 +331,9 @@ mod tests {
 
     /// One key of each register, in the order of their numbers on disk.
     fn keys() -> [RegisterKey; 11] {
-        let (room, account, log) = (RoomId::new(1), AccountId::new(2), Log::of(Origin::new(3)));
+        let room = RoomId::new(1);
+        let account = AccountId::new(2);
+        let log = Log::of(Origin::new(3));
         [
             RegisterKey::Room(room),
             RegisterKey::Topic(room),
@@ -465,12 +470,14 @@ mod tests {
             write_of(Log::of(Origin::new(1)), &event).unwrap()
         };
         for (merge, winner) in [(Merge::Last, 6), (Merge::First, 5)] {
-            let ((name, mut one), (_, two)) = (write(5, merge), write(6, merge));
+            let (name, mut one) = write(5, merge);
+            let (_, two) = write(6, merge);
             assert_eq!(name, RegisterKey::Feature(7, RoomId::new(1), 8));
             one.merge(&two);
             assert_eq!(one, write(winner, merge).1);
             let key = Key { hlc: Hlc::from_bits(winner), origin: Origin::new(1), seq: winner };
-            let (value, by) = (vec![9], AccountId::new(2));
+            let value = vec![9];
+            let by = AccountId::new(2);
             assert_eq!(one, Register::Feature { key, merge, value, by });
         }
     }

@@ -150,7 +150,9 @@ pub fn check<V: View>(
     checked_max: usize,
 ) -> Result<Found, V::Error> {
     let mut messages = CurrentMessages::new(view);
-    let (mut entries, mut bytes, mut last_checked) = (Vec::new(), 0, None);
+    let mut entries = Vec::new();
+    let mut bytes = 0;
+    let mut last_checked = None;
     for (nth, key) in candidates.enumerate() {
         if nth >= checked_max || bytes >= CHECKED_BYTES_MAX {
             return Ok(Found { lines: entries, next: last_checked, is_cut: true });

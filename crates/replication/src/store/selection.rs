@@ -36,7 +36,8 @@ pub(super) fn select<V: View>(
             (entries_of(view, messages.iter().map(|message| message.in_room(room)))?, false)
         }
         Selection::WithIds(mid, last) | Selection::WithId(mid @ last) => {
-            let (last_room, account) = (RoomId::new(u128::MAX), AccountId::new(u128::MAX));
+            let last_room = RoomId::new(u128::MAX);
+            let account = AccountId::new(u128::MAX);
             let before = mid.bits().checked_sub(1).map(Mid::new);
             let before = before.map(|mid| Identity { room: last_room, account, mid });
             let found = view.identities(before.as_ref(), mid.unix_ms(), SAME_ID_MAX)?;
@@ -95,7 +96,10 @@ pub(super) fn select_merged<V: View>(
         return select_merged(view, room, earlier, &from_there, within);
     }
     let is_forward = matches!(selection, Selection::After { .. } | Selection::RoomAfter { .. });
-    let (mut entries, mut more, mut from, mut to) = (Vec::new(), false, Key::MIN, Key::MAX);
+    let mut entries = Vec::new();
+    let mut more = false;
+    let mut from = Key::MIN;
+    let mut to = Key::MAX;
     for room in earlier.iter().chain([&room]) {
         let (page, is_cut) = select(view, *room, selection, within)?;
         if is_cut && is_forward {
@@ -110,7 +114,8 @@ pub(super) fn select_merged<V: View>(
     }
     entries.retain(|entry| (from..=to).contains(&entry.key()));
     entries.sort_by_key(Line::key);
-    let (count, mut bytes) = (entries.len(), 0);
+    let count = entries.len();
+    let mut bytes = 0;
     entries.retain(|entry| {
         let fits = !is_forward || bytes < FORWARD_BYTES;
         bytes += entry.event.cost();
@@ -146,7 +151,8 @@ fn first_unread<V: View>(
     since: Key,
     is_unread: impl Fn(Key) -> bool,
 ) -> Result<Option<Key>, V::Error> {
-    let (mut below, mut oldest) = (Key::MAX, Vec::new());
+    let mut below = Key::MAX;
+    let mut oldest = Vec::new();
     for _ in 0..UNREAD_STEPS_MAX {
         let keys = view.keys_before(room, below, UNREAD_STEP)?;
         below = keys.last().copied().unwrap_or(Key::MIN);
@@ -180,10 +186,12 @@ fn forward_page<V: View>(
     limit: usize,
     fits: impl Fn(Key) -> bool,
 ) -> Result<(Vec<Line>, bool), V::Error> {
-    let (cutoff_ms, mut annotations) = (cutoff_ms(view, room)?, AnnotationReader::new(view));
+    let cutoff_ms = cutoff_ms(view, room)?;
+    let mut annotations = AnnotationReader::new(view);
     let keys = timeline.after(view, above, 10 * limit)?;
     let is_cut = keys.len() == 10 * limit;
-    let (mut entries, mut bytes) = (Vec::new(), 0);
+    let mut entries = Vec::new();
+    let mut bytes = 0;
     for key in keys.into_iter().filter(|key| fits(*key)) {
         if entries.len() >= limit || bytes >= FORWARD_BYTES {
             return Ok((entries, true));

@@ -64,7 +64,8 @@ impl CountingDisk {
 
     fn since(&self, cursor: u64, bytes_max: usize) -> Rows {
         let cursor = [(LOG, cursor)].into_iter().collect();
-        let (within, rooms) = (self.0.within(), [RoomId::new(1)].into());
+        let within = self.0.within();
+        let rooms = [RoomId::new(1)].into();
         self.read(&Query::Since { cursor, within, rooms, scan_max: 100, bytes_max })
     }
 }
@@ -163,7 +164,8 @@ fn unread_messages_within_budget_are_all_returned() {
 
 /// Runs the next scrub step of a room.
 fn piece(disk: &CountingDisk, at: scrub::RoomPosition) -> scrub::ScrubStep {
-    let (within, rooms) = (disk.0.within(), Arc::new([at.room]));
+    let within = disk.0.within();
+    let rooms = Arc::new([at.room]);
     let query = Query::Scrub { at: scrub::ScrubPosition::Room(at), within, rooms };
     let Rows::Scrubbed(piece) = disk.read(&query) else { panic!("no piece") };
     piece

@@ -61,17 +61,21 @@ impl Disk {
         let to_read = Arc::new(Mutex::new(to_read));
         let writing = Arc::new(Mutex::new(()));
         for _ in 0..READERS {
-            let (reader, to_read, sender) = (store.reader(), to_read.clone(), sender.clone());
+            let reader = store.reader();
+            let to_read = to_read.clone();
+            let sender = sender.clone();
             let writing = writing.clone();
             let run = move || read(&reader, &to_read, &writing, &sender);
             thread::Builder::new().name("disk-read".into()).spawn(run)?;
         }
         let (searches, to_search) = mpsc::sync_channel(SEARCHES_MAX);
-        let (inbox, is_writing) = (sender.clone(), writing.clone());
+        let inbox = sender.clone();
+        let is_writing = writing.clone();
         let run = move || read(&searcher, &Mutex::new(to_search), &is_writing, &inbox);
         thread::Builder::new().name("search".into()).spawn(run)?;
         let (writes, to_write) = mpsc::channel();
-        let (inbox, sender) = (sender.clone(), sender.clone());
+        let inbox = sender.clone();
+        let sender = sender.clone();
         let run = move || write(store, &to_write, &writing, &sender);
         let writer = thread::Builder::new().name("disk-write".into()).spawn(run)?;
         Ok(Self { writes, reads, searches, inbox, writer })
@@ -153,13 +157,15 @@ impl FreeSpace {
 fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, inbox: &InboxSender) {
     let mut room = FreeSpace(true);
     let mut check_from = Instant::now();
-    let (mut counted_from, mut events) = (Instant::now(), 0);
+    let mut counted_from = Instant::now();
+    let mut events = 0;
     loop {
         if counted_from.elapsed() >= CALM_INTERVAL {
             if events < CALM_EVENTS {
                 store.release_memory();
             }
-            (counted_from, events) = (Instant::now(), 0);
+            counted_from = Instant::now();
+            events = 0;
         }
         if Instant::now() >= check_from {
             room.check(&store, inbox);
@@ -259,7 +265,8 @@ mod tests {
 
     #[tokio::test]
     async fn miscount_is_reported_after_the_write_in_progress() {
-        let ((begun, begins), (end, ends)) = (mpsc::channel(), mpsc::channel());
+        let (begun, begins) = mpsc::channel();
+        let (end, ends) = mpsc::channel();
         let (sender, mut inbox) = inbox();
         let disk = Disk::start(Slow(begun, ends), Miscounting, &sender).unwrap();
         assert!(disk.write(PersistToken(1), Arc::default()).is_ok());
@@ -293,7 +300,8 @@ mod tests {
 
     #[tokio::test]
     async fn waiting_searches_are_bounded_and_delay_no_other_read() {
-        let ((begun, begins), (_end, ends)) = (mpsc::channel(), mpsc::channel());
+        let (begun, begins) = mpsc::channel();
+        let (_end, ends) = mpsc::channel();
         let store = Slow(begun.clone(), mpsc::channel().1);
         let (sender, mut inbox) = inbox();
         let disk = Disk::start(store, SlowReader(begun, Arc::new(ends.into())), &sender).unwrap();

@@ -84,7 +84,8 @@ mod tests {
         let mut bundle = Bundle::default();
         items.iter().for_each(|item| bundle.add(item.clone().into(), 0));
         let bytes = bundle.encode().bytes;
-        let (mut reader, mut read) = (FrameReader::new(&bytes[..]), Vec::new());
+        let mut reader = FrameReader::new(&bytes[..]);
+        let mut read = Vec::new();
         while let Some(raw) = reader.next().await.unwrap() {
             read.push(Item::decode(raw.kind, &raw.body).unwrap());
         }

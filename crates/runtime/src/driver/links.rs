@@ -38,7 +38,8 @@ impl Driver {
             return;
         }
         let Some((old, rival)) = self.links.rival(peer) else { return self.link(ready) };
-        let (now, run) = (self.clock.now().time, rival.origin);
+        let now = self.clock.now().time;
+        let run = rival.origin;
         let round_trip = self.replica.round_trip(old);
         match self.duplicate_checks.begin(now, run, round_trip, ready) {
             Ok(()) => self.handle(Input::Hint(old)),
@@ -65,7 +66,8 @@ impl Driver {
     }
 
     pub(super) fn link(&mut self, ready: PendingLink) {
-        let (settings, round_trip) = (ready.settings, ready.connection.min_rtt());
+        let settings = ready.settings;
+        let round_trip = ready.connection.min_rtt();
         let connection = ready.connection.clone();
         let Admission::Link(link, peer, old) = self.links.admit(ready, &self.sender) else {
             return;
@@ -108,7 +110,8 @@ impl Driver {
     /// server, is logged only once.
     pub(super) fn log_link_end(&mut self, link: LinkId, how: &str, reason: &str) {
         let Some((peer, age)) = self.links.peer(link) else { return };
-        let (slot, run) = (peer.slot.clone(), peer.origin);
+        let slot = peer.slot.clone();
+        let run = peer.origin;
         if age > SHORT_LIVED {
             self.short_lived.remove(&slot);
             tracing::info!(peer = %slot, link = link.0, "link {how}: {reason}");

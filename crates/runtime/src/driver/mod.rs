@@ -356,7 +356,8 @@ impl Driver {
     fn deliver(&mut self) {
         let bundle = std::mem::take(&mut self.bundle);
         let items = u32::try_from(bundle.items.len()).unwrap_or(u32::MAX);
-        let (mut encoded, mut deliveries) = (None, None);
+        let mut encoded = None;
+        let mut deliveries = None;
         let hold = self.pacer.hold();
         let is_held = !hold.is_zero() || bundle.sessions.len() > SLICE;
         let mut held = Vec::new();

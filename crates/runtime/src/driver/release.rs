@@ -49,7 +49,8 @@ impl Releaser {
 }
 
 async fn run(mut held: mpsc::UnboundedReceiver<Held>, competing_servers: u32) {
-    let (mut woken, mut rest) = (0, Duration::ZERO);
+    let mut woken = 0;
+    let mut rest = Duration::ZERO;
     while let Some((due, queues)) = held.recv().await {
         if due > Instant::now() {
             sleep_until(due).await;
@@ -83,7 +84,8 @@ mod tests {
     /// Returns queues with one held frame each. Their writers count the writes.
     fn held_queues(count: usize, writes: &Arc<AtomicUsize>) -> Vec<SessionQueue> {
         let held = |_| {
-            let (queue, writes) = (Arc::new(<SendQueue>::default()), writes.clone());
+            let queue = Arc::new(<SendQueue>::default());
+            let writes = writes.clone();
             queue.hold(EncodedFrame { bytes: vec![0].into(), cost: 1 });
             let writer = queue.clone();
             tokio::spawn(async move {
@@ -97,7 +99,8 @@ mod tests {
 
     #[tokio::test]
     async fn other_tasks_run_between_the_slices_of_a_large_room() {
-        let (writes, releaser) = (Arc::default(), Releaser::spawn(1));
+        let writes = Arc::default();
+        let releaser = Releaser::spawn(1);
         releaser.release_after(Duration::ZERO, held_queues(20 * SLICE, &writes));
         let mut seen = vec![0];
         while seen.last() != Some(&(20 * SLICE)) {
@@ -109,8 +112,10 @@ mod tests {
 
     #[tokio::test]
     async fn output_is_held_for_the_delay() {
-        let (writes, releaser) = (Arc::default(), Releaser::spawn(1));
-        let (began, delay) = (Instant::now(), Duration::from_millis(20));
+        let writes = Arc::default();
+        let releaser = Releaser::spawn(1);
+        let began = Instant::now();
+        let delay = Duration::from_millis(20);
         releaser.release_after(delay, held_queues(1, &writes));
         while writes.load(Ordering::Relaxed) == 0 {
             tokio::task::yield_now().await;

@@ -91,7 +91,9 @@ pub(super) async fn run(
     mut demands: mpsc::Receiver<Identity>,
 ) {
     let mut ledger = files.0.services.ledger.clone();
-    let (tasks, attempts, connections) = (JoinSet::new(), BTreeMap::new(), BTreeMap::new());
+    let tasks = JoinSet::new();
+    let attempts = BTreeMap::new();
+    let connections = BTreeMap::new();
     let mut fetcher = Fetcher {
         files,
         endpoint,
@@ -138,7 +140,8 @@ impl Fetcher {
             })
             .await?;
         self.is_on_demand = is_on_demand;
-        let (now, linked) = (Instant::now(), self.gates.linked());
+        let now = Instant::now();
+        let linked = self.gates.linked();
         self.attempts.retain(|message, attempt| match (&attempt.state, current.get(message)) {
             (AttemptState::Running(task), wanted) => {
                 let is_better_elsewhere =
@@ -185,7 +188,8 @@ impl Fetcher {
 
     /// Starts a fetch if it is due, and fewer than `limit` are running.
     fn start(&mut self, wanted: &WantedFile, linked: &BTreeMap<Slot, SocketAddr>, limit: usize) {
-        let (message, last) = (wanted.message, self.attempts.get(&wanted.message));
+        let message = wanted.message;
+        let last = self.attempts.get(&wanted.message);
         let is_due = |last: &Attempt| matches!(last.state, AttemptState::RetryAt(at) if at <= Instant::now());
         if !last.is_none_or(is_due) || self.running().count() >= limit {
             return;
@@ -207,7 +211,9 @@ impl Fetcher {
         self.connections
             .retain(|at, connection| is_open(connection) && linked.values().any(|link| link == at));
         let connection = self.connections.entry(*address).or_default().clone();
-        let (files, endpoint, address) = (self.files.clone(), self.endpoint.clone(), *address);
+        let files = self.files.clone();
+        let endpoint = self.endpoint.clone();
+        let address = *address;
         let is_on_demand = wanted.is_remote && self.is_on_demand;
         let task = self.tasks.spawn(async move {
             let fetched = async {
@@ -216,7 +222,9 @@ impl Fetcher {
             };
             (message, fetched.await)
         });
-        let (wanted, source, state) = (wanted.clone(), source.clone(), AttemptState::Running(task));
+        let wanted = wanted.clone();
+        let source = source.clone();
+        let state = AttemptState::Running(task);
         self.attempts.insert(message, Attempt { wanted, source, failures, state });
     }
 
@@ -238,7 +246,8 @@ impl Fetcher {
                 delay = delay.min(RETRY_MIN * 5);
             }
             Err(error) if delay == RETRY_MAX && attempt.failures % 64 == 7 => {
-                let (mid, source) = (message.mid, &attempt.source);
+                let mid = message.mid;
+                let source = &attempt.source;
                 tracing::warn!("cannot fetch the file of message {mid} from {source}: {error}");
             }
             Err(error) => tracing::debug!("fetching the file of message {}: {error}", message.mid),

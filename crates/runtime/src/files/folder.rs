@@ -154,7 +154,8 @@ fn parse_name(name: &str) -> Option<(Identity, Completeness)> {
     };
     let bytes = hex::decode(name)?;
     let (&[mid, account, room], []) = bytes.as_chunks() else { return None };
-    let (mid, account) = (Mid::from_bytes(mid), AccountId::from_bytes(account));
+    let mid = Mid::from_bytes(mid);
+    let account = AccountId::from_bytes(account);
     Some((Identity { room: RoomId::from_bytes(room), account, mid }, completeness))
 }
 

@@ -15,7 +15,8 @@ impl Files {
         ticket: &str,
         id: ImageId,
     ) -> Result<Option<Vec<u8>>, TransferRefusal> {
-        let (inbox, ticket) = (&self.0.services.inbox, ticket.to_owned());
+        let inbox = &self.0.services.inbox;
+        let ticket = ticket.to_owned();
         let located = inbox.request(move |replica, now| replica.locate_image(now, &ticket, id));
         let Some(EventId { log, seq }) = located.await.ok_or_else(stopping)?? else {
             return Ok(None);

@@ -202,7 +202,8 @@ impl Files {
     async fn open(&self, message: Identity) -> Result<(FileLookup, Arc<StoredFile>), OpenError> {
         self.blocking(move |files| {
             // In this order, a concurrent deletion either marks this file or shows in the lookup.
-            let (file, lookup) = (files.stored(message), files.look_up(&message)?);
+            let file = files.stored(message);
+            let lookup = files.look_up(&message)?;
             if let FileLookup::Live(_, attachment) = &lookup {
                 file.load(&Arc::new(Attachment::clone(attachment)))?;
             }

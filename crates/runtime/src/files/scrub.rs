@@ -32,7 +32,8 @@ impl Files {
         else {
             return Ok(ScrubStep::default());
         };
-        let (attachment, to) = (Arc::new(*attachment), from + STEP_PARTS);
+        let attachment = Arc::new(*attachment);
+        let to = from + STEP_PARTS;
         let is_intact = file.scrub(&attachment, from..to)?;
         Ok(ScrubStep {
             next: attachment.parts().nth(to).map(|_| ScrubPosition::File(message, to)),

@@ -55,7 +55,8 @@ impl Spool {
         if index == 0 {
             self.head = piece[..piece.len().min(SNIFF_BYTES)].to_vec();
         }
-        let (file, size) = (self.file.clone(), self.size);
+        let file = self.file.clone();
+        let size = self.size;
         let written = self.files.blocking(move |files| {
             // The whole file is written once more when it is stored.
             if files.space() < size + piece.len() as u64 {
@@ -93,7 +94,8 @@ impl Spool {
     /// Reads a piece or the hashes. There is no thumbnail.
     pub async fn read(&self, part: Part) -> Result<Vec<u8>, TransferRefusal> {
         let Part::Piece(index) = part else { return Ok(self.hashes.as_flattened().to_vec()) };
-        let (file, offset) = (self.file.clone(), piece_offset(index));
+        let file = self.file.clone();
+        let offset = piece_offset(index);
         let rest = usize::try_from(self.size.saturating_sub(offset)).unwrap_or(PIECE_BYTES);
         let read = self.files.blocking(move |_| {
             let mut bytes = vec![0; rest.min(PIECE_BYTES)];

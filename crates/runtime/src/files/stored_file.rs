@@ -90,7 +90,8 @@ impl StoredFile {
 
     /// The missing part to fetch next, among those that `is_eligible`.
     pub(super) fn next_to_fetch(&self, is_eligible: impl Fn(&Part) -> bool) -> Option<Part> {
-        let (urgent, missing) = (lock(&self.urgent), self.missing.borrow());
+        let urgent = lock(&self.urgent);
+        let missing = self.missing.borrow();
         let first = missing.get(&Part::Hashes).into_iter();
         first.chain(urgent.intersection(&missing)).chain(missing.iter()).copied().find(is_eligible)
     }
@@ -135,8 +136,8 @@ impl StoredFile {
         let hashes = file.as_ref().and_then(|file| read_part(file, attachment, Part::Hashes).ok());
         state.hashes =
             hashes.and_then(|bytes| PieceHashes::verified(attachment, &bytes)).map(Arc::new);
-        (state.file, state.is_whole) =
-            (file.map(Arc::new), completeness == Some(Completeness::Whole));
+        state.file = file.map(Arc::new);
+        state.is_whole = completeness == Some(Completeness::Whole);
         let is_trusted = state.is_whole && state.hashes.is_some();
         let missing = if is_trusted { BTreeSet::new() } else { find_missing(state, attachment) };
         let is_complete = missing.is_empty();
@@ -268,7 +269,9 @@ impl StoredFile {
     }
 
     fn clear(&self, state: &mut State) -> io::Result<()> {
-        (state.file, state.hashes, state.is_whole) = (None, None, false);
+        state.file = None;
+        state.hashes = None;
+        state.is_whole = false;
         self.missing.send_replace(
             state.attachment.iter().flat_map(|attachment| attachment.parts()).collect(),
         );

@@ -157,10 +157,12 @@ impl Transfer {
         if self.attachment.part_len(part).is_none() {
             return Err(TransferRefusal::new(RefusalCode::Invalid, "the file has no such part"));
         }
-        let (started, mut missing) = (Instant::now(), self.file.missing());
+        let started = Instant::now();
+        let mut missing = self.file.missing();
         loop {
             self.reauthorize().await?;
-            let (file, attachment) = (self.file.clone(), self.attachment.clone());
+            let file = self.file.clone();
+            let attachment = self.attachment.clone();
             let read = self.files.blocking(move |_| file.read(&attachment, part)).await;
             if let Some(bytes) = read.map_err(unavailable)? {
                 return Ok(bytes);
@@ -215,7 +217,8 @@ impl Transfer {
     /// What this server lacks, and how far the file has got.
     pub async fn status(&self) -> Result<TransferStatus, TransferRefusal> {
         let missing = self.file.missing().borrow().iter().copied().collect();
-        let (inbox, message) = (&self.files.0.services.inbox, self.ticket.message);
+        let inbox = &self.files.0.services.inbox;
+        let message = self.ticket.message;
         let state = inbox.request(move |replica, now| replica.file_state(now, &message)).await;
         let (state, replicas) = state.ok_or_else(stopping)?.unwrap_or((FileState::Incomplete, 0));
         Ok(TransferStatus { missing, state, replicas: u16::try_from(replicas).unwrap_or(u16::MAX) })
@@ -225,7 +228,8 @@ impl Transfer {
     /// replicated.
     pub async fn poll(&self) -> Result<TransferStatus, TransferRefusal> {
         self.reauthorize().await?;
-        let (started, mut ledger) = (Instant::now(), self.files.0.services.ledger.clone());
+        let started = Instant::now();
+        let mut ledger = self.files.0.services.ledger.clone();
         loop {
             ledger.mark_unchanged();
             let status = self.status().await?;

@@ -61,7 +61,8 @@ mod tests {
     fn limit_applies_to_each_address_separately() {
         let addresses = AddressLimiter::new(2);
         let take = |text: &str| addresses.acquire(text.parse().unwrap());
-        let (first, second) = (take("10.0.0.1").unwrap(), take("::ffff:10.0.0.1").unwrap());
+        let first = take("10.0.0.1").unwrap();
+        let second = take("::ffff:10.0.0.1").unwrap();
         assert!(take("10.0.0.1").is_none(), "the same in IPv6 is the same");
         let other = take("10.0.0.2").unwrap();
         let six = (take("2001:db8::1").unwrap(), take("2001:db8::ffff:2").unwrap());

@@ -37,7 +37,8 @@ impl Chunker {
         if self.frames.is_empty() {
             self.frames = self.queue.next().await.into();
         }
-        let (mut bytes, mut cost) = (BytesMut::new(), 0);
+        let mut bytes = BytesMut::new();
+        let mut cost = 0;
         while bytes.len() < CHUNK_BYTES
             && let Some(frame) = self.frames.front_mut()
         {
@@ -66,7 +67,8 @@ mod tests {
         }
         queue.finish();
         let mut pieces = Chunker { queue, frames: VecDeque::new() };
-        let (mut seen, mut joined) = (Vec::new(), Vec::new());
+        let mut seen = Vec::new();
+        let mut joined = Vec::new();
         while let Some(Chunk { bytes, cost }) = pieces.next().await {
             seen.push((bytes.len(), cost));
             joined.extend_from_slice(&bytes);

@@ -118,7 +118,8 @@ impl LocalSession {
     /// Like [`Self::send`], for a feature's request that writes nothing under its own ID.
     pub async fn send_feature<F: Feature>(&mut self, feature: &F) -> Result<(), Rejection> {
         self.last_request += 1;
-        let (request, what) = (RequestId(self.last_request), chatty_core::types::to_bytes(feature));
+        let request = RequestId(self.last_request);
+        let what = chatty_core::types::to_bytes(feature);
         let payload = Asked { request, mid: Mid::default(), number: F::NUMBER, what };
         self.send(Request::Feature(payload)).await
     }

@@ -83,7 +83,8 @@ impl SessionEnd {
 
 /// An item that ends a session, or keeps it from beginning.
 fn refusal(code: Code, cause: &str, retry_ms: u32) -> Option<EncodedFrame> {
-    let (request, reason) = (RequestId(0), cause.to_owned());
+    let request = RequestId(0);
+    let reason = cause.to_owned();
     let item = Item::Refused(Refused { request, code, reason, retry_ms });
     encode(&item).ok().map(|bytes| EncodedFrame { bytes, cost: 0 })
 }
@@ -312,7 +313,8 @@ mod tests {
         let sessions = Sessions::alone(Slot::new("s1").unwrap(), sender, 1000);
         let options = SessionOptions::default();
         let length = u32::try_from(ATTACH_BYTES_MAX).unwrap().to_be_bytes();
-        let (mut clients, mut reads) = (Vec::new(), JoinSet::new());
+        let mut clients = Vec::new();
+        let mut reads = JoinSet::new();
         for _ in 0..=LONG_ATTACHES_MAX {
             let (mut client, stream) = tokio::io::duplex(1024);
             client.write_all(&[&length[..], &[1; 100]].concat()).await.unwrap();

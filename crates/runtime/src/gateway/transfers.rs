@@ -56,7 +56,8 @@ impl Transfers {
         };
         let files = self.files.clone();
         self.files.runtime().spawn(async move {
-            let (_permit, mut streams) = (permit, JoinSet::new());
+            let _permit = permit;
+            let mut streams = JoinSet::new();
             loop {
                 tokio::select! {
                     accepted = connection.accept_bi() => {
@@ -76,7 +77,8 @@ impl Transfers {
 
     /// Starts serving a TCP connection, which is for one file.
     pub fn spawn_tcp(&self, mut stream: Responder, from: IpAddr) {
-        let (permit, files) = (self.acquire(from), self.files.clone());
+        let permit = self.acquire(from);
+        let files = self.files.clone();
         self.files.runtime().spawn(async move {
             if let Some(_permit) = permit {
                 serve(files, stream).await;

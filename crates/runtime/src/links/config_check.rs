@@ -90,8 +90,10 @@ mod tests {
 
     #[test]
     fn voter_mismatch_is_worded_identically_on_both_sides() {
-        let (s1, s2) = (slot(1), slot(2));
-        let (few, all) = (common(&[1, 2]), common(&[3, 2, 1]));
+        let s1 = slot(1);
+        let s2 = slot(2);
+        let few = common(&[1, 2]);
+        let all = common(&[3, 2, 1]);
         assert_eq!(voters_differ((&s1, &all), (&s2, &common(&[1, 2, 3]))), None);
         let reason = voters_differ((&s1, &few), (&s2, &all)).unwrap();
         assert!(reason.contains("s1 has the voters s1, s2, but s2 has s1, s2, s3,"), "{reason}");

@@ -145,7 +145,8 @@ impl Dialler {
             match (self.dial(reason, known).await, reason) {
                 (Ok(connection), _) => {
                     known = Some(connection.remote_address());
-                    (self.failing_since, self.spare_since) = (None, None);
+                    self.failing_since = None;
+                    self.spare_since = None;
                     open = Some(connection);
                 }
                 (Err(error), DialReason::NotLinked) => {
@@ -182,7 +183,8 @@ impl Dialler {
         };
         *wait = (*wait * 2).min(max);
         if self.is_linked() {
-            (self.failing_since, self.spare_since) = (None, None);
+            self.failing_since = None;
+            self.spare_since = None;
             *wait = BACKOFF_MIN;
             last_error.clear();
         }
@@ -198,8 +200,8 @@ impl Dialler {
 
     /// Whether the server is at another site, to which there is another link.
     fn is_spare(&self) -> bool {
-        let (linked, members) =
-            (self.greeter.gates.linked(), self.greeter.cluster.borrow().members.clone());
+        let linked = self.greeter.gates.linked();
+        let members = self.greeter.cluster.borrow().members.clone();
         self.is_remote()
             && linked.keys().any(|name| members.site(name) == members.site(&self.to.name))
     }
@@ -211,10 +213,8 @@ impl Dialler {
         let first = members
             .others()
             .find(|server| members.is_remote(&server.name) && members.relies_on(&server.name))?;
-        let (name, (_, port)) = (
-            cluster.roster.as_ref()?.view.roster.public_name.as_ref()?,
-            first.addr.rsplit_once(':')?,
-        );
+        let name = cluster.roster.as_ref()?.view.roster.public_name.as_ref()?;
+        let (_, port) = first.addr.rsplit_once(':')?;
         (*first == self.to && members.site(&members.me).is_some() && !self.is_spare())
             .then(|| format!("{name}:{port}"))
     }
@@ -392,7 +392,9 @@ mod tests {
     #[test]
     fn last_working_address_is_dialled_first() {
         let at = |text: &str| text.parse::<SocketAddr>().unwrap();
-        let (v4, v6, other) = (at("127.0.0.1:7"), at("[::1]:7"), at("10.0.0.1:7"));
+        let v4 = at("127.0.0.1:7");
+        let v6 = at("[::1]:7");
+        let other = at("10.0.0.1:7");
         let found = vec![v6, v4, other, v4];
         let local = Some(at("0.0.0.0:1"));
         assert_eq!(in_order(found.clone(), None, local), [v4, other, v6]);

@@ -208,7 +208,8 @@ impl Greeter {
     fn compare(&self, other: &Identity, hello: &Hello) -> Result<(), GreetError> {
         let Some(theirs) = &hello.common else { return Ok(()) };
         // With a roster, the core compares the voters.
-        let (ours, has_roster) = (self.common(), self.cluster.borrow().roster.is_some());
+        let ours = self.common();
+        let has_roster = self.cluster.borrow().roster.is_some();
         let differs = voters_differ((&self.me.slot, &ours), (&other.slot, theirs));
         if let Some(mut reason) = differs.filter(|_| !has_roster) {
             if hello.roster.is_some() {
@@ -255,7 +256,8 @@ impl Greeter {
     }
 
     async fn send_hello(&self, ours: &mut LinkStreams) -> Result<(), LinkError> {
-        let (hello, mut body) = (self.hello(), Vec::new());
+        let hello = self.hello();
+        let mut body = Vec::new();
         hello.encode_body(&mut body);
         let control = ours.class(Class::Control);
         // A hello is far below the limit of a frame.
@@ -269,7 +271,8 @@ impl Greeter {
     }
 
     fn hello(&self) -> Frame {
-        let (common, cluster) = (self.common(), self.cluster.borrow());
+        let common = self.common();
+        let cluster = self.cluster.borrow();
         let me = cluster.members.all.iter().find(|server| server.name == self.me.slot);
         Frame::Hello(Hello {
             minor: SERVER_MINOR,

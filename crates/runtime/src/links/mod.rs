@@ -263,7 +263,9 @@ mod tests {
 
     #[test]
     fn simultaneous_dials_keep_the_smaller_servers_connection() {
-        let (small, large, run) = (ServerId::new(1), ServerId::new(2), Origin::new(7));
+        let small = ServerId::new(1);
+        let large = ServerId::new(2);
+        let run = Origin::new(7);
         let link = |dialled_by| LinkInfo {
             round_trip: Duration::ZERO,
             id: LinkId(1),

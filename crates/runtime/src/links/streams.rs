@@ -28,7 +28,9 @@ pub(super) fn start(
     announcements: &Announcements,
 ) {
     for ((queue, mut writer), class) in queues.iter().zip(ours.into_writers()).zip(Class::ALL) {
-        let (queue, inbox, connection) = (queue.clone(), inbox.clone(), connection.clone());
+        let queue = queue.clone();
+        let inbox = inbox.clone();
+        let connection = connection.clone();
         tokio::spawn(async move {
             let left = |cost| inbox.report_written(Input::Wrote(id, class, cost), cost);
             tokio::select! {
@@ -41,7 +43,8 @@ pub(super) fn start(
     for (_, reader) in theirs {
         readers.spawn(read(id, reader, connection.clone(), inbox.clone(), announcements.clone()));
     }
-    let (connection, inbox) = (connection.clone(), inbox.clone());
+    let connection = connection.clone();
+    let inbox = inbox.clone();
     tokio::spawn(async move {
         let error = connection.closed().await;
         while readers.join_next().await.is_some() {}

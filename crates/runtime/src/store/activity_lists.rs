@@ -41,7 +41,8 @@ pub(super) fn changes(
 
 /// Replaces all rows. The caller's next synced write makes that durable.
 pub(super) fn rebuild(tables: &Tables) -> Result<(), StoreError> {
-    let (before, mut rows) = (tables.db.snapshot(), Vec::new());
+    let before = tables.db.snapshot();
+    let mut rows = Vec::new();
     let write = |rows: &mut Vec<RowChange>, at_least: usize| {
         if rows.len() < at_least {
             return Ok(());

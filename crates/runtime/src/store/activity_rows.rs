@@ -38,7 +38,8 @@ pub(super) fn read_record(
 ) -> Result<(AccountId, Identity, ActivityRecord), StoreError> {
     let ids = key.strip_prefix(&[RECORD]).ok_or_else(damaged)?;
     let (&[account, room, mid, author], []) = ids.as_chunks() else { return Err(damaged()) };
-    let (room, mid) = (RoomId::from_bytes(room), Mid::new(!u128::from_be_bytes(mid)));
+    let room = RoomId::from_bytes(room);
+    let mid = Mid::new(!u128::from_be_bytes(mid));
     let message = Identity { room, account: AccountId::from_bytes(author), mid };
     Ok((
         AccountId::from_bytes(account),

@@ -212,9 +212,11 @@ fn corrupt_each(seed: u64, corrupt: impl Fn(&Path, u64, u32, &mut Rng) -> Option
     let whole = folder.path().join("db");
     let all = files(&whole);
     assert!(all.iter().any(|file| file.to_string_lossy().contains("tables")), "{all:?}");
-    let (mut rng, mut lost) = (Rng::new(seed), 0);
+    let mut rng = Rng::new(seed);
+    let mut lost = 0;
     for file in &all {
-        let (name, bytes) = (file.strip_prefix(&whole).unwrap(), written_bytes(file));
+        let name = file.strip_prefix(&whole).unwrap();
+        let bytes = written_bytes(file);
         for nth in 0..if bytes > 100_000 { 4 } else { 1 } {
             let struck = copied(folder.path());
             let target = struck.path().join("db").join(name);
@@ -408,7 +410,8 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
     let [.., first, second, last] = batch_ends(&whole)[..] else {
         panic!("the database's journal looks otherwise")
     };
-    let (older, newer) = (&whole[..second], &whole[second..last]);
+    let older = &whole[..second];
+    let newer = &whole[second..last];
     fs::write(db.join("0.jnl"), [older, &[0; 10_000]].concat()).unwrap();
     fs::write(db.join("1.jnl"), newer).unwrap();
     let struck = copied(folder.path());
@@ -444,7 +447,8 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
 fn index_rows_of_lost_events_are_dropped_with_them() {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), 300);
-    let (db, short) = (folder.path().join("db"), TempDir::new().unwrap());
+    let db = folder.path().join("db");
+    let short = TempDir::new().unwrap();
     filled(short.path(), 200);
     // The log and its heads are at 200, while the keyspaces flushed at another time are at 300.
     {
@@ -520,7 +524,8 @@ mod long {
             if bytes == 0 {
                 return None;
             }
-            let (at, bit) = (rng.below(bytes) as usize, rng.below(8));
+            let at = rng.below(bytes) as usize;
+            let bit = rng.below(8);
             let mut content = fs::read(file).unwrap();
             content[at] ^= 1 << bit;
             fs::write(file, content).unwrap();

@@ -257,7 +257,8 @@ pub(super) fn log_value(held: &LoadedLog) -> [u8; 24] {
 }
 
 pub(super) fn read_log(key: &[u8], value: &[u8]) -> Option<LoadedLog> {
-    let (mut key, mut value) = (Cursor(key.get(1..)?), Cursor(value));
+    let mut key = Cursor(key.get(1..)?);
+    let mut value = Cursor(value);
     let held = LoadedLog {
         log: key.log()?,
         upto: value.upto()?,
@@ -411,7 +412,8 @@ mod tests {
         let key = identity_key(&identity);
         assert_eq!(read_identity(&key), Ok(identity));
         assert!(read_identity(&longer(&key)).is_err());
-        let (key, value) = (log_key(log), [0; 24]);
+        let key = log_key(log);
+        let value = [0; 24];
         assert!(read_log(&key, &value).is_some());
         assert!(read_log(&longer(&key), &value).is_none());
         let key = disk_key(ServerId::new(1), log);

@@ -207,7 +207,8 @@ impl FjallStore {
     /// Returns a handle that purges this database while it is in use.
     #[doc(hidden)]
     pub fn purger(&self) -> Purger {
-        let (shared, folder) = (self.shared.clone(), self.folder.clone());
+        let shared = self.shared.clone();
+        let folder = self.folder.clone();
         Purger { shared, folder, stagger: self.stagger, reserve: self.reserve }
     }
 
@@ -347,7 +348,8 @@ impl FjallStore {
     fn heads_after(&self, batch: &Batch) -> Result<BTreeMap<Log, LoadedLog>, StoreError> {
         let mut heads = BTreeMap::new();
         for entry in &batch.entries {
-            let (log, event) = (entry.log, &entry.event);
+            let log = entry.log;
+            let event = &entry.event;
             let held = heads.get(&log).or_else(|| self.heads.get(&log));
             let next = held.map_or(1, |held: &LoadedLog| held.upto + 1);
             if event.seq != next {
@@ -585,7 +587,8 @@ fn read_heads(tables: &Tables) -> Result<BTreeMap<Log, LoadedLog>, StoreError> {
 fn check_heads(tables: &Tables, heads: &BTreeMap<Log, LoadedLog>) -> Result<(), StoreError> {
     let view = SnapshotView::now(tables);
     for log in repair::rebuild::logs(tables) {
-        let (last, upto) = (view.last_of(log)?, heads.get(&log).map_or(0, |head| head.upto));
+        let last = view.last_of(log)?;
+        let upto = heads.get(&log).map_or(0, |head| head.upto);
         if last != upto {
             let reason = format!("log {log} has {last} events, but its head says {upto}");
             return Err(StoreError::Corrupt(reason));

@@ -253,7 +253,8 @@ fn read_step(
     table: Table,
     from: Bound<UserKey>,
 ) -> Result<Vec<KvPair>, StoreError> {
-    let (mut rows, mut bytes) = (Vec::new(), 0);
+    let mut rows = Vec::new();
+    let mut bytes = 0;
     for row in tables.db.snapshot().range(tables.keyspace(table), (from, Bound::Unbounded)) {
         let (key, value) = row.into_inner().map_err(store_error)?;
         bytes += key.len() + value.len();

@@ -55,7 +55,8 @@ fn contains(path: &Path, text: &str) -> bool {
 
 /// A store with a message "kept" and an erased one, "secret".
 fn with_erased_message(folder: &Path) -> (FjallStore, LogWriter) {
-    let (mut store, mut log) = (start(folder, 50), LogWriter::of(50, 1_000_000));
+    let mut store = start(folder, 50);
+    let mut log = LogWriter::of(50, 1_000_000);
     log.send(&mut store, "kept");
     let secret = log.send(&mut store, "secret");
     log.delete(&mut store, secret);
@@ -150,7 +151,8 @@ fn swap_that_was_interrupted_at_any_step_loses_nothing() {
         let folder = TempDir::new().unwrap();
         let path = |name: &str| folder.path().join(name);
         let (store, _) = with_erased_message(folder.path());
-        let (before, purger) = (rows(&store), store.purger());
+        let before = rows(&store);
+        let purger = store.purger();
         let running = purger.begin().unwrap();
         drop(running.copy().unwrap());
         // A crash cleans nothing up.

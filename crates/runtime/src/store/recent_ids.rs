@@ -32,7 +32,8 @@ impl RecentIds {
     /// Creates an empty filter for a disk whose message IDs go up to this unix millisecond.
     pub(super) fn after(upto_ms: u64) -> Self {
         let cutoff_ms = upto_ms.saturating_add(1);
-        let (young, old) = (Half::default(), Half::default());
+        let young = Half::default();
+        let old = Half::default();
         Self { hasher: RandomState::new(), cutoff_ms, young, old }
     }
 
@@ -94,7 +95,8 @@ mod tests {
     #[test]
     fn colliding_id_is_not_new_after_eviction() {
         let mut newest = RecentIds::after(0);
-        let (hidden, others) = (of(900, 1), 2..2 + HALF as u64);
+        let hidden = of(900, 1);
+        let others = 2..2 + HALF as u64;
         // Some older message has the same hash.
         newest.old.hashes.insert(newest.hasher.hash_one(hidden));
         assert!(!newest.is_new(&hidden), "looked for, and written");

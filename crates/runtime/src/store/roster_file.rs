@@ -54,7 +54,8 @@ pub fn write(data: &Path, state: &StoredRoster) -> Result<(), FileError> {
 
 fn decode(bytes: &[u8]) -> Result<StoredRoster, Error> {
     let mut lines = std::str::from_utf8(bytes).unwrap_or_default().lines();
-    let (json, checksum) = (lines.next().unwrap_or_default(), lines.next());
+    let json = lines.next().unwrap_or_default();
+    let checksum = lines.next();
     let is_intact = checksum == Some(blake3::hash(json.as_bytes()).to_hex().as_str());
     serde_json::from_str(json).ok().filter(|_| is_intact).ok_or_else(|| {
         let reason = "the server list is damaged; add this server again with `chatty-server join`";
@@ -72,7 +73,8 @@ mod tests {
 
     /// The state of a cluster of one, which has moved to `addr`.
     fn state(addr: &str) -> StoredRoster {
-        let (name, disk) = (Slot::new("s1").unwrap(), ServerId::new(5));
+        let name = Slot::new("s1").unwrap();
+        let disk = ServerId::new(5);
         let first_address = "old:1".into();
         let member = Member { name, generation: 0, disk, stage: Stage::Full, first_address };
         let mut view = ClusterView::of(Roster::first(vec![member], None));

@@ -47,7 +47,9 @@ fn corrupt_journal(folder: &Path, at: usize, with: &[u8]) {
 /// their number.
 fn rewrite_salvaged(opened: &mut OpenedStore, aside: &Path) -> u64 {
     let anew = Log::of(Origin::new(100));
-    let (reader, mut seq, mut chain) = (opened.store.reader(), 0, 0);
+    let reader = opened.store.reader();
+    let mut seq = 0;
+    let mut chain = 0;
     let outcome = salvage_events(aside, &reader, |events| {
         let entries = events.into_iter().map(|Entry { event, .. }| {
             seq += 1;
@@ -209,7 +211,8 @@ impl LogWriter {
     }
 
     fn erase_account(&mut self, store: &mut FjallStore) {
-        let (nick, value) = ("ann".into(), Vec::new());
+        let nick = "ann".into();
+        let value = Vec::new();
         let change = Change { nick, feature: ERASED_ACCOUNT, about: 7, merge: Merge::First, value };
         self.append_to(store, RoomId::cluster(), Change::KIND, change.encode());
     }
@@ -259,7 +262,8 @@ fn history(store: &mut FjallStore) -> Vec<String> {
 #[test]
 fn edits_reactions_and_tombstones_after_the_damage_are_salvaged_once() {
     let folder = TempDir::new().unwrap();
-    let (mut store, mut log) = (start(folder.path()).store, LogWriter::of(50, 1_000_000));
+    let mut store = start(folder.path()).store;
+    let mut log = LogWriter::of(50, 1_000_000);
     let [edited, deleted] = ["helo", "secret"].map(|text| log.send(&mut store, text));
     log.send(&mut store, "damaged");
     log.edit(&mut store, edited, "hello");
@@ -281,7 +285,8 @@ fn edits_reactions_and_tombstones_after_the_damage_are_salvaged_once() {
 #[test]
 fn edit_is_not_salvaged_over_a_newer_one() {
     let folder = TempDir::new().unwrap();
-    let (mut store, mut log) = (start(folder.path()).store, LogWriter::of(50, 1_000_000));
+    let mut store = start(folder.path()).store;
+    let mut log = LogWriter::of(50, 1_000_000);
     let message = log.send(&mut store, "first");
     log.send(&mut store, "damaged");
     log.edit(&mut store, message, "second");
@@ -298,7 +303,8 @@ fn only_copy_of_a_deleted_message_is_not_salvaged() {
     for (delete, is_on_damaged_disk) in deletions.into_iter().flat_map(|f| [(f, true), (f, false)])
     {
         let folder = TempDir::new().unwrap();
-        let (mut store, mut log) = (start(folder.path()).store, LogWriter::of(50, 1_000_000));
+        let mut store = start(folder.path()).store;
+        let mut log = LogWriter::of(50, 1_000_000);
         log.send(&mut store, "damaged");
         let secret = log.send(&mut store, "secret");
         log.edit(&mut store, secret, "another secret");
@@ -326,7 +332,8 @@ fn only_copy_of_a_deleted_message_is_not_salvaged() {
 #[test]
 fn name_of_a_deleted_account_is_not_salvaged() {
     let folder = TempDir::new().unwrap();
-    let (mut store, mut log) = (start(folder.path()).store, LogWriter::of(50, 1_000_000));
+    let mut store = start(folder.path()).store;
+    let mut log = LogWriter::of(50, 1_000_000);
     log.send(&mut store, "damaged");
     log.append(&mut store, Nick { nick: "ann".into(), before: String::new() }.into());
     log.send(&mut store, "later");

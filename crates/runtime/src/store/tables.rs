@@ -79,9 +79,12 @@ impl Tables {
             };
             db.keyspace(name, options).map_err(store_error)
         };
-        let (log, tl) = (open("log", Table::Log)?, open("tl", Table::Timelines)?);
-        let (mid, reg) = (open("mid", Table::Messages)?, open("reg", Table::Registers)?);
-        let (lost, meta) = (open("lost", Table::Lost)?, open("meta", Table::Meta)?);
+        let log = open("log", Table::Log)?;
+        let tl = open("tl", Table::Timelines)?;
+        let mid = open("mid", Table::Messages)?;
+        let reg = open("reg", Table::Registers)?;
+        let lost = open("lost", Table::Lost)?;
+        let meta = open("meta", Table::Meta)?;
         let annotations = open("annotations", Table::Annotations)?;
         let activity = open("activity", Table::Activity)?;
         let changes = ChangeLog::default();

@@ -74,7 +74,9 @@ fn mid(n: u128) -> Mid {
 
 /// An event's room, kind and body. `stamp` varies its text and the message that it annotates.
 fn contents(draft: &Draft, stamp: u64) -> (RoomId, u16, Vec<u8>) {
-    let (room, nick, text) = (RoomId::new(draft.room), String::from("ann"), stamp.to_string());
+    let room = RoomId::new(draft.room);
+    let nick = String::from("ann");
+    let text = stamp.to_string();
     let plain = |body: Body| (room, body.kind(), body.encode());
     let annotation = |kind| {
         let author = AccountId::new(u128::from(stamp % 3));
@@ -98,7 +100,8 @@ fn contents(draft: &Draft, stamp: u64) -> (RoomId, u16, Vec<u8>) {
         }
         10 => annotation(AnnotationKind::Tombstone { root: None }),
         11 if draft.mid == 0 => {
-            let (merge, value) = (Merge::First, Vec::new());
+            let merge = Merge::First;
+            let value = Vec::new();
             let change = Change { nick, feature: ERASED_ACCOUNT, about: 2, merge, value };
             (RoomId::cluster(), Change::KIND, change.encode())
         }
@@ -166,7 +169,8 @@ fn queries() -> Vec<Query> {
     let room = RoomId::new;
     let mut queries = Vec::new();
     for n in 1..4 {
-        let (all, last) = (usize::MAX, u64::MAX);
+        let all = usize::MAX;
+        let last = u64::MAX;
         let pieces =
             [(1, last, all), (2, 6, 300), (5, 4, 9), (3, 3, 1), (31, 40, all), (50, last, 1)];
         for (from, to, bytes_max) in pieces {
@@ -184,7 +188,8 @@ fn queries() -> Vec<Query> {
         }
     }
     let rooms = [room(0), room(1)];
-    let (cursor, rooms_set) = (vector(3), rooms.into_iter().collect());
+    let cursor = vector(3);
+    let rooms_set = rooms.into_iter().collect();
     queries.push(Query::Since {
         cursor,
         within: within.clone(),
@@ -192,7 +197,8 @@ fn queries() -> Vec<Query> {
         scan_max: 99,
         bytes_max: 1 << 20,
     });
-    let (account, rooms) = (AccountId::new(1), rooms.map(|room| (room, vector(2))).to_vec());
+    let account = AccountId::new(1);
+    let rooms = rooms.map(|room| (room, vector(2))).to_vec();
     queries.push(Query::Waiting {
         account,
         rooms,
@@ -319,7 +325,8 @@ fn client_does_not_get_a_message_it_has_under_another_key() {
     };
     // Sent to server 1, which was then partitioned, and resent to server 2. Either may arrive
     // first.
-    let (first, again) = (one(1, 1), one(2, 5));
+    let first = one(1, 1);
+    let again = one(2, 5);
     for order in [[first.clone(), again.clone()], [again, first]] {
         let folder = TempDir::new().unwrap();
         let mut store = FjallStore::open(folder.path()).unwrap();
@@ -443,7 +450,8 @@ fn unparsable_row_has_a_descriptive_error() {
 fn a_database_with_a_row_for_each_event_is_read_and_then_kept_from_older_versions() {
     let folder = TempDir::new().unwrap();
     let open = || FjallStore::open(&folder.path().join("db")).unwrap();
-    let (mut store, mut memory) = (open(), Disk::default());
+    let mut store = open();
+    let mut memory = Disk::default();
     for batch in some_batches(20) {
         memory.commit(&batch);
         for entry in batch.entries {
@@ -483,7 +491,8 @@ fn first_feature_change_raises_the_format_permanently() {
     store.begin_run(Origin::new(1)).unwrap();
     assert_eq!(format(&store), encoding::FORMAT.to_be_bytes(), "one may go back");
 
-    let (nick, value) = ("ann".into(), vec![1]);
+    let nick = "ann".into();
+    let value = vec![1];
     let change = Change { nick, feature: 1, about: 2, merge: Merge::Last, value };
     let event = Event {
         seq: 1,
@@ -511,7 +520,8 @@ fn data_that_a_feature_of_a_later_release_has_changed_is_not_opened() {
     let folder = TempDir::new().unwrap();
     let open = || FjallStore::open(&folder.path().join("db"));
     let mut store = open().unwrap();
-    let (key, by) = (Key { hlc: Hlc::at_ms(9), origin: Origin::new(1), seq: 1 }, AccountId::new(2));
+    let key = Key { hlc: Hlc::at_ms(9), origin: Origin::new(1), seq: 1 };
+    let by = AccountId::new(2);
     let value = Register::Feature { key, merge: Merge::Last, value: vec![1], by };
     for features in [&[FUTURE_FEATURE, 1][..], &[2]] {
         let write = |tables: &Tables| {

@@ -166,7 +166,8 @@ impl<'a> Writes<'a> {
 
     /// Replaces the stored event that has the same number.
     fn replace(&mut self, entry: &Entry) -> Result<(), StoreError> {
-        let (log, seq) = (entry.log, entry.event.seq);
+        let log = entry.log;
+        let seq = entry.event.seq;
         let is_held = |entry: &&mut Entry| entry.log == log && entry.event.seq == seq;
         let near = self.changed.range_mut(..=(log, seq)).next_back();
         if let Some(held) = near.and_then(|(_, events)| events.iter_mut().find(is_held)) {

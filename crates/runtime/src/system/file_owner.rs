@@ -53,7 +53,9 @@ pub fn with_owner_hint(path: &Path, error: io::Error) -> io::Error {
     let me = setfsuid(Uid::from_raw(u32::MAX));
     match seen.map(|(path, owner)| (path, Uid::from_raw(owner))) {
         Some((path, owner)) if owner != me => {
-            let (path, owner, me) = (path.display(), name(owner), name(me));
+            let path = path.display();
+            let owner = name(owner);
+            let me = name(me);
             let reason = format!(
                 "{error}; {path} belongs to {owner}: change its owner to {me} (chown), or run this as {owner}"
             );
@@ -84,7 +86,8 @@ mod tests {
             return; // only root can write files for another user
         }
         let folder = tempfile::TempDir::new().unwrap();
-        let (theirs, new) = (folder.path().join("his"), folder.path().join("his/data"));
+        let theirs = folder.path().join("his");
+        let new = folder.path().join("his/data");
         fs::create_dir(&theirs).unwrap();
         std::os::unix::fs::chown(&theirs, Some(65534), Some(65534)).unwrap();
         std::os::unix::fs::chown(folder.path(), Some(65534), None).unwrap();

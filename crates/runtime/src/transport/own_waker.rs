@@ -22,7 +22,8 @@ mod tests {
 
     #[test]
     fn future_is_polled_again_only_after_its_own_wakeup() {
-        let (polls, (sender, mut receiver)) = (Cell::new(0), tokio::sync::oneshot::channel());
+        let polls = Cell::new(0);
+        let (sender, mut receiver) = tokio::sync::oneshot::channel();
         let mut quiet = pin!(with_own_waker(poll_fn(|context| {
             polls.set(polls.get() + 1);
             receiver.poll_unpin(context)

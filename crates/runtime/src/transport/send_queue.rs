@@ -241,7 +241,8 @@ fn coalesce(frames: Vec<EncodedFrame>) -> Vec<Bytes> {
     }
     let lengths = frames.iter().map(|frame| frame.bytes.len());
     let copied = lengths.filter(|length| *length < SHARED_BYTES).sum();
-    let (mut pieces, mut small) = (Vec::new(), BytesMut::with_capacity(copied));
+    let mut pieces = Vec::new();
+    let mut small = BytesMut::with_capacity(copied);
     for EncodedFrame { bytes, .. } in frames {
         if bytes.len() < SHARED_BYTES {
             small.extend_from_slice(&bytes);

@@ -73,7 +73,8 @@ pub(crate) fn hand_over(dir: &Path, options: &Adopt) -> Outcome<Vec<Slot>> {
     }
     let saved = Adoption::load(&layout)?;
     let is_new = saved.is_none();
-    let (adoption, authority) = (saved.unwrap_or(plan), init::load_authority(&layout)?);
+    let adoption = saved.unwrap_or(plan);
+    let authority = init::load_authority(&layout)?;
     let mut adopter = Adopter { layout, authority, adoption };
     let pending = adopter.inspect_all(&founders, &options.without, is_new)?;
     let public = &adopter.adoption.view.roster.public_name;
@@ -136,7 +137,9 @@ impl Adopter {
         }
         let is_first = is_new && self.adoption.remaining.len() == founders.members.len();
         let code = Confirmation::of(&self.authority);
-        let (mut pending, mut problems, mut unconfirmed) = (Vec::new(), Vec::new(), Vec::new());
+        let mut pending = Vec::new();
+        let mut problems = Vec::new();
+        let mut unconfirmed = Vec::new();
         for (member, reached) in seen {
             let name = &member.name;
             let checked = reached.and_then(|reached| match is_first {

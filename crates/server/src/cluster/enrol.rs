@@ -44,7 +44,8 @@ pub(super) struct Previous {
 impl Previous {
     pub(super) fn read(home: &Home) -> Outcome<Self> {
         let data = home.data();
-        let (owner, roster) = (data_dir::owner(&data)?, roster_file::read(&data).ok().flatten());
+        let owner = data_dir::owner(&data)?;
+        let roster = roster_file::read(&data).ok().flatten();
         let listed = roster
             .as_ref()
             .zip(owner)
@@ -97,7 +98,8 @@ pub(super) fn enrol(
     if let Some(old) =
         old_config.as_ref().map(|old| &old.config).filter(|old| old.data != home.data())
     {
-        let (from, to) = (old.data.display(), home.data());
+        let from = old.data.display();
+        let to = home.data();
         return Err(format!("move {from} to {}, and set data = \"data\"", to.display()).into());
     }
     data_dir::check_free(&home.data())?;

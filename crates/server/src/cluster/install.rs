@@ -38,7 +38,8 @@ pub(super) struct OldConfig {
 impl OldConfig {
     pub(super) fn read(home: &Home) -> Option<Self> {
         let file = home.config_file();
-        let (text, name) = (files::read(&file).ok()?, config::name_in(&file)?);
+        let text = files::read(&file).ok()?;
+        let name = config::name_in(&file)?;
         let has_list = text.parse::<toml::Table>().ok()?.contains_key("servers");
         let config = config::load(&file)
             .ok()
@@ -59,7 +60,8 @@ impl OldConfig {
 
     /// Whether nothing in it has to change for a server at this address.
     pub(super) fn suits(&self, address: &Address) -> bool {
-        let (listen, web) = (self.config.listen, &self.config.web);
+        let listen = self.config.listen;
+        let web = &self.config.web;
         let is_named = |origin: &String| origin.split([':', '/']).any(|part| part == address.host);
         listen == address.listen()
             && (web.https.is_none() || web.address.as_ref().is_none_or(is_named))

@@ -199,7 +199,8 @@ fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Out
         return service::start(home).and_then(|config| enrolled.map(|_| config));
     }
     drop(pause);
-    let (proof, config) = (enrolled?, service::start(home)?);
+    let proof = enrolled?;
+    let config = service::start(home)?;
     let has_site =
         Previous::read(home)?.placement.is_some_and(|placement| placement.site.is_some());
     if !has_site
@@ -286,7 +287,9 @@ fn confirm_leaving(
     let Some(((_, me), stored)) = previous.owner.zip(previous.roster.as_ref()) else {
         return Ok(());
     };
-    let (view, own, authority) = (&stored.view, &stored.view.roster, members::fingerprint(config)?);
+    let view = &stored.view;
+    let own = &stored.view.roster;
+    let authority = members::fingerprint(config)?;
     if own.member(me).is_none()
         || has_same_keys && own.id.era == theirs.roster.id.era && !own.contradicts(&theirs.roster)
     {

@@ -51,7 +51,9 @@ pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
     }
     let servers =
         Vec::from_iter(config.servers.iter().map(|server| server.name.as_str())).join(", ");
-    let (address, file, url) = (config.address(), file.display(), members::url(&config)?);
+    let address = config.address();
+    let file = file.display();
+    let url = members::url(&config)?;
     let versions = control::links(&config).map(|links| links.versions).unwrap_or_default();
     let versions = match versions.is_empty() {
         true => format!("{name} runs an older version than this program"),

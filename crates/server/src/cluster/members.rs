@@ -36,7 +36,8 @@ pub(crate) fn url(config: &Config) -> Outcome<String> {
 
 /// Says what browsers need in order to fail over to a new server.
 pub(super) fn print_web_advice(config: &Config) -> Outcome {
-    let (name, Address { host, .. }) = (&config.name, config.address().parse()?);
+    let name = &config.name;
+    let Address { host, .. } = config.address().parse()?;
     let view = roster_file::read(&config.data)?.map(|stored| stored.view);
     let public = view.as_ref().and_then(|view| view.roster.public_name.clone());
     if let Some(site) = view.and_then(|view| view.site_name(view.roster.named(name)?.disk)) {

@@ -104,7 +104,8 @@ pub(super) fn found(
     public_name: Option<String>,
     settings: Settings,
 ) -> Outcome {
-    let (authority, disk) = (Authority::generate(cluster)?, ServerId::new(random::uuid_v4()?));
+    let authority = Authority::generate(cluster)?;
+    let disk = ServerId::new(random::uuid_v4()?);
     let identity = Identity { cluster, slot: name.clone(), generation: 0, server: disk };
     let credentials = authority.issue_server(&identity, NO_EXPIRY)?;
     let first_address = address.to_string();

@@ -46,7 +46,8 @@ pub(crate) struct Resumption {
 impl Resumption {
     /// The same cluster with `me` as the site's only server, in a roster that replaces no other.
     fn view_with(self, me: Member) -> ClusterView {
-        let (site, disk) = (self.view.site(self.lost_disk), me.disk);
+        let site = self.view.site(self.lost_disk);
+        let disk = me.disk;
         let mut roster = Roster { next_voters: None, ..Roster::clone(&self.view.roster) };
         roster.id.number = 0;
         roster.members.retain(|member| {

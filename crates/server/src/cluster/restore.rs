@@ -50,14 +50,17 @@ pub(super) fn marker(home: &Home) -> PathBuf {
 /// Sets up a server with a backup's data. `dir` is as for `new`.
 pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome {
     let home = Home::choose(dir)?;
-    let (data, file, marker) = (home.data(), home.config_file(), marker(&home));
+    let data = home.data();
+    let file = home.config_file();
+    let marker = marker(&home);
     let chosen = ChosenBackup::find(
         from,
         recover.site,
         home.dir.ancestors().find(|folder| folder.exists()).unwrap_or(&home.dir),
     )?;
     let summary = chosen.summary.clone();
-    let (cluster, backup_id) = (summary.source.cluster, summary.taken_ms.to_string());
+    let cluster = summary.source.cluster;
+    let backup_id = summary.taken_ms.to_string();
     let has_data = data_dir::database(&data).exists();
     if has_data && !files::read(&marker).is_ok_and(|restoring| restoring == backup_id) {
         return Err(format!(
@@ -116,7 +119,8 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
     }
     let authority =
         Authority::load(&keys.authority_certificate, keys.authority_key.reveal())?.fingerprint();
-    let (name, site) = (&summary.source.slot, setup.site_of(summary.source.server));
+    let name = &summary.source.slot;
+    let site = setup.site_of(summary.source.server);
     if is_for_site && site.is_none() {
         return Err(format!(
             "{name} is not at a site without a vote. If its cluster is intact, run `chatty-server join --replace {name}`; \

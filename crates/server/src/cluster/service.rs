@@ -75,7 +75,8 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
     if let Some(config) = running(home) {
         return Ok(config);
     }
-    let (config, log) = (config::load(&home.config_file())?, home.dir.join("log"));
+    let config = config::load(&home.config_file())?;
+    let log = home.dir.join("log");
     let (mut child, where_to_look) = match (home.is_served, home.is_service) {
         (true, _) => (None, "the log of `chatty-server serve`".to_owned()),
         (false, true) => (start_service().map(|()| None)?, format!("journalctl -u {NAME}")),
@@ -160,7 +161,8 @@ pub(super) fn update_program(home: &Home) -> Outcome {
 
 /// This program, at a place where the service can run it.
 fn installed_program() -> Outcome<PathBuf> {
-    let (own, copy) = (std::env::current_exe()?, PathBuf::from(COPIED_PROGRAM));
+    let own = std::env::current_exe()?;
+    let copy = PathBuf::from(COPIED_PROGRAM);
     if own == Path::new(PACKAGED_PROGRAM) || own == copy {
         return Ok(own);
     }

@@ -76,7 +76,8 @@ pub(super) const GROUPS: &[(&str, &[(&str, &str)])] = &[
 
 pub(super) fn template() -> String {
     let styles = Styles::default();
-    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let header = styles.get_header();
+    let literal = styles.get_literal();
     let group = |(heading, commands): &(&str, &[(&str, &str)])| {
         let lines = commands
             .iter()

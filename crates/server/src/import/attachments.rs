@@ -26,7 +26,8 @@ impl CheckedFile {
         if file.size > FILE_BYTES_MAX {
             return Err("files can't be larger than 8 GiB".into());
         }
-        let (mut hashes, mut head) = (Vec::new(), Vec::new());
+        let mut hashes = Vec::new();
+        let mut head = Vec::new();
         let hash = |index, piece: Vec<u8>| {
             hashes.push(piece_hash(file.size, index, &piece));
             if index == 0 {

@@ -135,7 +135,8 @@ fn open(
             _ => error.to_string(),
         })
     };
-    let (archive, mut missing) = (read()?, Tally::default());
+    let archive = read()?;
+    let mut missing = Tally::default();
     let downloads = &archive.catalog().downloads;
     match downloader.filter(|_| !downloads.is_empty()) {
         None => {}
@@ -204,11 +205,14 @@ struct ImportRun<'a> {
 
 impl<'a> ImportRun<'a> {
     fn execute(&mut self) -> io::Result<()> {
-        let (archive, catalog) = (self.archive, self.archive.catalog());
-        let (source, is_dry_run) = (catalog.source.clone(), self.is_dry_run);
+        let archive = self.archive;
+        let catalog = self.archive.catalog();
+        let source = catalog.source.clone();
+        let is_dry_run = self.is_dry_run;
         self.server.call(&Request::Begin { version: VERSION, source, is_dry_run })?;
         let existing = self.choose_source()?;
-        let (source, is_repair) = (self.source, self.is_repair);
+        let source = self.source;
+        let is_repair = self.is_repair;
         self.summary.source = source;
         self.server.call(&Request::Options { source: source.to_owned(), is_repair })?;
         users::send(archive, &mut self.server, &mut self.summary)?;
@@ -232,7 +236,8 @@ impl<'a> ImportRun<'a> {
     /// A Slack export doesn't say whose it is, so an earlier import may have guessed another source. This keeps the one
     /// under which the most rooms exist, and returns those rooms.
     fn choose_source(&mut self) -> io::Result<HashSet<RoomId>> {
-        let (catalog, mut most) = (self.archive.catalog(), HashSet::new());
+        let catalog = self.archive.catalog();
+        let mut most = HashSet::new();
         for source in iter::once(&catalog.source).chain(&catalog.other_sources) {
             let empty = catalog.empty_direct_rooms.iter().map(|room| &room.id);
             let ids = catalog.rooms.keys().chain(&catalog.unselected_rooms).chain(empty);
@@ -245,7 +250,8 @@ impl<'a> ImportRun<'a> {
                 }
             }
             if existing.len() > most.len() {
-                (self.source, most) = (source.as_str(), existing);
+                self.source = source.as_str();
+                most = existing;
             }
         }
         Ok(most)
@@ -255,7 +261,8 @@ impl<'a> ImportRun<'a> {
         let catalog = self.archive.catalog();
         let mut new =
             ImportedRoom::new(room.id.clone(), convert_kind(room.kind), room.name.clone());
-        (new.topic, new.owner) = (room.topic.clone(), room.owner.clone());
+        new.topic = room.topic.clone();
+        new.owner = room.owner.clone();
         let members = room.members.iter().filter_map(|id| catalog.users.get(id));
         new.members = members.map(users::without_profile).collect();
         let is_closed = self.archive.is_in_closed_team(&room.id);

@@ -51,7 +51,8 @@ impl<'a> Converter<'a> {
 
     /// Converts everything but its file and its thread.
     pub(super) fn convert(&mut self, record: &record::Message, additions: &Additions) -> Converted {
-        let (catalog, source) = (self.archive.catalog(), self.source);
+        let catalog = self.archive.catalog();
+        let source = self.source;
         let account = |user: &String| AccountId::imported(source, user);
         let identity = |id: &String| Identity {
             room: RoomId::imported(source, &record.room),
@@ -124,8 +125,9 @@ impl Converted {
     }
 
     fn name_file(&mut self, file: &record::File) {
-        let (name, size, message) =
-            (safe_name(&file.name), format_size(file.size), &mut self.message);
+        let name = safe_name(&file.name);
+        let size = format_size(file.size);
+        let message = &mut self.message;
         message.text = format!("[file: {name}, {size}] {}", message.text).trim_end().into();
         message.lacks_file = true;
     }

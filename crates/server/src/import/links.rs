@@ -113,7 +113,8 @@ impl Links {
 
     /// A link that has no label gets its old address as one.
     fn rewrite_slack(&self, text: &mut String) {
-        let (mut out, mut copied) = (String::new(), 0);
+        let mut out = String::new();
+        let mut copied = 0;
         for (range, key) in links_in(text) {
             let Some(Identity { room, account, mid }) = self.target(key) else {
                 continue;

@@ -66,7 +66,8 @@ impl<'a, 'run> MessageSender<'a, 'run> {
             return Err(unexpected());
         };
         let mut links = Links::find(archive, web_address)?;
-        let (mut batch, mut bytes) = (Vec::new(), 0);
+        let mut batch = Vec::new();
+        let mut bytes = 0;
         let mut records = archive.messages();
         while let Some(next) = records.next_with_additions() {
             let (record, additions) = next.map_err(|error| io::Error::other(error.to_string()))?;

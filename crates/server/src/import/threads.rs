@@ -62,7 +62,8 @@ impl<'a> Threads<'a> {
             let parent = record.reply_to.as_ref().unwrap_or(root);
             let mut reply = self.find(server, &record.room, parent)?.unwrap_or(thread);
             reply.root = thread.root;
-            (message.extras.reply, message.is_thread_only) = (Some(reply), record.thread_only);
+            message.extras.reply = Some(reply);
+            message.is_thread_only = record.thread_only;
         }
         if self.archive.is_replied_to(&record.room, &record.id) {
             let reply = Reply::to(message.identity.into(), message.extras.reply);
@@ -113,8 +114,8 @@ impl<'a> Threads<'a> {
         if self.stored.is_none() {
             self.stored = Some(self.load(server)?);
         }
-        let (stored, bits) =
-            (self.stored.as_deref().unwrap_or_default(), hash_bits(Mid::at(0, key)));
+        let stored = self.stored.as_deref().unwrap_or_default();
+        let bits = hash_bits(Mid::at(0, key));
         let found = stored.get(stored.partition_point(|other| hash_bits(other.mid) < bits));
         Ok(found.filter(|found| hash_bits(found.mid) == bits).copied())
     }
@@ -122,7 +123,8 @@ impl<'a> Threads<'a> {
     fn load(&self, server: &mut Connection<'_>) -> io::Result<Vec<MessageRef>> {
         let rooms = self.archive.catalog().rooms.keys();
         let rooms: HashSet<RoomId> = rooms.map(|id| RoomId::imported(self.source, id)).collect();
-        let (mut stored, mut after): (Vec<MessageRef>, _) = (Vec::new(), None);
+        let mut stored: Vec<MessageRef> = Vec::new();
+        let mut after = None;
         loop {
             let Response::Stored { messages, next } =
                 server.call(&Request::ListStored { after })?

@@ -20,8 +20,10 @@ pub(super) fn send(
     for record in archive.catalog().users.values() {
         let mut note = |loss: &str| summary.notes.add(loss, || record.name.clone());
         let mut user = without_profile(record);
-        (user.full_name, user.title) = (record.full_name.clone(), record.title.clone());
-        (user.email, user.time_zone) = (record.email.clone(), record.time_zone.clone());
+        user.full_name = record.full_name.clone();
+        user.title = record.title.clone();
+        user.email = record.email.clone();
+        user.time_zone = record.time_zone.clone();
         user.is_deactivated = record.deactivated;
         match record.photo.as_deref().map(|path| photo(archive, path)).transpose() {
             Ok(photo) => user.photo = photo,

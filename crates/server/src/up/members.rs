@@ -116,7 +116,8 @@ fn refresh(cluster: &mut Cluster, edit: impl FnOnce(&mut Vec<ServerAddr>)) -> Ou
     as_owner_of(dir, || {
         let _guard = lock_file(dir, File::open(dir))?;
         let saved = Adoption::load(&layout)?.ok_or("the cluster's adoption.json is missing")?;
-        let (mut adoption, key) = (saved.clone(), init::load_authority(&layout)?.roster_key());
+        let mut adoption = saved.clone();
+        let key = init::load_authority(&layout)?.roster_key();
         for entry in fs::read_dir(layout.servers()).into_iter().flatten().flatten() {
             let data = ServerLayout { dir: entry.path() }.configured_data();
             if let Some(stored) =
@@ -158,7 +159,8 @@ fn next_server(cluster: &Cluster) -> Outcome<ServerAddr> {
         .and_then(|address| address.parse::<SocketAddr>().ok());
     let first = first.ok_or("add servers to this cluster with `invite` and `join`")?;
     let mut candidates = (first.port()..=u16::MAX).zip(1..).filter_map(|(port, n): (u16, u32)| {
-        let (name, addr) = (Slot::new(format!("s{n}")).ok()?, SocketAddr::new(first.ip(), port));
+        let name = Slot::new(format!("s{n}")).ok()?;
+        let addr = SocketAddr::new(first.ip(), port);
         let server = ServerAddr { name, addr: addr.to_string() };
         let is_listed =
             |listed: &ServerAddr| listed.name == server.name || listed.addr == server.addr;

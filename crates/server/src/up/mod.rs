@@ -145,14 +145,17 @@ fn create_or_open(
     serves_irc: bool,
 ) -> Result<Cluster, UpError> {
     let is_new = is_new(dir)?;
-    let (mut count, mut base_port) = (count, port);
+    let mut count = count;
+    let mut base_port = port;
     let mut irc_offset = None;
     if is_new {
-        let (servers, first) = (count.unwrap_or(SERVERS), port.unwrap_or(PORT));
+        let servers = count.unwrap_or(SERVERS);
+        let first = port.unwrap_or(PORT);
         irc_offset =
             serves_irc.then(|| servers.div_ceil(IRC_PORT_STEP).saturating_mul(IRC_PORT_STEP));
         location::check_ports(first, servers.saturating_add(irc_offset.unwrap_or(0)))?;
-        (count, base_port) = (Some(servers), Some(first));
+        count = Some(servers);
+        base_port = Some(first);
     }
     let spec = ClusterSpec { count, base_port, named: Vec::new() };
     let cluster = as_owner_of(dir, || -> Result<Cluster, UpError> {

@@ -64,7 +64,9 @@ async fn query_concurrently(cluster: &Cluster) -> Result<Vec<Option<ServerStatus
         Trust::pinned(cluster.authority).map_err(|error| UpError::Query(error.to_string()))?;
     let mut requests = Vec::new();
     for server in &cluster.servers {
-        let (endpoint, trust, addr) = (endpoint.clone(), trust.clone(), server.addr.clone());
+        let endpoint = endpoint.clone();
+        let trust = trust.clone();
+        let addr = server.addr.clone();
         requests.push(tokio::spawn(async move {
             let answer = tokio::time::timeout(ANSWER_LIMIT, query(&endpoint, &trust, &addr)).await;
             answer.ok().flatten()
@@ -83,7 +85,8 @@ async fn query_concurrently(cluster: &Cluster) -> Result<Vec<Option<ServerStatus
 async fn query(endpoint: &Endpoint, trust: &Trust, addr: &str) -> Option<ServerStatus> {
     let (_, connection) = endpoint.dial_name(addr, trust, ANSWER_LIMIT).await.ok()?;
     let (send, receive) = connection.open_bi().await.ok()?;
-    let (mut writer, mut reader) = (FrameWriter::new(send), FrameReader::new(receive));
+    let mut writer = FrameWriter::new(send);
+    let mut reader = FrameReader::new(receive);
     let request = Request::Status(Plain { request: RequestId(1) });
     let mut body = Vec::new();
     request.encode_body(&mut body);

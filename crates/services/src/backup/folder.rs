@@ -75,13 +75,15 @@ fn supersedes(later: &FoundBackup, last: &FoundBackup) -> bool {
 }
 
 pub(super) fn read_head(file: PathBuf) -> Option<FoundBackup> {
-    let (mut opened, mut magic) = (File::open(&file).ok()?, [0; MAGIC.len()]);
+    let mut opened = File::open(&file).ok()?;
+    let mut magic = [0; MAGIC.len()];
     opened
         .read_exact(&mut magic)
         .ok()
         .filter(|()| magic == *MAGIC || OLDER_MAGIC.contains(&&magic))?;
     let mut next = || {
-        let (mut length, mut bytes) = ([0; 4], Vec::new());
+        let mut length = [0; 4];
+        let mut bytes = Vec::new();
         opened.read_exact(&mut length).ok()?;
         let length = u32::from_be_bytes(length).min(HEAD_BYTES_MAX);
         (&mut opened).take(length.into()).read_to_end(&mut bytes).ok()?;

@@ -179,7 +179,9 @@ fn scan_records<R: Read>(
     servers.insert(source.server);
     let mut heads: BTreeMap<Log, ChainVerifier> = BTreeMap::new();
     let mut setup = None;
-    let (mut count, mut files, mut missing_files) = (0_u64, 0, 0);
+    let mut count = 0_u64;
+    let mut files = 0;
+    let mut missing_files = 0;
     loop {
         let before = *from.hasher.finalize().as_bytes();
         match from.next()? {
@@ -221,7 +223,8 @@ fn scan_records<R: Read>(
                 if !from.is_at_end()? {
                     return Err(from.damaged("unexpected data after the end"));
                 }
-                let (logs, bytes) = (heads.len(), from.at);
+                let logs = heads.len();
+                let bytes = from.at;
                 return Ok(Summary {
                     setup,
                     source,

@@ -206,7 +206,8 @@ fn check_folder(config: &Config, dir: &Path, cluster: ClusterId) -> Result<(), B
     match present.map(|(identity, _)| identity.cluster).filter(|of| *of != cluster) {
         None => Ok(()),
         Some(of) => {
-            let (file, dir) = (config.certificate.clone(), dir.to_owned());
+            let file = config.certificate.clone();
+            let dir = dir.to_owned();
             Err(BackupError::OtherFolder { file, of, dir, cluster })
         }
     }

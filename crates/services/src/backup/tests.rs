@@ -163,7 +163,8 @@ fn restore_with_another_clusters_folder_reissues_nothing() {
         cluster.layout.server(&Slot::new("s1").unwrap())
     });
     let (store, held) = store(&dir.path().join("db"), 3);
-    let (out, folder) = (dir.path().join("backup"), dir.path().join("here"));
+    let out = dir.path().join("backup");
+    let folder = dir.path().join("here");
     let source = Source { cluster: init::cluster_id(&folder).unwrap(), ..source() };
     Destination::open(&out)
         .unwrap()

@@ -60,7 +60,8 @@ fn new_server_passes_and_is_not_modified() {
 fn a_new_identity_ends_the_connections_of_the_old_one() {
     let cluster = TestCluster::new();
     let secret = || check(&cluster.server().config()).unwrap().1.reset_secret;
-    let (before, other) = (secret(), TestCluster::new());
+    let before = secret();
+    let other = TestCluster::new();
     init::reissue(cluster.dir.path(), "s1").unwrap();
     assert_eq!(secret(), before);
     assert_ne!(check(&other.server().config()).unwrap().1.reset_secret, before);
@@ -76,7 +77,8 @@ fn port_in_use_is_reported() {
 
 #[test]
 fn key_of_another_certificate_is_reported() {
-    let (cluster, other) = (TestCluster::new(), TestCluster::new());
+    let cluster = TestCluster::new();
+    let other = TestCluster::new();
     copy(&other.server().key(), &cluster.server().key());
     let error = cluster.error();
     assert!(error.contains("server.pem: the key does not match the certificate"), "{error}");
@@ -84,7 +86,8 @@ fn key_of_another_certificate_is_reported() {
 
 #[test]
 fn certificate_of_another_cluster_is_reported() {
-    let (cluster, other) = (TestCluster::new(), TestCluster::new());
+    let cluster = TestCluster::new();
+    let other = TestCluster::new();
     copy(&other.server().key(), &cluster.server().key());
     copy(&other.server().cert(), &cluster.server().cert());
     let error = cluster.error();
@@ -93,7 +96,8 @@ fn certificate_of_another_cluster_is_reported() {
 
 #[test]
 fn token_key_of_another_cluster_is_reported() {
-    let (cluster, other) = (TestCluster::new(), TestCluster::new());
+    let cluster = TestCluster::new();
+    let other = TestCluster::new();
     copy(&other.server().token_key(), &cluster.server().token_key());
     let error = cluster.error();
     assert!(error.contains("token.key: the token key belongs to cluster"), "{error}");

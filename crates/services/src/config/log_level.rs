@@ -40,7 +40,8 @@ pub(super) fn filter(text: &str) -> Result<String, String> {
         if word.contains(['[', '{', '}', ']']) {
             filter.push(word.to_owned());
         } else if let Some((part, of_part)) = word.split_once('=') {
-            let (part, of_part) = (part.trim(), of_part.trim());
+            let part = part.trim();
+            let of_part = of_part.trim();
             // Other names may be libraries, which cannot be checked.
             if part.starts_with("chatty") && !is_target(part) {
                 return Err(wrong(part));

@@ -18,7 +18,8 @@ pub(super) fn explain(line: &str) -> Option<&'static str> {
 
 /// Strips the comment and plain strings from a line, since those may contain any character.
 fn code(line: &str) -> String {
-    let (mut code, mut rest) = (String::new(), line);
+    let mut code = String::new();
+    let mut rest = line;
     while let Some(at) = rest.find(['"', '\'', '#']) {
         let (before, from) = rest.split_at(at);
         code += before;

@@ -72,7 +72,8 @@ mod tests {
     use crate::config::reader::Source;
 
     fn read(keys: &str) -> Result<Monitoring, ConfigError> {
-        let (file, text) = (Path::new("server.toml"), format!("[monitoring]\n{keys}"));
+        let file = Path::new("server.toml");
+        let text = format!("[monitoring]\n{keys}");
         monitoring(&mut Section::parse_file(Source { file, text: &text }, &["monitoring"])?)
     }
 

@@ -83,7 +83,8 @@ impl Config {
 
     /// The file's values of the settings that the core's configuration lacks.
     pub(crate) fn setting_values(&self) -> SettingValues {
-        let (mut values, push) = (SettingValues::default(), &self.push);
+        let mut values = SettingValues::default();
+        let push = &self.push;
         let differs = self.guests != self.web.guests && !self.web.listen.is_empty();
         let exception = if differs { ", except in the web app" } else { "" };
         values.set(GUESTS, Some(switch_text(self.guests == GuestPolicy::Allowed) + exception));

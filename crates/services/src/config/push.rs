@@ -52,7 +52,8 @@ mod tests {
     use crate::config::reader::Source;
 
     fn read(keys: &str) -> Result<Push, ConfigError> {
-        let (file, text) = (Path::new("server.toml"), format!("[push]\n{keys}"));
+        let file = Path::new("server.toml");
+        let text = format!("[push]\n{keys}");
         push(&mut Section::parse_file(Source { file, text: &text }, &["push"])?)
     }
 
@@ -74,8 +75,8 @@ mod tests {
             "contact = \"http://example.org\"",
             "extra_hosts = [\"https://push.example.org\"]",
         ] {
-            let (error, key) =
-                (read(keys).unwrap_err().to_string(), keys.split(' ').next().unwrap());
+            let error = read(keys).unwrap_err().to_string();
+            let key = keys.split(' ').next().unwrap();
             assert!(error.contains(&format!("line 2: push.{key}: ")), "{error}");
         }
     }

@@ -168,7 +168,8 @@ impl<'a> Section<'a> {
             DeValue::Array(list) => list,
             other => return Err(no_text(&at, &other)),
         };
-        let (source, key) = (self.source, self.path(key));
+        let source = self.source;
+        let key = self.path(key);
         let text = |value: toml::Spanned<DeValue<'a>>| {
             let at =
                 KeyLocation { source, line: source.line(value.span().start), key: key.clone() };
@@ -233,7 +234,8 @@ impl<'a> Section<'a> {
     fn deny_unknown(self, keys: &[&str]) -> Result<Self, ConfigError> {
         let unknown = self.table.keys().filter(|key| !keys.contains(&&**key.get_ref()));
         let wrong = unknown.min_by_key(|key| key.span().start).map(|key| {
-            let (source, line) = (self.source, self.source.line(key.span().start));
+            let source = self.source;
+            let line = self.source.line(key.span().start);
             let advice = nearest(key.get_ref(), keys.iter().copied());
             let advice =
                 advice.map(|suggestion| format!("did you mean {suggestion}? ")).unwrap_or_default();

@@ -314,7 +314,8 @@ mod tests {
             let web = Web { listen, ..Web::default() };
             web.tcp_addresses(udp.parse().unwrap(), known).join(" ")
         };
-        let (udp, known) = ("10.0.0.1:7400", "chat.example.org:7400");
+        let udp = "10.0.0.1:7400";
+        let known = "chat.example.org:7400";
         assert_eq!(announced(udp, known, &["0.0.0.0:7400", "10.0.0.1:443", "127.0.0.1:80"]), "");
         let elsewhere = announced(udp, known, &["0.0.0.0:8443", "10.0.0.1:22", "192.0.2.7:443"]);
         assert_eq!(elsewhere, "chat.example.org:8443 chat.example.org:22 192.0.2.7:443");

@@ -46,7 +46,8 @@ pub(crate) fn test_message(from: &Address, to: &str, id: u128) -> Result<Message
 }
 
 pub(super) fn message(email: &Email, from: &Address) -> Result<Message, SmtpError> {
-    let (texts, web) = (Texts::of(&email.language), email.web_address.trim_end_matches('/'));
+    let texts = Texts::of(&email.language);
+    let web = email.web_address.trim_end_matches('/');
     let chat = email.chat_name.as_deref().or(web.rsplit('/').next()).unwrap_or_default();
     let mut builder = envelope(from, chat, &email.to, email.message_id)?;
     let text = |id, name: &str| texts.get(id, &[("chat", chat), ("name", name), ("inviter", name)]);

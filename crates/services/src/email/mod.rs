@@ -81,7 +81,8 @@ impl Mailer {
         }
         while let Some(email) = replica.poll_email() {
             let smtp = Smtp::read(&replica.settings().stored, &self.token_key);
-            let (mailer, id) = (self.clone(), email.id);
+            let mailer = self.clone();
+            let id = email.id;
             tokio::spawn(async move {
                 let attempt = async {
                     let smtp = smtp?;

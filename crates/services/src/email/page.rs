@@ -68,8 +68,8 @@ pub(super) fn to_plain(blocks: &[Block]) -> String {
 }
 
 pub(super) fn to_html(language: &str, title: &str, blocks: &[Block]) -> String {
-    let (title, body) =
-        (escape(title), Vec::from_iter(blocks.iter().map(Block::to_html)).join("\n"));
+    let title = escape(title);
+    let body = Vec::from_iter(blocks.iter().map(Block::to_html)).join("\n");
     format!(
         r#"<!doctype html>
 <html lang="{language}">

@@ -65,7 +65,8 @@ pub(crate) async fn apply(
     change: RosterChange,
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<(), String> {
-    let (change, has_started) = (Arc::new(change), Arc::new(AtomicBool::new(false)));
+    let change = Arc::new(change);
+    let has_started = Arc::new(AtomicBool::new(false));
     follow(inbox, caller, move |replica, now| {
         let progress = replica.change_roster(now, &change);
         // A server that has removed itself can't write a record afterwards.
@@ -114,8 +115,10 @@ pub(crate) async fn follow(
     caller: &mut (impl AsyncWrite + Unpin),
     step: impl Fn(&mut Replica, Now) -> Progress + Clone + Send + 'static,
 ) -> Result<(), String> {
-    let (mut last, mut changed_at) = (Progress::Done, Instant::now());
-    let (mut reported, mut reported_at) = (String::new(), Instant::now());
+    let mut last = Progress::Done;
+    let mut changed_at = Instant::now();
+    let mut reported = String::new();
+    let mut reported_at = Instant::now();
     loop {
         let mut progress = inbox.request(step.clone()).await.ok_or(STOPPING)?;
         if let Progress::Working(what) = &mut progress {
@@ -125,7 +128,8 @@ pub(crate) async fn follow(
             }
         }
         if progress != last {
-            (last, changed_at) = (progress, Instant::now());
+            last = progress;
+            changed_at = Instant::now();
         }
         match &last {
             Progress::Done => return Ok(()),
@@ -141,7 +145,8 @@ pub(crate) async fn follow(
             Progress::Working(what)
                 if *what != reported && reported_at.elapsed() >= REPORT_INTERVAL =>
             {
-                (reported, reported_at) = (what.clone(), Instant::now());
+                reported = what.clone();
+                reported_at = Instant::now();
                 Reply::Progress(what.clone())
                     .send(caller)
                     .await

@@ -223,7 +223,8 @@ impl Peers {
 }
 
 async fn connect(address: &str) -> Result<(Endpoint, Connection), AnyError> {
-    let (endpoint, trust) = (Endpoint::client()?, Trust::for_discovery()?);
+    let endpoint = Endpoint::client()?;
+    let trust = Trust::for_discovery()?;
     let (_, connection) = endpoint.dial_name(address, &trust, DIAL_LIMIT).await?;
     Ok((endpoint, connection))
 }

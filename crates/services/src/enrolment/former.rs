@@ -88,8 +88,9 @@ impl Comparer {
 
     /// Runs until the server stops.
     pub(crate) async fn watch(self) {
-        let (mut known, mut changed_at, mut asked_at) =
-            (FormerServers::default(), Instant::now(), None);
+        let mut known = FormerServers::default();
+        let mut changed_at = Instant::now();
+        let mut asked_at = None;
         loop {
             if let Ok(stored) = stored_roster(&self.inbox).await {
                 let saved = FormerServers::read(&self.config.data);
@@ -104,7 +105,8 @@ impl Comparer {
                         .unwrap_or_else(|error| tracing::warn!("{error}"));
                 }
                 if former != known {
-                    (known, changed_at) = (former, Instant::now());
+                    known = former;
+                    changed_at = Instant::now();
                 }
                 if changed_at.elapsed() < EARLY_PERIOD
                     || asked_at.is_none_or(|at: Instant| at.elapsed() >= LATE_INTERVAL)
@@ -133,14 +135,15 @@ impl Comparer {
     }
 
     async fn dial(&self, address: &str) -> Result<(Endpoint, Connection), Failure> {
-        let (endpoint, trust) =
-            (Endpoint::client()?, Trust::for_enrolment(self.authority()?.0.fingerprint())?);
+        let endpoint = Endpoint::client()?;
+        let trust = Trust::for_enrolment(self.authority()?.0.fingerprint())?;
         let (_, connection) = endpoint.dial_name(address, &trust, DIAL_LIMIT).await?;
         Ok((endpoint, connection))
     }
 
     async fn ask(&self, address: &str) -> Result<ClusterView, Failure> {
-        let ((_endpoint, connection), (_, key)) = (self.dial(address).await?, self.authority()?);
+        let (_endpoint, connection) = self.dial(address).await?;
+        let (_, key) = self.authority()?;
         let own = self.report().await?;
         let request = Request::Compare(Proved::new(&key, &connection, CALLER, own.clone())?);
         let reply: Proved<ClusterReport> =
@@ -159,7 +162,8 @@ impl Comparer {
         address: &str,
         theirs: &ClusterView,
     ) -> Result<bool, Failure> {
-        let (own, roster) = (&stored.view, &theirs.roster);
+        let own = &stored.view;
+        let roster = &theirs.roster;
         let old = former.own_disk.and_then(|disk| roster.member(disk));
         let (Some(proof), Some(old), Some(me)) = (&former.proof, old, own.roster.member(self.disk))
         else {
@@ -171,7 +175,8 @@ impl Comparer {
         }
         let now_ms =
             self.inbox.request(|replica, now| replica.time_ms(now)).await.ok_or(STOPPING)?;
-        let (id, epoch) = (random::bits64()?, roster.link_epoch);
+        let id = random::bits64()?;
+        let epoch = roster.link_epoch;
         let ticket =
             JoinTicket { id, epoch, expires_ms: now_ms.saturating_add(VALID_MS), places: 1 };
         let (host, port) = own.address(me).rsplit_once(':').ok_or("it has no address")?;

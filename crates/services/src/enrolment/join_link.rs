@@ -35,7 +35,8 @@ impl FromStr for JoinLink {
             let (addresses, rest) = link.split_once("/#")?;
             let (authority, ticket) = rest.split_once("/server/")?;
             let addresses: Vec<String> = addresses.split(',').map(str::to_owned).collect();
-            let (authority, ticket) = (authority.parse().ok()?, Secret::new(ticket));
+            let authority = authority.parse().ok()?;
+            let ticket = Secret::new(ticket);
             let is_valid =
                 addresses.iter().all(|address| is_address(address)) && ticket.bytes().is_some();
             is_valid.then_some(Self { addresses, authority, ticket })

@@ -95,7 +95,8 @@ impl PeerWatch {
         }
         let mut reported = BTreeSet::new();
         while let Ok(stored) = stored_roster(&self.inbox).await {
-            let (view, missing) = (&stored.view, self.missing.borrow().clone());
+            let view = &stored.view;
+            let missing = self.missing.borrow().clone();
             // Another site may be away for months, or behind a metered link.
             let linked = Vec::from_iter(
                 view.roster

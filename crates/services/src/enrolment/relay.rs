@@ -58,8 +58,8 @@ impl Relay {
     }
 
     fn admit(&self) -> bool {
-        let (mut full_at, now) =
-            (self.full_at.lock().unwrap_or_else(PoisonError::into_inner), Instant::now());
+        let mut full_at = self.full_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let now = Instant::now();
         let is_admitted = *full_at < now + INTERVAL * BURST;
         if is_admitted {
             *full_at = now.max(*full_at) + INTERVAL;

@@ -170,7 +170,8 @@ impl Enrolments {
             request.ticket.bytes().and_then(|sealed| JoinTicket::open(&stored.key, &sealed));
         let mut ticket = ticket.ok_or("this join link is incomplete or damaged; copy it again")?;
         let authority = self.authority()?;
-        let (disk, roster) = (disk_of(&request.proof), &stored.view.roster);
+        let disk = disk_of(&request.proof);
+        let roster = &stored.view.roster;
         match request.previous_data {
             Some((cluster, _)) if cluster != authority.cluster() => {
                 return Err(OTHER_CHAT.into());
@@ -256,7 +257,8 @@ impl Enrolments {
         ticket: JoinTicket,
         caller: &mut SendStream,
     ) -> Result<u32, String> {
-        let (name, disk) = (old.name.clone(), old.disk);
+        let name = old.name.clone();
+        let disk = old.disk;
         let is_valid = self.inbox.request(move |replica, now| {
             let roster = replica.membership().roster();
             roster.map_or(Ok(()), |roster| ticket.check(roster, replica.time_ms(now)))
@@ -297,7 +299,8 @@ impl Enrolments {
         public_key: &[u8],
     ) -> Result<Grant, Box<dyn std::error::Error + Send + Sync>> {
         let member = view.roster.member(disk).ok_or("it was removed again; repeat the command")?;
-        let (slot, generation) = (member.name.clone(), member.generation);
+        let slot = member.name.clone();
+        let generation = member.generation;
         tracing::info!(name = %slot, address = view.address(member), "admitted a server");
         let identity = Identity { cluster: authority.cluster(), slot, generation, server: disk };
         let settings = Settings::of(&self.config)?;

@@ -82,8 +82,10 @@ impl Settings {
     pub fn replace_hosting(&mut self, other: Self) {
         self.web.retain(|key, _| key == "guests");
         self.web.extend(other.web.into_iter().filter(|(key, _)| key != "guests"));
-        (self.own_web, self.acme_authority) = (other.own_web, other.acme_authority);
-        (self.web_port, self.is_forwarded) = (other.web_port, other.is_forwarded);
+        self.own_web = other.own_web;
+        self.acme_authority = other.acme_authority;
+        self.web_port = other.web_port;
+        self.is_forwarded = other.is_forwarded;
     }
 
     /// The trusted proxies, as the file names them.
@@ -136,7 +138,8 @@ mod tests {
     #[test]
     fn new_server_serves_irc_where_it_can() {
         let listen = |first: &str, udp: &str, has_https| {
-            let (listen, network) = (first.parse().unwrap(), "chatty".into());
+            let listen = first.parse().unwrap();
+            let network = "chatty".into();
             let irc = IrcSettings { listen, udp_port: 7400, allows_guests: false, network };
             let section = irc.section(udp.parse().unwrap(), has_https)?;
             assert_eq!(section["guests"].as_str(), Some("no"));

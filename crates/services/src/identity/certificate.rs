@@ -145,16 +145,20 @@ impl CertificateReloader {
 
     /// Checks the files and the expiry dates until the server stops.
     pub(crate) async fn run(self) {
-        let (mut alarm, mut page_alarm) = (AlertThrottle::default(), AlertThrottle::default());
-        let (mut failed, mut times) = (String::new(), 0_u32);
+        let mut alarm = AlertThrottle::default();
+        let mut page_alarm = AlertThrottle::default();
+        let mut failed = String::new();
+        let mut times = 0_u32;
         let began = tokio::time::Instant::now();
         loop {
-            let (validity, now) = (self.state().validity, SystemTime::now());
+            let validity = self.state().validity;
+            let now = SystemTime::now();
             if let Some(alert) = alarm.check(began.elapsed(), Alert::of(validity, now)) {
                 alert.log(&self.config.name, validity.remaining(now));
             }
             if let Some(page) = self.web.validity() {
-                let (left, whole) = (page.remaining(now), page.remaining(page.not_before()));
+                let left = page.remaining(now);
+                let whole = page.remaining(page.not_before());
                 if let Some(alert) = page_alarm.check(began.elapsed(), Alert::for_web(left, whole))
                 {
                     alert.log_for_web(left);
@@ -320,7 +324,8 @@ mod tests {
     #[test]
     fn web_certificate_warns_once_renewal_is_overdue() {
         let alert_for = |left| Alert::for_web(days(left), days(90));
-        let (soon, over) = (Some(Alert::ExpiresSoon), Some(Alert::Expired));
+        let soon = Some(Alert::ExpiresSoon);
+        let over = Some(Alert::Expired);
         assert_eq!([30, 18, 17, 0].map(alert_for), [None, None, soon, over]);
     }
 }

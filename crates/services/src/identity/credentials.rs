@@ -103,7 +103,8 @@ pub fn load(config: &Config) -> Result<ServerCredentials, LoadCredentialsError> 
     let (identity, validity) = identity_of(&cert_pem)
         .map_err(|source| LoadCredentialsError::Certificate { file: file.clone(), source })?;
     if identity.slot != config.name {
-        let (of, name) = (identity.slot, config.name.clone());
+        let of = identity.slot;
+        let name = config.name.clone();
         return Err(LoadCredentialsError::OtherServerName { file, of, name });
     }
     let text = files::read(&config.token_key)?;

@@ -104,7 +104,8 @@ mod tests {
     #[test]
     fn link_names_the_cluster_and_has_a_valid_pass() {
         let url = format!("chatty://127.0.0.1:7400/#{}", "0".repeat(64));
-        let (cluster, key) = (ClusterId::new(5), TokenKey::new([1; 32]));
+        let cluster = ClusterId::new(5);
+        let key = TokenKey::new([1; 32]);
         let links = OwnerLinks { url: Some(url.clone()), cluster, key: key.clone() };
         let first = links.for_new_owner(1000).unwrap();
         let second = links.for_new_owner(1000).unwrap();

@@ -173,9 +173,11 @@ impl Session<'_> {
         + 'static,
     ) -> io::Result<T> {
         let step = Arc::new(step);
-        let (mut reported_at, mut had_quorum_at) = (Instant::now(), Instant::now());
+        let mut reported_at = Instant::now();
+        let mut had_quorum_at = Instant::now();
         loop {
-            let (step, state) = (step.clone(), self.state.clone());
+            let step = step.clone();
+            let state = self.state.clone();
             let result = self.service.inbox.request(move |replica, now| {
                 step(replica, now, &mut state.lock().unwrap_or_else(PoisonError::into_inner))
             });
@@ -307,7 +309,8 @@ impl Session<'_> {
     async fn write_state(&mut self, all: Vec<ImportedState>) -> io::Result<Response> {
         let mut outcomes = Vec::new();
         for state in &all {
-            let (copy, scope) = (state.clone(), state.scope());
+            let copy = state.clone();
+            let scope = state.scope();
             let pending = self.pending.get(&scope).copied().unwrap_or(0);
             let preview =
                 self.retry(move |replica, _, _| Ok(replica.preview_import_state(&copy, pending)));
@@ -340,7 +343,8 @@ impl Session<'_> {
             self.sync().await?;
             self.has_threads = true;
         }
-        let (store, is_repair) = (self.service.store.clone(), self.is_repair);
+        let store = self.service.store.clone();
+        let is_repair = self.is_repair;
         let plans = spawn_blocking(move || {
             store.with_view(|view| {
                 messages
@@ -439,12 +443,14 @@ impl Session<'_> {
 
     /// Until the index is nearly complete, a search only scans the newest messages.
     async fn wait_for_index(&mut self) -> io::Result<()> {
-        let (mut least, mut progress_at) = (u64::MAX, Instant::now());
+        let mut least = u64::MAX;
+        let mut progress_at = Instant::now();
         while let Some(lag) = self.service.search.lag().filter(|lag| *lag > UNINDEXED_MAX / 4)
             && progress_at.elapsed() < INDEX_STALL_LIMIT
         {
             if lag < least {
-                (least, progress_at) = (lag, Instant::now());
+                least = lag;
+                progress_at = Instant::now();
             }
             Response::Waiting("the search index".into()).send(self.stream).await?;
             tokio::time::sleep(REPORT_INTERVAL).await;

@@ -31,7 +31,8 @@ impl Adoption {
         let listed = ClientFile::load(layout)?.map(|client| client.servers).unwrap_or_default();
         let mut members = Vec::new();
         for slot in &record.slots {
-            let (server, newest) = (layout.server(&slot.name), identity(&record, slot));
+            let server = layout.server(&slot.name);
+            let newest = identity(&record, slot);
             // After a `reissue` that was undone, the data here belongs to an earlier identity.
             let held = files::read(&server.cert()).ok().and_then(|pem| identity_of(&pem).ok());
             let held = held.filter(|(held, _)| key_pair::matches_data(&server, held, &newest));

@@ -108,7 +108,8 @@ pub(super) fn save_copy(layout: &Layout, name: &Slot) -> Result<(), InitError> {
 
 /// Restores a missing certificate from the authority's copy. Returns whether the server has one now.
 pub(super) fn restore_copy(layout: &Layout, name: &Slot) -> Result<bool, InitError> {
-    let (server, copy) = (layout.server(name), layout.issued(name));
+    let server = layout.server(name);
+    let copy = layout.issued(name);
     if files::exists(&server.cert())? {
         return Ok(true);
     }
@@ -294,8 +295,10 @@ mod tests {
             return; // only root can switch users
         }
         let (dir, s2) = create_cluster();
-        let (layout, before) = (Layout::of(dir.path()), read(&s2));
-        let (authority, newest) = (load_authority(&layout).unwrap(), identity(&s2));
+        let layout = Layout::of(dir.path());
+        let before = read(&s2);
+        let authority = load_authority(&layout).unwrap();
+        let newest = identity(&s2);
         for folder in [dir.path(), &layout.servers(), &s2.dir] {
             chown(folder, Some(65534), Some(65534)).unwrap();
         }

@@ -96,7 +96,8 @@ struct Search<'a> {
 impl Search<'_> {
     /// Adds a condition of this server without a grace period. The result can change both.
     fn add(&mut self, code: Code, summary: String, action: impl Into<String>) -> &mut Condition {
-        let (server, action) = (self.me.clone(), action.into());
+        let server = self.me.clone();
+        let action = action.into();
         self.found.push_mut(Condition { code, server, grace: Duration::ZERO, summary, action })
     }
 
@@ -118,7 +119,9 @@ impl Search<'_> {
     }
 
     fn links(&mut self) {
-        let (server, me, first) = (self.server, self.me, self.prerequisite());
+        let server = self.server;
+        let me = self.me;
+        let first = self.prerequisite();
         if !server.has_quorum && !server.may_be_away {
             let summary = format!(
                 "{me} can't reach a majority of the servers, so new messages are not replicated."
@@ -178,7 +181,8 @@ impl Search<'_> {
     }
 
     fn disk(&mut self, host: &Host) {
-        let (server, me) = (self.server, self.me);
+        let server = self.server;
+        let me = self.me;
         let make_space = format!("Free some space on the data volume of {me}, or enlarge it.");
         if server.is_disk_full {
             let summary = format!("The disk of {me} is full, so it rejects messages.");
@@ -202,8 +206,10 @@ impl Search<'_> {
     }
 
     fn files(&mut self, host: &Host) {
-        let (server, me) = (self.server, self.me);
-        let (files, limit) = (server.files, server.file_bytes_limit);
+        let server = self.server;
+        let me = self.me;
+        let files = server.files;
+        let limit = server.file_bytes_limit;
         if let Some(disk) = host.disk.filter(|_| files.files > 0 && !server.is_disk_full) {
             let reserve = reserve_for_files(disk.reserve);
             if disk.free.saturating_sub(reserve) < PIECE_BYTES as u64 {
@@ -316,7 +322,8 @@ impl Search<'_> {
     }
 
     fn data(&mut self) {
-        let (server, me) = (self.server, self.me);
+        let server = self.server;
+        let me = self.me;
         match server.disk_health {
             Standing::Sound => {}
             Standing::Lossy => {
@@ -354,7 +361,8 @@ impl Search<'_> {
     }
 
     fn clock(&mut self) {
-        let (server, me) = (self.server, self.me);
+        let server = self.server;
+        let me = self.me;
         let correct = format!("Correct the clock of {me}.");
         let wrong = match server.fence {
             Fence::Skewed => Some((
@@ -416,7 +424,8 @@ impl Search<'_> {
     }
 
     fn certificates(&mut self, host: &Host) {
-        let (me, now_ms) = (self.me, self.server.time_ms);
+        let me = self.me;
+        let now_ms = self.server.time_ms;
         let expiry = |ends_ms: u64| {
             let verb = if ends_ms < now_ms { "expired" } else { "expires" };
             format!("{verb} on {}", utc_minute(ends_ms))
@@ -459,7 +468,8 @@ impl Search<'_> {
     }
 
     fn roster(&mut self, host: &Host) {
-        let (server, me) = (self.server, self.me);
+        let server = self.server;
+        let me = self.me;
         if host.peer_problem == Some(PeerProblem::SecondCluster) {
             let action = format!(
                 "The log of {me} names it. If you have replaced the keys, run `chatty-server join` on the servers with the old ones. Otherwise keep one cluster, export what you need from the other, and give its servers empty folders."
@@ -516,7 +526,8 @@ impl Search<'_> {
 
     /// Reports the settings in which this server is not with the majority of the linked ones.
     fn settings(&mut self, own: Settings) {
-        let (me, peers) = (self.me, self.server.peers.iter().filter_map(|peer| peer.settings));
+        let me = self.me;
+        let peers = self.server.peers.iter().filter_map(|peer| peer.settings);
         let retention = peers.clone().filter(|peer| peer.retention != own.retention).count();
         let guests = peers
             .clone()
@@ -535,7 +546,8 @@ impl Search<'_> {
     }
 
     fn versions(&mut self) {
-        let (server, me) = (self.server, self.me);
+        let server = self.server;
+        let me = self.me;
         let older = server.peers.iter().filter(|peer| {
             peer.is_link_expected
                 && peer.stage != Stage::Joining

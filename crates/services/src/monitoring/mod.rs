@@ -126,9 +126,11 @@ impl Monitor {
     }
 
     async fn check(&self, web_certificate: impl Fn() -> WebCertificate) {
-        let (mut tracker, mut memory) = (Tracker::default(), Memory::default());
+        let mut tracker = Tracker::default();
+        let mut memory = Memory::default();
         loop {
-            let (data, reserve) = (self.data.clone(), self.disk_reserve);
+            let data = self.data.clone();
+            let reserve = self.disk_reserve;
             let read = move || {
                 (
                     DiskSpace::of(&data, reserve),

@@ -25,8 +25,10 @@ pub(super) async fn execute(
     let read = context.inbox.request(|replica, _| {
         (replica.settings().stored.clone(), replica.web_address().map(str::to_owned))
     });
-    let ((old, web_address), key) = (read.await.ok_or(STOPPING)?, &context.mailer.token_key);
-    let (mut new, mut notes) = (SettingValues::default(), Vec::new());
+    let (old, web_address) = read.await.ok_or(STOPPING)?;
+    let key = &context.mailer.token_key;
+    let mut new = SettingValues::default();
+    let mut notes = Vec::new();
     match command {
         EmailCommand::Test { to } => {
             if !to.contains('@') {

@@ -72,7 +72,8 @@ pub(crate) async fn serve(socket: Socket, context: OperatorContext) {
     loop {
         let Some(stream) = accept(socket.listener()).await else { continue };
         while commands.try_join_next().is_some() {}
-        let (context, permit) = (context.clone(), room.clone().try_acquire_owned());
+        let context = context.clone();
+        let permit = room.clone().try_acquire_owned();
         commands.spawn(async move {
             let mut link = ControlConnection::new(stream);
             let done = match permit {

@@ -46,7 +46,8 @@ pub(super) async fn execute(
             let now_ms =
                 inbox.request(|replica, now| replica.time_ms(now)).await.ok_or(STOPPING)?;
             let id = random::bits64().map_err(|error| error.to_string())?;
-            let (epoch, expires_ms) = (view.roster.link_epoch, now_ms.saturating_add(VALID_MS));
+            let epoch = view.roster.link_epoch;
+            let expires_ms = now_ms.saturating_add(VALID_MS);
             let ticket =
                 Secret::of(&JoinTicket { id, epoch, expires_ms, places }.seal(&stored.key));
             // This server is running, so it comes first.
@@ -135,7 +136,8 @@ async fn remove(
     context: &OperatorContext,
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<String, String> {
-    let (inbox, wanted) = (&context.inbox, name.clone());
+    let inbox = &context.inbox;
+    let wanted = name.clone();
     let data = &context.reloader.config().data;
     let mut former = FormerServers::read(data);
     if former.at_sites.remove(&name).is_some() || former.with_old_keys.remove(&name).is_some() {
@@ -177,7 +179,8 @@ async fn recover(
     let known = inbox
         .request(|replica, _| replica.broadcast().holders().map(|old| old.slot.clone()).collect());
     let known: Vec<Slot> = known.await.ok_or(STOPPING)?;
-    let (counter, named) = (view.roster.id.era.counter, lost.len());
+    let counter = view.roster.id.era.counter;
+    let named = lost.len();
     lost.retain(|name| view.roster.named(name).is_some() || !known.contains(name));
     // If all of them are gone already, this repeats a recovery, which may not have finished.
     let era = if named > 0 && lost.is_empty() { counter.saturating_sub(1) } else { counter };
@@ -203,7 +206,8 @@ fn warnings(view: &ClusterView, leaver: &Member, has_web_app: bool) -> Vec<Strin
     if view.roster.public_name.is_some() || leaver.stage == Stage::Joining || members.len() == 1 {
         return Vec::new();
     }
-    let (name, address) = (&leaver.name, view.address(leaver));
+    let name = &leaver.name;
+    let address = view.address(leaver);
     // Members are in the order in which they joined, and later ones have higher generations.
     let is_last_founder = members.first() == Some(leaver)
         && members.iter().skip(1).all(|member| member.generation > 0);
@@ -221,7 +225,8 @@ fn warnings(view: &ClusterView, leaver: &Member, has_web_app: bool) -> Vec<Strin
 /// Whether this server has become a full member and accepts clients.
 fn readiness(replica: &Replica) -> Progress {
     let broadcast = replica.broadcast();
-    let (lag, has_links) = (broadcast.lag_with_imports(), broadcast.links_announced() > 0);
+    let lag = broadcast.lag_with_imports();
+    let has_links = broadcast.links_announced() > 0;
     // The caller goes on with the roster on disk.
     let is_changing = replica.membership().saved().is_some_and(|stored| {
         stored.view.roster.next_voters.is_some()
@@ -251,7 +256,8 @@ fn readiness(replica: &Replica) -> Progress {
 }
 
 pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
-    let (server, members) = (replica.observe(now), replica.members());
+    let server = replica.observe(now);
+    let members = replica.members();
     let version = |peer: &PeerObservation| match replica.peer_findings().get(&peer.name) {
         Some(findings) => findings.version.clone(),
         None => peer.minor.map_or_else(|| "unknown".into(), release_of),

@@ -108,7 +108,8 @@ pub(super) async fn execute(
 }
 
 fn list(values: &ClusterSettings, context: &OperatorContext) -> Result<String, String> {
-    let (effective, file) = (values.effective(), FileKeys::read(&context.reloader.config()));
+    let effective = values.effective();
+    let file = FileKeys::read(&context.reloader.config());
     let row = |setting: &Setting| {
         let source = match values.stored.get(*setting) {
             Some(_) => "cluster",
@@ -145,7 +146,8 @@ pub(super) async fn store(
     values: Vec<(Setting, Option<String>)>,
     context: &OperatorContext,
 ) -> Result<Option<String>, String> {
-    let (inbox, began) = (&context.inbox, Instant::now());
+    let inbox = &context.inbox;
+    let began = Instant::now();
     let last_event = inbox.request(move |replica, now| {
         values.into_iter().try_fold(None, |_, (setting, value)| {
             replica.store_setting(now, setting, value.as_deref()).map(Some)
@@ -180,8 +182,10 @@ async fn rename(
     context: &OperatorContext,
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<Vec<String>, String> {
-    let (old, previous) = (values.stored.get(PUBLIC_NAME), values.stored.get(PREVIOUS_NAME));
-    let (config, mut notes) = (context.reloader.config(), Vec::new());
+    let old = values.stored.get(PUBLIC_NAME);
+    let previous = values.stored.get(PREVIOUS_NAME);
+    let config = context.reloader.config();
+    let mut notes = Vec::new();
     if let Some(name) = &name {
         if tokio::net::lookup_host((name.as_str(), 0)).await.is_err() {
             return Err(format!(

@@ -6,7 +6,8 @@ use super::*;
 async fn answer(line: &[u8]) -> String {
     let (ours, theirs) = UnixStream::pair().unwrap();
     let mut link = ControlConnection::new(ours);
-    let (mut to, line) = (BufReader::new(theirs), line.to_owned());
+    let mut to = BufReader::new(theirs);
+    let line = line.to_owned();
     let asking = tokio::spawn(async move {
         to.write_all(&line).await.unwrap();
         let mut reply = String::new();

@@ -64,7 +64,8 @@ impl Previews {
                 continue;
             }
             self.recent.push_back((Instant::now(), request.message.account));
-            let (inbox, shared) = (self.inbox.clone(), self.shared.clone());
+            let inbox = self.inbox.clone();
+            let shared = self.shared.clone();
             tokio::spawn(async move {
                 let _permit = tokio::time::timeout(PERIOD, shared.1.acquire()).await.ok()?;
                 let page = fetch(&shared.0, &request)

@@ -24,7 +24,10 @@ fn fields(html: &str) -> BTreeMap<String, String> {
             fields.entry(key.to_owned()).or_insert(value);
         }
     };
-    let (mut tag, mut attribute, mut key, mut content) = (Vec::new(), Vec::new(), None, None);
+    let mut tag = Vec::new();
+    let mut attribute = Vec::new();
+    let mut key = None;
+    let mut content = None;
     // An image has a title of its own.
     let mut is_in_svg = false;
     // The default emitter would queue an error for each invalid character, at a hundred times its size.

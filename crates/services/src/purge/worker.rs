@@ -136,7 +136,8 @@ mod tests {
 
     #[test]
     fn purge_is_due_after_the_delay_or_when_the_clock_was_set_back() {
-        let (hour, since) = (3_600_000, 1_700_000_000_000);
+        let hour = 3_600_000;
+        let since = 1_700_000_000_000;
         let is_due = |now_ms| is_due(since, now_ms, Duration::from_hours(20));
         assert!(!is_due(since) && !is_due(since + 20 * hour - 1) && !is_due(since - 5));
         assert!(is_due(since + 20 * hour) && is_due(since - hour));

@@ -106,7 +106,8 @@ mod tests {
             (503, Some("Thu, 01 Jan 1970 00:01:00 GMT"), after(60)),
         ] {
             let headers = retry_after.map(|value| (RETRY_AFTER, value.parse().unwrap()));
-            let (code, headers) = (status.try_into().unwrap(), headers.into_iter().collect());
+            let code = status.try_into().unwrap();
+            let headers = headers.into_iter().collect();
             assert_eq!(outcome(code, &headers, SystemTime::UNIX_EPOCH), expected, "{status}");
         }
     }

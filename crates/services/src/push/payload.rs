@@ -59,8 +59,8 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
         } else {
             ("push-not-sent", "Your scheduled message was not sent")
         };
-        (payload["title"], payload["title_text"]) =
-            (english.into(), serde_json::json!({ "code": code }));
+        payload["title"] = english.into();
+        payload["title_text"] = serde_json::json!({ "code": code });
         payload["call"] = false.into();
         if occasion == Occasion::NotSent {
             payload["link"] = "/?saved=scheduled".into();

@@ -42,7 +42,8 @@ mod tests {
 
     #[test]
     fn problem_lasts_until_that_service_accepts_a_push() {
-        let (rejections, now) = (Rejections::default(), Instant::now());
+        let rejections = Rejections::default();
+        let now = Instant::now();
         let [one, other] =
             ["one.example", "other.example"].map(|host| Authority::parse(host).unwrap());
         for _ in 0..PROBLEM_FROM {

@@ -43,7 +43,8 @@ impl Vapid {
             let secret = [half(0), half(1)].concat();
             let public =
                 p256::SecretKey::from_slice(&secret).ok()?.public_key().to_sec1_point(false);
-            let (algorithm, random) = (&ECDSA_P256_SHA256_FIXED_SIGNING, SystemRandom::new());
+            let algorithm = &ECDSA_P256_SHA256_FIXED_SIGNING;
+            let random = SystemRandom::new();
             EcdsaKeyPair::from_private_key_and_public_key(
                 algorithm,
                 &secret,

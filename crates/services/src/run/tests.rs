@@ -35,7 +35,8 @@ struct TestCluster {
 /// Creates a cluster whose ports stay reserved while its servers are down. An ephemeral port could
 /// be taken by another process in the meantime.
 fn create_cluster(count: u16) -> TestCluster {
-    let (dir, ports) = (TempDir::new().unwrap(), Ports::take());
+    let dir = TempDir::new().unwrap();
+    let ports = Ports::take();
     let address = |n: u16| format!("127.0.0.1:{}", ports.base() + n);
     let named = (0..count).map(|n| (format!("s{}", n + 1), address(n))).collect();
     let spec = ClusterSpec { named, ..ClusterSpec::default() };
@@ -136,7 +137,8 @@ impl TestCluster {
         let trust = Trust::pinned(self.cluster.authority).unwrap();
         let connection = endpoint.dial_server(address, &trust, LIMIT).await.unwrap();
         let (to, from) = connection.open_bi().await.unwrap();
-        let (to, from) = (FrameWriter::new(to), FrameReader::new(from));
+        let to = FrameWriter::new(to);
+        let from = FrameReader::new(from);
         Client { _endpoint: endpoint, connection, to, from }
     }
 }
@@ -153,12 +155,14 @@ fn attach(nick: &str) -> Request {
 }
 
 fn open(room: &str) -> Request {
-    let (request, room) = (RequestId(1), room.into());
+    let request = RequestId(1);
+    let room = room.into();
     Request::from(Open { request, room, last: 100, mode: Mode::Watch })
 }
 
 fn send(room: &str, text: &str, mid: Mid, request: u64) -> Request {
-    let (request, to) = (RequestId(request), Target::Room(room.into()));
+    let request = RequestId(request);
+    let to = Target::Room(room.into());
     Request::Send(Send { request, to, mid, text: text.into(), level: Level::Replicated })
 }
 
@@ -285,7 +289,8 @@ async fn message_replicates_and_survives_a_restart() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stopping_server_redirects_its_clients() {
     let cluster = create_cluster(2);
-    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
+    let s1 = cluster.start("s1").await;
+    let s2 = cluster.start("s2").await;
     let mut ann = cluster.attach_linked("s1").await;
     s1.inbox.send(InboxEvent::Stop);
     let moving = ann.find(|item| if let Item::Leaving(to) = item { Some(to) } else { None }).await;
@@ -349,7 +354,8 @@ async fn a_server_outside_the_configuration_is_not_linked() {
     let text = std::fs::read_to_string(cluster.config("s1")).unwrap();
     let list = text.find("[[servers]]\nname = \"s2\"").unwrap();
     std::fs::write(cluster.config("s1"), &text[..list]).unwrap();
-    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
+    let s1 = cluster.start("s1").await;
+    let s2 = cluster.start("s2").await;
     let to = s1.endpoint.local_addr().unwrap();
     // The refusal may come before the dial is over, or after.
     let reason = match s2.endpoint.dial_peer(to, LIMIT).await {
@@ -392,7 +398,8 @@ mod long {
         async fn servers_with_clients_stop_within_two_seconds() {
             let cluster = create_cluster(3);
             let servers = cluster.start_all().await;
-            let (mut ann, _bob) = (cluster.attach_linked("s1").await, cluster.attach("s2").await);
+            let mut ann = cluster.attach_linked("s1").await;
+            let _bob = cluster.attach("s2").await;
             slow_disk::post_replicated(&mut ann, "good morning").await;
             for server in servers {
                 tokio::time::timeout(Duration::from_secs(2), stop(server)).await.expect("quickly");

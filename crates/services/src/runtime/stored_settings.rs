@@ -22,7 +22,8 @@ pub fn read(config: &Config) -> SettingValues {
 /// Runs until the server stops.
 pub(crate) async fn follow(config: Config, mut cluster: ClusterWatch) {
     let (mut file, _) = StateFile::open::<BTreeMap<String, String>>(&config.data, FILE);
-    let (keys, mut old) = (FileKeys::read(&config), SettingValues::default());
+    let keys = FileKeys::read(&config);
+    let mut old = SettingValues::default();
     while let Ok(new) = cluster
         .wait_for(|current| current.settings != old)
         .await

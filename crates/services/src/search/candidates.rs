@@ -84,7 +84,8 @@ impl Snapshot {
             return Ok(None);
         }
         let mut follower = Follower::new(store.clone(), self.cursor.clone());
-        let (mut candidates, mut bytes) = (Candidates::default(), 0);
+        let mut candidates = Candidates::default();
+        let mut bytes = 0;
         while bytes <= UNINDEXED_BYTES_MAX {
             let entries = follower.read(&query.within)?;
             if entries.is_empty() {

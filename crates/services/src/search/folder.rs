@@ -29,7 +29,8 @@ pub(super) struct Checkpoint {
 impl Checkpoint {
     /// The payload of a commit that indexes the events up to a cursor.
     pub(super) fn encode(cursor: &Cursor, store: &FjallReader) -> Result<String, IndexError> {
-        let (cursor, seen) = (cursor.clone(), Cursor::end_of(store)?);
+        let cursor = cursor.clone();
+        let seen = Cursor::end_of(store)?;
         Ok(BASE64.encode(to_bytes(&Self { version: VERSION, cursor, seen })))
     }
 

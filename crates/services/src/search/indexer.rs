@@ -67,7 +67,8 @@ pub(super) fn spawn(
     snapshot: watch::Sender<Option<Arc<Snapshot>>>,
 ) -> io::Result<mpsc::Sender<Command>> {
     let (commands, received) = mpsc::channel(COMMANDS_MAX);
-    let (durable, folder) = (store.durable(), settings.folder.clone());
+    let durable = store.durable();
+    let folder = settings.folder.clone();
     let load = Load::new(&durable.borrow());
     let fields = schema().1;
     let indexer = Indexer { settings, store, durable, snapshot, fields, load, open: None };
@@ -233,7 +234,8 @@ impl Indexer {
         after: Cursor,
         target: &Vector,
     ) -> Result<Cursor, IndexError> {
-        let (mut follower, mut bytes) = (Follower::new(self.store.clone(), after), 0);
+        let mut follower = Follower::new(self.store.clone(), after);
+        let mut bytes = 0;
         while bytes < COMMIT_BYTES {
             let entries = store::guarded("indexing", || follower.read(target))?;
             if entries.is_empty() {

@@ -67,7 +67,8 @@ pub(crate) struct SearchIndex {
 impl SearchIndex {
     /// Starts the indexer. An index that is turned off is deleted.
     pub(crate) fn start(settings: IndexSettings, store: FjallReader) -> io::Result<Self> {
-        let (is_enabled, (publisher, snapshot)) = (settings.is_enabled, watch::channel(None));
+        let is_enabled = settings.is_enabled;
+        let (publisher, snapshot) = watch::channel(None);
         let commands = indexer::spawn(settings, store.clone(), publisher)?;
         Ok(Self { store, is_enabled, snapshot, commands })
     }

@@ -68,7 +68,8 @@ pub(super) fn register_tokenizer(index: &Index) {
 impl Fields {
     /// The document for a message.
     pub(super) fn document(self, message: &Line) -> TantivyDocument {
-        let (event, mut document) = (&message.event, TantivyDocument::new());
+        let event = &message.event;
+        let mut document = TantivyDocument::new();
         document.add_text(self.text, event.text().unwrap_or_default());
         document.add_bytes(self.room, &event.room.to_bytes());
         document.add_bytes(self.author, &event.actor.to_bytes());

@@ -54,7 +54,9 @@ impl Fixture {
         let seq = self.lengths.entry(log).or_default();
         *seq += 1;
         self.now_ms += 1;
-        let (seq, hlc, wall_ms) = (*seq, Hlc::at_ms(self.now_ms), self.now_ms);
+        let seq = *seq;
+        let hlc = Hlc::at_ms(self.now_ms);
+        let wall_ms = self.now_ms;
         let event = Event { seq, hlc, wall_ms, room, actor: account, mid, kind, body };
         self.unwritten.push((log, event));
     }
@@ -96,8 +98,12 @@ impl Fixture {
     }
 
     fn erase(&mut self, account: AccountId) {
-        let (nick, about, id) = ("ann".into(), account.bits(), self.new_id(RoomId::cluster(), ANN));
-        let (feature, merge, value) = (ERASED_ACCOUNT, Merge::First, Vec::new());
+        let nick = "ann".into();
+        let about = account.bits();
+        let id = self.new_id(RoomId::cluster(), ANN);
+        let feature = ERASED_ACCOUNT;
+        let merge = Merge::First;
+        let value = Vec::new();
         self.append(2, id, Change::KIND, Change { nick, feature, about, merge, value }.encode());
     }
 
@@ -147,8 +153,8 @@ impl Fixture {
 
     /// All terms, including those of deleted documents.
     fn terms(&self) -> Vec<String> {
-        let (index, mut terms) =
-            (Index::open_in_dir(self.index_folder()).unwrap(), BTreeSet::new());
+        let index = Index::open_in_dir(self.index_folder()).unwrap();
+        let mut terms = BTreeSet::new();
         for segment in index.searchable_segments().unwrap() {
             let reader = SegmentReader::open(&segment).unwrap();
             let postings = reader.inverted_index(schema::schema().1.text).unwrap();
@@ -197,7 +203,8 @@ fn random_text(rng: &mut Rng, pieces: u64) -> String {
 fn write_randomly(fixture: &mut Fixture, rng: &mut Rng, known: &mut Vec<Identity>) {
     for _ in 0..300 {
         let text = random_text(rng, 14);
-        let (room, author) = (pick(rng, &[LOBBY, LOBBY, SECRET]), pick(rng, &[ANN, BOB]));
+        let room = pick(rng, &[LOBBY, LOBBY, SECRET]);
+        let author = pick(rng, &[ANN, BOB]);
         let new = fixture.new_id(room, author);
         known.push(new);
         let old = pick(rng, known);
@@ -225,7 +232,9 @@ fn all_pages(mut query: SearchQuery, search: impl Fn(&SearchQuery) -> Found) -> 
 fn index_finds_exactly_what_a_scan_finds() {
     let mut hits = 0;
     for seed in 0..2 {
-        let (mut fixture, mut rng, mut known) = (Fixture::new(), Rng::new(seed), Vec::new());
+        let mut fixture = Fixture::new();
+        let mut rng = Rng::new(seed);
+        let mut known = Vec::new();
         // Built at the start, indexed later, and not indexed yet.
         write_randomly(&mut fixture, &mut rng, &mut known);
         let index = fixture.start();
@@ -301,7 +310,8 @@ fn purge_removes_the_terms_of_deleted_expired_and_replaced_texts() {
     fixture.expire(SECRET);
     fixture.commit();
     assert_eq!(fixture.terms(), ["deleted", "erased", "expired", "original"]);
-    let (old, stray) = (index.snapshot.borrow().clone(), fixture.index_folder().join(".tmp"));
+    let old = index.snapshot.borrow().clone();
+    let stray = fixture.index_folder().join(".tmp");
     fs::write(&stray, "left by a crash").unwrap();
 
     index.purge().unwrap();
@@ -359,7 +369,8 @@ fn index_of_other_events_is_rebuilt() {
     };
     // A shorter log, as after a restore, and a forked one.
     for texts in [&["one"][..], &["one", "other"]] {
-        let (mut before, mut after) = (written(&["one", "two"]), written(texts));
+        let mut before = written(&["one", "two"]);
+        let mut after = written(texts);
         stop(before.start());
         fs::rename(before.index_folder(), after.index_folder()).unwrap();
         stop(after.start());
@@ -384,7 +395,8 @@ fn index_that_is_turned_off_is_deleted() {
     let mut fixture = Fixture::new();
     fixture.send(LOBBY, ANN, "hello");
     stop(fixture.start());
-    let (index, folder) = (fixture.start_with(false, 0), fixture.index_folder());
+    let index = fixture.start_with(false, 0);
+    let folder = fixture.index_folder();
     wait_until("the index is deleted", || !folder.exists());
     assert_eq!((index.lag(), fixture.texts(&index, "hello")), (None, vec!["hello".to_owned()]));
 }

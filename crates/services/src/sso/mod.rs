@@ -140,7 +140,8 @@ impl SingleSignOn {
     }
 
     async fn recent_probe(&self) -> Option<Probe> {
-        let (mut probes, values) = (self.last_probe.subscribe(), self.values());
+        let mut probes = self.last_probe.subscribe();
+        let values = self.values();
         let is_fresh = probes.borrow().as_ref().is_some_and(|probe| probe.is_fresh(&values));
         if !is_fresh {
             self.demand.notify_waiters();

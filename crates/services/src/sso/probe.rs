@@ -78,8 +78,8 @@ async fn repeat(
             (Ok(provider), None) => {
                 let error = provider.check_client(sso.redirects()).await.err();
                 let interval = if error.is_some() { CLIENT_RETRY } else { CLIENT_INTERVAL };
-                let (refuses_groups_scope, repeat_at) =
-                    (provider.refuses_groups_scope, Instant::now() + interval);
+                let refuses_groups_scope = provider.refuses_groups_scope;
+                let repeat_at = Instant::now() + interval;
                 client = Some(ClientCheck { error, refuses_groups_scope, repeat_at });
             }
             (Ok(provider), Some(client)) => {

@@ -124,7 +124,8 @@ impl Provider {
         is_silent: bool,
         hint: Option<String>,
     ) -> String {
-        let (state, nonce) = (login.state.clone(), login.nonce.clone());
+        let state = login.state.clone();
+        let nonce = login.nonce.clone();
         let client = self.client();
         let mut request = client
             .authorize_url(CoreAuthenticationFlow::AuthorizationCode, || state, || nonce)
@@ -239,7 +240,8 @@ impl Provider {
             tokens.id_token().ok_or_else(|| invalid("it is missing; allow the scope openid"))?;
         let token =
             token.to_string().parse::<IdToken>().map_err(|error| invalid(&error.to_string()))?;
-        let (keys, client_id) = (self.signing_keys().await?, &self.settings.client_id);
+        let keys = self.signing_keys().await?;
+        let client_id = &self.settings.client_id;
         // A verifier without the client secret accepts only signatures by the published keys.
         let verifier = IdTokenVerifier::new_public_client(
             client_id.clone(),

@@ -21,7 +21,8 @@ pub(super) struct SigningKey(CoreJsonWebKey);
 
 impl SigningKey {
     fn as_p521(&self) -> Option<VerifyingKey> {
-        let (fields, mut point) = (json!(self.0), vec![UNCOMPRESSED]);
+        let fields = json!(self.0);
+        let mut point = vec![UNCOMPRESSED];
         for name in ["x", "y"] {
             let coordinate = URL_SAFE_NO_PAD.decode(fields[name].as_str()?).ok()?;
             // Some providers leave out leading zeros.

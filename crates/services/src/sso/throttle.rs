@@ -45,8 +45,9 @@ mod tests {
 
     #[test]
     fn only_recent_failures_of_the_same_address_count() {
-        let (mut throttle, now, from) =
-            (Throttle::default(), Instant::now(), [192, 0, 2, 1].into());
+        let mut throttle = Throttle::default();
+        let now = Instant::now();
+        let from = [192, 0, 2, 1].into();
         assert_eq!((0..30).filter(|_| throttle.try_attempt(from, now)).count(), 20);
         assert!(throttle.try_attempt([192, 0, 2, 2].into(), now));
         throttle.refund(from);

@@ -14,7 +14,8 @@ fn budget_under(root: &Path) -> u64 {
         let kib = line.strip_prefix("MemTotal:")?.trim_end_matches("kB").trim();
         Some(kib.parse::<u64>().ok()? * 1024 / 2)
     });
-    let (groups, mut limits) = (read("proc/self/cgroup".as_ref()), Vec::from_iter(half_machine));
+    let groups = read("proc/self/cgroup".as_ref());
+    let mut limits = Vec::from_iter(half_machine);
     for (controllers, group) in
         groups.lines().filter_map(|line| line.split_once(':')?.1.split_once(":/"))
     {

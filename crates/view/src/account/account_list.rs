@@ -66,12 +66,15 @@ impl AccountLoader {
     fn send(&mut self, list: &mut AccountList, session: &mut Session) {
         list.status = RequestStatus::Pending;
         session.request_feature(NO_CONVERSATION, RequestPurpose::AdminList, &self.request);
-        (self.ticket, self.page, self.is_census) = (Some(session.last_ticket()), None, false);
+        self.ticket = Some(session.last_ticket());
+        self.page = None;
+        self.is_census = false;
     }
 
     pub(super) fn on_page(&mut self, page: AccountPage, external: BTreeMap<AccountId, External>) {
         if page.request == self.request {
-            (self.page, self.external) = (Some(page), external);
+            self.page = Some(page);
+            self.external = external;
         }
     }
 
@@ -90,7 +93,8 @@ impl AccountLoader {
             LoadResult::Unsupported(_) if !self.is_census => {
                 let everyone = GetCensus::People(AccountId::new(0));
                 session.request_feature(NO_CONVERSATION, RequestPurpose::AdminList, &everyone);
-                (self.ticket, self.is_census) = (Some(session.last_ticket()), true);
+                self.ticket = Some(session.last_ticket());
+                self.is_census = true;
             }
             LoadResult::Unsupported(reason) | LoadResult::Failed(reason) => {
                 list.status = RequestStatus::Failed(reason.clone());

@@ -215,7 +215,9 @@ mod tests {
     #[test]
     fn online_and_registered_users_precede_guests() {
         let one = |nick: &str, kind, seen| {
-            let (account, nick, rank) = (AccountId::new(1), nick.into(), Rank::Member);
+            let account = AccountId::new(1);
+            let nick = nick.into();
+            let rank = Rank::Member;
             UserSummary::from(Resident {
                 account,
                 nick,
@@ -226,7 +228,8 @@ mod tests {
                 suspended: None,
             })
         };
-        let (guest, away) = (Account::Guest, Seen::Unknown);
+        let guest = Account::Guest;
+        let away = Seen::Unknown;
         let mut all = vec![one("guest", guest, away); 300];
         all.extend([one("cid", Account::Registered, away), one("bob", guest, Seen::Now)]);
         let text = describe_users(&all);

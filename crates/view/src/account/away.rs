@@ -49,7 +49,8 @@ impl Account {
         match people.people.iter().find(|person| person.account == me).map(|me| &me.state) {
             Some(State::Away { .. }) => self.is_seen_away = true,
             Some(State::Here) if self.is_seen_away => {
-                (self.away, self.is_seen_away) = (None, false);
+                self.away = None;
+                self.is_seen_away = false;
             }
             _ => {}
         }

@@ -66,7 +66,8 @@ impl Account {
             action.room().is_some_and(|room| fold(&summary.name) == fold(room))
         };
         let found = rooms.iter().find(is_match).map(|summary| summary.id);
-        let (count, last) = (rooms.len(), rooms.last().map(|summary| summary.id));
+        let count = rooms.len();
+        let last = rooms.last().map(|summary| summary.id);
         match (action, found, last) {
             (ClusterRoomAction::Appoint(person, _), Some(room), _) => {
                 appoint(conv, room, &person, session)

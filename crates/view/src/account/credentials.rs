@@ -87,7 +87,8 @@ pub(super) fn store(state: &mut AccountState, update: &Fact, session: &Session) 
         state.new_credential =
             Some(NewCredential { room: Some(room), id: info.id, secrets: urls, warning });
     } else if let Some(CreatedApiToken { info, secret, .. }) = CreatedApiToken::read(update) {
-        let (id, secrets) = (info.id.to_string(), vec![secret]);
+        let id = info.id.to_string();
+        let secrets = vec![secret];
         state.new_credential = Some(NewCredential { room: None, id, secrets, warning: None });
     } else {
         return false;

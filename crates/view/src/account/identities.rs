@@ -41,8 +41,8 @@ impl Account {
                 invitations: details.invitations.iter().map(|(id, _)| id.to_string()).collect(),
                 is_external: external.contains_key(&id),
             };
-            let (at, has_room) =
-                (all.partition_point(|other| other.id < id), all.len() < IDENTITIES_MAX);
+            let at = all.partition_point(|other| other.id < id);
+            let has_room = all.len() < IDENTITIES_MAX;
             match all.get_mut(at) {
                 Some(known) if known.id == id => *known = summary,
                 _ if has_room => all.insert(at, summary),

@@ -40,7 +40,8 @@ fn parse(arguments: &str) -> Result<Option<RevokeInvitations>, String> {
 /// Stores an update about invitations. Returns whether it was one.
 pub(crate) fn store(state: &mut AccountState, update: &Fact) -> bool {
     if let Some(created) = CreatedInvitation::read(update) {
-        (state.links, state.invitation_secret) = (created.links, created.secret);
+        state.links = created.links;
+        state.invitation_secret = created.secret;
         state.created_invitation = created.info.as_ref().map(Into::into);
     } else if let Some(piece) = InvitationList::read(update) {
         if piece.is_first {
@@ -94,7 +95,8 @@ impl Account {
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        let (all, now_ms) = (&self.state.listed, session.clock_ms());
+        let all = &self.state.listed;
+        let now_ms = session.clock_ms();
         let text = if all.is_empty() {
             tr!("view-no-invitations", "You have no active invitations.")
         } else {

@@ -92,7 +92,8 @@ impl Account {
                 self.send_request(&CreateAppPassword::new(name), Refresh::Account, session);
             }
             SecurityAction::ForgetSecrets => {
-                (security.new_factor, security.app_password) = (None, None);
+                security.new_factor = None;
+                security.app_password = None;
             }
         }
         Ok(())

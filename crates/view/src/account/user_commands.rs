@@ -235,7 +235,8 @@ impl Account {
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        let (devices, now_ms) = (&self.state.devices, session.clock_ms());
+        let devices = &self.state.devices;
+        let now_ms = session.clock_ms();
         let mut text = if devices.is_empty() {
             tr!(
                 "view-no-devices",
@@ -251,7 +252,8 @@ impl Account {
             )
         };
         for reset in &self.state.resets {
-            let (at, by) = (Arg::Time(reset.at_ms), &reset.by);
+            let at = Arg::Time(reset.at_ms);
+            let by = &reset.by;
             text.push('\n');
             text += &tr!(
                 "view-password-was-reset",

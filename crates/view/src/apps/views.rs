@@ -92,7 +92,9 @@ impl Views {
         let is_submitted = |form: &Form| form.submission == Some(trigger) && form.view.app == app;
         let Some(at) = self.forms.iter().position(is_submitted) else { return };
         let form = &mut self.forms[at];
-        (form.submission, form.is_submitting, form.error) = (None, false, None);
+        form.submission = None;
+        form.is_submitting = false;
+        form.error = None;
         match outcome {
             FormOutcome::Close => drop(self.forms.remove(at)),
             FormOutcome::CloseAll => drop(self.forms.drain(..=at)),
@@ -162,7 +164,8 @@ mod tests {
 
     fn modal(id: u128, version: u64, replaces: Option<u64>) -> (AppView, Modal) {
         let mut modal = Modal::default();
-        (modal.id, modal.is_pushed) = (Mid::new(id), true);
+        modal.id = Mid::new(id);
+        modal.is_pushed = true;
         let content = ViewContent::new(
             RoomId::new(1),
             ViewPlace::Modal(modal.clone()),

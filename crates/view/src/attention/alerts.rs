@@ -29,7 +29,8 @@ impl Alerts {
         session: &Session,
     ) -> Option<Notification> {
         let Alert { line, room_name, round, .. } = alert;
-        let (message, conv) = (line.identity()?, session.conversation_of(&line)?);
+        let message = line.identity()?;
+        let conv = session.conversation_of(&line)?;
         let entry = entry_text::entry(EntryId::default(), &line, None)?;
         let occasion = (message, round, entry.alert.as_ref().map_or(0, |alert| alert.fired_ms));
         if self.recent.contains(&occasion) {

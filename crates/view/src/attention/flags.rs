@@ -109,7 +109,8 @@ impl Flags {
     /// Queues everything again for a new server.
     pub(super) fn resend(&mut self) {
         for held in &mut self.held {
-            (held.stage, held.is_confirmed) = (Stage::Queued, false);
+            held.stage = Stage::Queued;
+            held.is_confirmed = false;
         }
     }
 
@@ -121,7 +122,8 @@ impl Flags {
 
     /// Sends the queued changes if they are due, with one request for each conversation.
     pub(crate) fn advance(&mut self, session: &mut Session) {
-        let (now, is_online) = (session.now(), session.can_use_activity());
+        let now = session.now();
+        let is_online = session.can_use_activity();
         let is_old = |at| is_online && now.since(at) > RESEND_WINDOW;
         self.held.retain(|held| !matches!(held.stage, Stage::Accepted(at) if is_old(at)));
         let is_queued = |held: &HeldChange| held.stage == Stage::Queued;

@@ -163,7 +163,8 @@ impl Items {
         counts: (u8, u8),
         session: &Session,
     ) -> (u8, u8) {
-        let (room, (unread, mentions)) = (room_of(conv, session.me()), counts);
+        let room = room_of(conv, session.me());
+        let (unread, mentions) = counts;
         let count = |threads: bool| {
             self.unread(room).filter(|item| (item.kind == ActivityKind::Thread) == threads).count()
         };

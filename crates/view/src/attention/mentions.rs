@@ -73,7 +73,8 @@ impl RoomMentionRules {
         };
         let room = self.allowing(conv, conversations)?;
         let mention = RoomMention::find(&text, |name| has_member(room, name))?;
-        let (name, members) = (&room.name, &room.members);
+        let name = &room.name;
+        let members = &room.members;
         Some(match mention {
             // Only the active room's members are kept up to date.
             _ if conv != active => {

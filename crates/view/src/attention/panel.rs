@@ -108,7 +108,8 @@ impl Panel {
 
     pub(crate) fn load_more(&mut self, now: Time) {
         if self.next.is_some() && self.status != RequestStatus::Pending {
-            (self.wants_more, self.status) = (true, RequestStatus::Pending);
+            self.wants_more = true;
+            self.status = RequestStatus::Pending;
             self.throttle.expedite(now);
         }
     }
@@ -120,7 +121,8 @@ impl Panel {
 
     /// Replaces all rows, because messages or the user's access to them may have changed.
     pub(crate) const fn reload(&mut self) {
-        (self.is_stale, self.drops_older) = (true, true);
+        self.is_stale = true;
+        self.drops_older = true;
     }
 
     /// Removes the rows of a conversation that the user may no longer read.
@@ -209,7 +211,8 @@ impl Panel {
         self.next.take_if(|_| newer.len() == ROWS_MAX);
         self.rows = newer;
         if !page.is_complete {
-            (self.is_incomplete, self.is_stale) = (true, true);
+            self.is_incomplete = true;
+            self.is_stale = true;
             self.throttle.defer(session.now() + INCOMPLETE_RETRY);
         }
         // The server may stop before it has found anything.
@@ -237,7 +240,8 @@ impl Panel {
         session: &Session,
     ) -> ActivityPanel {
         let render = |row: &Row| {
-            let (room, subject) = (row.subject.room, row.subject.into());
+            let room = row.subject.room;
+            let subject = row.subject.into();
             let is_unread =
                 row.shown.is_unread && !items.was_read_here(room, row.kind, subject, row.key);
             let unsave = FlagChange::Save(subject, false);
@@ -278,7 +282,8 @@ fn row_of(
     conversations: &Conversations,
     session: &Session,
 ) -> Option<Row> {
-    let (message, conv) = (item.line.identity()?, session.conversation_of(&item.line)?);
+    let message = item.line.identity()?;
+    let conv = session.conversation_of(&item.line)?;
     let entry = entry_text::entry(EntryId::default(), &item.line, None)?;
     let (kind, prefix) = match item.kind {
         activity::ActivityKind::Urgent => (ActivityKind::Urgent, "mention"),

@@ -44,7 +44,8 @@ impl Screen {
         conversation: &Conversation,
         preferences: &Preferences,
     ) -> Option<(EntryId, EntryId)> {
-        let (timeline, thread) = (&conversation.timeline, conversation.thread.as_ref());
+        let timeline = &conversation.timeline;
+        let thread = conversation.thread.as_ref();
         let is_in_thread = |entry: &RawEntry| thread.is_some_and(|thread| thread.has(entry));
         let shown = self.shown.iter().filter_map(|id| timeline.get(*id));
         let shown = shown.filter(|entry| entry.key.is_some() && !is_in_thread(entry));

@@ -42,7 +42,8 @@ impl SendOptions {
 
     pub(crate) fn extras(self, file: Option<Attachment>) -> Extras {
         let mut extras = Extras::new(self.reply, file).of_kind(self.kind);
-        (extras.is_thread_only, extras.is_urgent) = (self.is_thread_only, self.is_urgent);
+        extras.is_thread_only = self.is_thread_only;
+        extras.is_urgent = self.is_urgent;
         extras
     }
 

@@ -167,7 +167,8 @@ impl ThreadPosition {
 
     /// Stays wherever the user has gone.
     pub(crate) fn settle(&mut self) {
-        (self.stage, self.focus) = (Stage::Settled, None);
+        self.stage = Stage::Settled;
+        self.focus = None;
     }
 }
 
@@ -182,7 +183,8 @@ pub(crate) fn position_thread(
 ) {
     let Some(conv) = conversations.active_id() else { return };
     let Some(thread) = conversations.active_mut().and_then(|c| c.thread.as_mut()) else { return };
-    let (replies, position) = (&mut thread.replies, &mut thread.position);
+    let replies = &mut thread.replies;
+    let position = &mut thread.position;
     let root = session.identity(conv, thread.root);
     if matches!(position.stage, Stage::Opened) {
         summaries.invalidate(|other| other == root);
@@ -194,7 +196,8 @@ pub(crate) fn position_thread(
         && let Some(known) =
             summaries.find(root).filter(|known| known.freshness == Freshness::Fresh)
     {
-        (position.divider, position.stage) = (known.summary.first_unread, Stage::FirstUnread);
+        position.divider = known.summary.first_unread;
+        position.stage = Stage::FirstUnread;
     }
     let (key, limit) = match &position.stage {
         Stage::FirstUnread => (position.divider, REPLIES_MAX - PAGE as usize),

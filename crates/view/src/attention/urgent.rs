@@ -50,7 +50,8 @@ impl SiteChecks {
         shown: impl Iterator<Item = &'a RawEntry>,
         session: &mut Session,
     ) {
-        let (me, now) = (session.me(), session.now());
+        let me = session.me();
+        let now = session.now();
         let own = shown.filter(|entry| {
             entry.is_urgent && entry.message().is_some_and(|message| message.author == me)
         });

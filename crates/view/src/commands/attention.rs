@@ -68,7 +68,8 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<AttentionComman
 pub(crate) fn parse_hours(text: &str) -> Option<(u16, u16)> {
     let minutes = |time: &str| {
         let (hour, minute) = time.trim().split_once(':').unwrap_or((time.trim(), "0"));
-        let (hour, minute) = (hour.parse::<u16>().ok()?, minute.parse::<u16>().ok()?);
+        let hour = hour.parse::<u16>().ok()?;
+        let minute = minute.parse::<u16>().ok()?;
         (hour < 24 && minute < 60).then(|| hour * 60 + minute)
     };
     let (start, end) = text.split_once(['-', '–'])?;

@@ -163,7 +163,8 @@ mod tests {
     use super::*;
 
     fn participant(nick: &str, rank: Rank, servers: &[&str]) -> Participant {
-        let (account, nick) = (AccountId::new(1), nick.to_owned());
+        let account = AccountId::new(1);
+        let nick = nick.to_owned();
         let servers = servers.iter().map(|name| Slot::new(*name).unwrap()).collect();
         Participant { account, nick, rank, member: true, servers }
     }

@@ -79,7 +79,8 @@ pub enum MessageCommand {
 
 /// Parses a command's arguments. `None` if they are incomplete.
 pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand> {
-    let ((first, more), all) = (split(rest), rest.to_owned());
+    let (first, more) = split(rest);
+    let all = rest.to_owned();
     Some(match command {
         "edit" => MessageCommand::Edit(all),
         "delete-message" => MessageCommand::Delete { words: all },
@@ -95,7 +96,8 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand>
             MessageCommand::ClearReaction { emoji: emoji.to_owned(), words: words.to_owned() }
         }
         "react" | "unreact" if !first.is_empty() => {
-            let (emoji, words) = (first.to_owned(), more.to_owned());
+            let emoji = first.to_owned();
+            let words = more.to_owned();
             MessageCommand::React { emoji, words, add: command == "react" }
         }
         "vote" if rest == "none" => MessageCommand::Vote(0),

@@ -44,7 +44,8 @@ impl Conversation {
     /// Ends an edit, which brings back the previous draft, or else makes the draft an ordinary message.
     pub(crate) fn end_composer_mode(&mut self) {
         if let Some(Mode::Edit(Editing { draft, reply, .. })) = self.composer_mode.take() {
-            (self.draft, self.composer_mode) = (draft, reply.map(Mode::Reply));
+            self.draft = draft;
+            self.composer_mode = reply.map(Mode::Reply);
         }
     }
 

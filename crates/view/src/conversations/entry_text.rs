@@ -25,7 +25,8 @@ const PREVIEW_CHARS_MAX: usize = 200;
 /// The timeline entry for an event, or `None` if users do not see such events.
 pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<RawEntry> {
     let event = &line.event;
-    let (besides, details) = (event.besides(), event.details());
+    let besides = event.besides();
+    let details = event.details();
     let mentions_me = me.is_some_and(|me| besides.mentions.contains(&me));
     let body = event.body()?;
     let target = match &body {
@@ -150,7 +151,8 @@ impl RawEntry {
             self.buttons.clone_from(&edit.buttons);
             self.layout = edit.extensions.layout().map(Arc::new);
             self.alert = edit.extensions.alert().map(Arc::new);
-            (self.edit, self.is_edited) = (Some(edit.mid), edit.edited_ms().is_some());
+            self.edit = Some(edit.mid);
+            self.is_edited = edit.edited_ms().is_some();
         }
         let is_same = self.reactions == annotations.reactions
             && self.replies == annotations.replies
@@ -164,7 +166,9 @@ impl RawEntry {
     /// Takes the text of another copy of the message, if that has a later edit.
     pub(crate) fn keep_later_edit(&mut self, other: &Self) {
         if self.edit < other.edit {
-            (self.edit, self.is_edited, self.kind) = (other.edit, other.is_edited, other.kind);
+            self.edit = other.edit;
+            self.is_edited = other.is_edited;
+            self.kind = other.kind;
             self.text.clone_from(&other.text);
             self.message_kind = other.message_kind;
             self.markup.clone_from(&other.markup);
@@ -178,7 +182,8 @@ impl RawEntry {
     pub(crate) fn set_text(&mut self, typed: &str) {
         let (manner, bare) =
             if self.file.is_some() { (Manner::Said, typed) } else { Manner::of(typed) };
-        (self.kind, self.text) = (kind(manner), display_text(manner, bare));
+        self.kind = kind(manner);
+        self.text = display_text(manner, bare);
         self.markup = parse(&self.text, self.who.as_ref().map(|(account, _)| *account));
     }
 }

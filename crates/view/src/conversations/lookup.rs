@@ -62,7 +62,8 @@ impl Conversations {
 
     /// The conversation of the room with this name, or an unused ID if there is none.
     pub(crate) fn room_named(&self, name: &str) -> ConversationId {
-        let (mut room, folded) = (RoomId::public(name), fold(name));
+        let mut room = RoomId::public(name);
+        let folded = fold(name);
         let has_name = |conv: &ConversationId, c: &Conversation| {
             matches!(conv, ConversationId::Room(_)) && fold(&c.name) == folded
         };

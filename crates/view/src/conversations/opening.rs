@@ -56,7 +56,8 @@ impl Conversations {
         conversation.status = ConversationStatus::Opening;
         match conv {
             ConversationId::Room(room) => {
-                let (room, mode) = (conversation.room_reference(room), conversation.mode);
+                let room = conversation.room_reference(room);
+                let mode = conversation.mode;
                 self.close_idle(session);
                 let request = Ask::Open { room, last: PAGE, mode };
                 session.request(conv, RequestPurpose::Open, request);

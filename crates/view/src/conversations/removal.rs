@@ -15,7 +15,8 @@ use crate::translation::translate_reason;
 
 impl Conversations {
     pub(crate) fn on_closed(&mut self, closed: &RoomClosed, session: &Session) {
-        let (id, name) = (ConversationId::Room(closed.room), &closed.name);
+        let id = ConversationId::Room(closed.room);
+        let name = &closed.name;
         let rejoin = session.client().rejoin(closed.room);
         let Some(conversation) = self.listed.get_mut(&id) else { return };
         let is_private = conversation.join_policy == Door::Invited;

@@ -34,7 +34,8 @@ impl Conversations {
             Level::Replicated => DeliveryState::Replicated,
         };
 
-        let (me, nick) = (session.me(), session.client().called().to_owned());
+        let me = session.me();
+        let nick = session.client().called().to_owned();
         let sent = MessageRef::new(me, message.mid);
         files.uploads.on_message_stored(message.ticket, session.identity(conv, sent));
         let is_deleted = messages.deleted().contains(&session.identity(conv, sent));
@@ -53,7 +54,9 @@ impl Conversations {
         } else if let Some(key) = message.key
             && let Some(mut entry) = conversation.timeline.take_outgoing(message.ticket)
         {
-            (entry.mid, entry.state, entry.time_ms) = (Some(message.mid), state, key.hlc.ms());
+            entry.mid = Some(message.mid);
+            entry.state = state;
+            entry.time_ms = key.hlc.ms();
             entry.who = Some((me, nick));
             if may_still_fail {
                 self.outbox.keep_stored(message.ticket, entry.clone());
@@ -134,7 +137,8 @@ impl Conversations {
                 session,
             );
         }
-        let (me, mid) = (session.me(), session.client().given_up(ticket));
+        let me = session.me();
+        let mid = session.client().given_up(ticket);
         let Some(conversation) = self.listed.get_mut(&conv) else { return };
         if let Some(mut entry) = conversation.timeline.take_outgoing(ticket) {
             entry.state = match failure {

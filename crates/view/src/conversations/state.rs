@@ -123,7 +123,9 @@ impl UnreadCounts {
 
     /// Marks everything as read.
     pub(crate) const fn clear(&mut self) {
-        (self.unread, self.mentions, self.first) = (0, 0, None);
+        self.unread = 0;
+        self.mentions = 0;
+        self.first = None;
     }
 }
 

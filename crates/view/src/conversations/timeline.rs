@@ -355,7 +355,8 @@ impl Timeline {
         self.drop_cached(&[]);
         self.forget(|_| true);
         self.vacated.clear();
-        (self.above, self.below) = (OlderEntries::Unloaded, NewerEntries::Nothing);
+        self.above = OlderEntries::Unloaded;
+        self.below = NewerEntries::Nothing;
         self.is_detached = false;
     }
 
@@ -369,7 +370,8 @@ impl Timeline {
             self.remove(id);
         }
         self.insert(key, entry);
-        (self.below, self.is_detached) = (NewerEntries::Evicted, true);
+        self.below = NewerEntries::Evicted;
+        self.is_detached = true;
     }
 
     pub(crate) const fn is_detached(&self) -> bool {
@@ -386,7 +388,8 @@ impl Timeline {
         if has_more {
             self.stop_paging();
         } else {
-            (self.below, self.is_detached) = (NewerEntries::Nothing, false);
+            self.below = NewerEntries::Nothing;
+            self.is_detached = false;
         }
         for (key, entry) in page {
             self.insert(key, entry);
@@ -417,7 +420,8 @@ impl Timeline {
         if let Some((first, _)) = newest.first().filter(|_| above != OlderEntries::Nothing) {
             self.forget(|key| key < *first);
         }
-        (self.above, self.below) = (above, NewerEntries::Nothing);
+        self.above = above;
+        self.below = NewerEntries::Nothing;
         self.is_detached = false;
         for (key, entry) in newest {
             self.insert(key, entry);

@@ -63,13 +63,15 @@ impl RoomTopic {
         match self.set {
             TopicSource::By(at) => {
                 if at < line {
-                    (self.text, self.set) = (text, TopicSource::By(line));
+                    self.text = text;
+                    self.set = TopicSource::By(line);
                 }
                 OrderKnown::Yes
             }
             TopicSource::Unseen(first) => {
                 if first.max(self.not_before) < Some(line) {
-                    (self.text, self.set) = (text, TopicSource::By(line));
+                    self.text = text;
+                    self.set = TopicSource::By(line);
                 }
                 OrderKnown::No
             }
@@ -80,7 +82,8 @@ impl RoomTopic {
     fn apply_confirmed(&mut self, line: Key, text: String) {
         let is_older = matches!(self.set, TopicSource::By(at) if line < at);
         if !is_older && self.not_before <= Some(line) {
-            (self.text, self.set) = (text, TopicSource::By(line));
+            self.text = text;
+            self.set = TopicSource::By(line);
         }
     }
 }

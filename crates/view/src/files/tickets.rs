@@ -157,7 +157,8 @@ impl Files {
         conversations: &Conversations,
         session: &mut Session,
     ) {
-        let (active, now) = (conversations.active_id().unwrap_or_default(), session.now());
+        let active = conversations.active_id().unwrap_or_default();
+        let now = session.now();
         if self.tickets.check_at.take_if(|at| *at <= now).is_some() {
             self.tickets.check();
         }
@@ -173,7 +174,8 @@ impl Files {
                 all.filter(|entry| entry.file.is_some()).filter_map(|entry| entry.message());
             wanted.extend(files.map(|message| session.identity(active, message)));
         }
-        (self.tickets.checked, self.tickets.check_at) = (Some(active), None);
+        self.tickets.checked = Some(active);
+        self.tickets.check_at = None;
         let batch = self.tickets.next_batch(now, &wanted);
         if let Some(room) = batch.first().map(|message| message.room) {
             self.tickets.is_requesting = true;

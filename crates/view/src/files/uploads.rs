@@ -98,7 +98,9 @@ impl Uploads {
     }
 
     fn add(&mut self, id: EntryId, conv: ConversationId, file: Arc<Attachment>, stage: Stage) {
-        let (id, error, is_cancelled) = (UploadId(id.0), None, false);
+        let id = UploadId(id.0);
+        let error = None;
+        let is_cancelled = false;
         self.pending.push(PendingUpload {
             id,
             file,
@@ -356,8 +358,8 @@ impl Files {
             let Some(message) = entry.and_then(RawEntry::message) else {
                 return entry.is_some() || conversations.outbox.contains(ticket);
             };
-            (upload.stage, upload.error) =
-                (Stage::Stored(session.identity(upload.conv, message)), None);
+            upload.stage = Stage::Stored(session.identity(upload.conv, message));
+            upload.error = None;
         }
         let Some(message) = upload.message() else { return true };
         // A resumed upload can precede the list of conversations.

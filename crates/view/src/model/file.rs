@@ -171,7 +171,8 @@ impl PreparedFile {
         file.dimensions = self.dimensions.map(|(width, height)| Dimensions { width, height });
         if let Some((size, hash)) = &self.thumbnail {
             let thumbnail = file.thumbnail.insert(Thumbnail::of(&[])?);
-            (thumbnail.size, thumbnail.hash) = (*size, decode(hash)?);
+            thumbnail.size = *size;
+            thumbnail.hash = decode(hash)?;
         }
         Some(file)
     }

@@ -63,7 +63,8 @@ enum Hold {
 impl FirstUnread {
     /// Handles a jump that has reached its message.
     pub(super) fn on_jumped(&mut self) {
-        (self.stage, self.hold) = (Stage::Done, self.hold.max(Hold::Scrolling));
+        self.stage = Stage::Done;
+        self.hold = self.hold.max(Hold::Scrolling);
     }
 
     /// Handles the user going to the newest messages.
@@ -135,7 +136,8 @@ impl Navigation {
     ) {
         let is_seeking = matches!(self.first_unread.stage, Stage::Opening | Stage::Seeking);
         let Some(conv) = conversations.active_id().filter(|_| is_seeking) else { return };
-        let (room, is_online) = (room_of(conv, session.me()), session.can_use_activity());
+        let room = room_of(conv, session.me());
+        let is_online = session.can_use_activity();
         let Some(conversation) = conversations.get_mut(&conv) else { return };
         let is_uninformed =
             !items.is_known() || !follower.knows_unread(room) || session.client().is_rereading();
@@ -166,8 +168,8 @@ impl Navigation {
             };
             conversation.divider = Some(divider);
         }
-        let (location, divider) =
-            (first_unread_in(conversation, preferences, session), conversation.divider.clone());
+        let location = first_unread_in(conversation, preferences, session);
+        let divider = conversation.divider.clone();
         match (location, divider) {
             (EntryLocation::Here(entry), _) => {
                 let serial = conversations.next_entry_id().0;
@@ -237,7 +239,8 @@ impl Navigation {
         conversations: &Conversations,
         session: &Session,
     ) -> Option<Option<EntryId>> {
-        let (conversation, state) = (conversations.active()?, &mut self.first_unread);
+        let conversation = conversations.active()?;
+        let state = &mut self.first_unread;
         if state.stage != Stage::Done || matches!(state.hold, Hold::Released | Hold::MarkedUnread) {
             return None;
         }

@@ -136,10 +136,8 @@ impl Navigation {
                 None if follower.is_waiting() => (Stage::Starting, None),
                 None => {
                     // A request names a direct conversation by its room ID too.
-                    let (conv, selection) = (
-                        ConversationId::Room(message.room),
-                        Selection::These(vec![message.into()]),
-                    );
+                    let conv = ConversationId::Room(message.room);
+                    let selection = Selection::These(vec![message.into()]);
                     read_messages(conv, MessageRequest::Jump, selection, session);
                     (Stage::Finding(session.last_ticket(), active), None)
                 }

@@ -145,19 +145,22 @@ impl Session {
             return;
         }
         let Some(mut queue) = self.changes.take() else { return };
-        let (count, next_version) = (queue.queued.len(), queue.version + 1);
+        let count = queue.queued.len();
+        let next_version = queue.version + 1;
         queue.queued.retain(|queued| queued.account == self.me());
         if queue.queued.len() < count {
             queue.version = next_version;
         }
         for queued in queue.queued.iter_mut().take(IN_FLIGHT_MAX) {
             if queued.id.is_none() {
-                (queued.id, queued.version) = (Some(self.new_change_id()), next_version);
+                queued.id = Some(self.new_change_id());
+                queued.version = next_version;
                 queue.version = next_version;
             }
             if queued.ticket.is_none() && queue.stored.is_none_or(|stored| queued.version <= stored)
             {
-                let (conv, change) = (queued.conv.clone().into(), queued.change.clone());
+                let conv = queued.conv.clone().into();
+                let change = queued.change.clone();
                 send_change(conv, queued.message, change, queued.id, self);
                 queued.ticket = Some(self.last_ticket());
             }
@@ -171,7 +174,8 @@ impl Session {
         conv: ConversationId,
         entry: &'a RawEntry,
     ) -> (Cow<'a, RawEntry>, Option<PendingChange>) {
-        let (mut shown, mut pending) = (Cow::Borrowed(entry), None);
+        let mut shown = Cow::Borrowed(entry);
+        let mut pending = None;
         let queue = self.changes.as_ref().filter(|queue| !queue.queued.is_empty());
         let Some((queue, message)) = queue.zip(entry.message()) else { return (shown, pending) };
         let mut lesser = None;
@@ -202,7 +206,8 @@ impl Session {
     }
 
     fn set_own_reaction(&self, reactions: &mut Vec<Reaction>, emoji: &str, is_added: bool) {
-        let (me, nick) = (self.me(), self.my_name());
+        let me = self.me();
+        let nick = self.my_name();
         match reactions.iter_mut().find(|reaction| reaction.emoji == emoji) {
             Some(reaction) if !is_added => reaction.remove(me),
             Some(reaction) if !reaction.includes(me) => reaction.users.push((me, nick.to_owned())),

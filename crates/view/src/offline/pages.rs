@@ -205,7 +205,8 @@ impl Pages {
 
     pub(super) fn on_attached(&mut self, now: Time) {
         self.all.values_mut().for_each(|page| page.requested_at = None);
-        (self.attached_at, self.paused_until) = (Some(now), now);
+        self.attached_at = Some(now);
+        self.paused_until = now;
     }
 
     /// Keeps pages for exactly these conversations, and notes which lack their last message.

@@ -132,11 +132,15 @@ impl Listing {
     }
 
     pub(super) fn restore(self, conversation: &mut Conversation) {
-        (conversation.name, conversation.has_its_id) = (self.name, true);
-        (conversation.join_policy, conversation.rank) = (self.join_policy, self.rank);
+        conversation.name = self.name;
+        conversation.has_its_id = true;
+        conversation.join_policy = self.join_policy;
+        conversation.rank = self.rank;
         conversation.read_only_reason = self.read_only_reason;
-        (conversation.counts.unread, conversation.counts.mentions) = (self.unread, self.mentions);
-        (conversation.counts.newest, conversation.last) = (self.last, self.last);
+        conversation.counts.unread = self.unread;
+        conversation.counts.mentions = self.mentions;
+        conversation.counts.newest = self.last;
+        conversation.last = self.last;
         conversation.listed_at = Some(super::cache::LISTED_BY_CACHE);
     }
 }

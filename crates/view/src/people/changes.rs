@@ -70,7 +70,9 @@ fn send_change(change: PeopleChange, session: &mut Session) {
     let mut update = UpdateProfile::default();
     match change {
         PeopleChange::UpdateProfile { name, title, time_zone } => {
-            (update.name, update.title, update.time_zone) = (name, title, time_zone);
+            update.name = name;
+            update.title = title;
+            update.time_zone = time_zone;
             send(Change, &update, session);
         }
         PeopleChange::SetStatus(status) => {

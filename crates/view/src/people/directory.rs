@@ -106,7 +106,8 @@ impl Searches {
         let Some(search) = self.in_state(PageState::Wanted).next() else { return };
         search.state = PageState::Requested;
         send(PeopleRequest::Search, &search.request(), session);
-        (self.is_requesting, self.paused_until) = (true, session.now() + PAUSE);
+        self.is_requesting = true;
+        self.paused_until = session.now() + PAUSE;
     }
 
     pub(super) fn on_page(&mut self, mut page: PeoplePage) {
@@ -116,7 +117,8 @@ impl Searches {
             // Someone who was renamed meanwhile can be on two pages.
             search.results.retain(|profile| !contains(&page.profiles, profile));
             search.results.append(&mut page.profiles);
-            (search.next, search.state) = (page.next, PageState::Loaded);
+            search.next = page.next;
+            search.state = PageState::Loaded;
         }
     }
 

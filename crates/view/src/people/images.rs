@@ -39,7 +39,8 @@ impl Images {
     }
 
     pub(super) const fn fetch_again(&mut self, at: Time) {
-        (self.is_watching, self.renew_at) = (false, at);
+        self.is_watching = false;
+        self.renew_at = at;
     }
 
     pub(super) fn deadline(&self) -> Option<Time> {

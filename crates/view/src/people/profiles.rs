@@ -77,7 +77,8 @@ impl Profiles {
     /// Forgets everything but whom the front end shows.
     pub(super) fn reset(&mut self) {
         let Self { accounts, nicks, .. } = std::mem::take(self);
-        (self.accounts, self.nicks) = (accounts, nicks);
+        self.accounts = accounts;
+        self.nicks = nicks;
     }
 
     fn position(&self, account: AccountId) -> Result<usize, usize> {
@@ -154,7 +155,8 @@ impl Profiles {
     pub(super) fn fetch_again(&mut self, at: Time) {
         self.entries.iter_mut().for_each(|entry| entry.watched_until = 0);
         self.requested_nicks.clear();
-        (self.paused_until, self.spare_at) = (at, at + SPARE_DELAY);
+        self.paused_until = at;
+        self.spare_at = at + SPARE_DELAY;
         self.check_soon();
     }
 
@@ -223,7 +225,8 @@ impl Profiles {
         let accounts =
             Vec::from_iter(due.map(|entry| entry.account).take(PROFILES_MAX - nicks.len()));
         if !(accounts.is_empty() && nicks.is_empty()) {
-            (self.is_requesting, self.paused_until) = (true, now + PAUSE);
+            self.is_requesting = true;
+            self.paused_until = now + PAUSE;
             send(PeopleRequest::Profiles, &self.request(accounts, nicks), session);
         }
     }
@@ -262,7 +265,8 @@ impl Profiles {
     pub(crate) fn restore(&mut self, names: Vec<StoredName>) {
         for StoredName { account, nick, name, is_ambiguous, is_external } in names {
             let mut profile = UserProfile::new(account, nick);
-            (profile.name, profile.is_name_ambiguous) = (name, is_ambiguous);
+            profile.name = name;
+            profile.is_name_ambiguous = is_ambiguous;
             profile.is_external = is_external;
             self.insert(profile);
         }

@@ -53,7 +53,8 @@ impl Notifications {
 
     pub(crate) fn set_time_zone(&mut self, name: String, mut offsets: Vec<(u64, i16)>) {
         offsets.truncate(OFFSETS_MAX);
-        (self.time_zone, self.is_zone_checked) = (Some(TimeZone::new(name, offsets)), false);
+        self.time_zone = Some(TimeZone::new(name, offsets));
+        self.is_zone_checked = false;
     }
 
     /// Sends the preferences with a change.
@@ -83,7 +84,8 @@ impl Notifications {
         if std::mem::replace(&mut self.is_zone_checked, true) {
             return;
         }
-        let (stored, now_ms) = (&self.current().time_zone, session.clock_ms());
+        let stored = &self.current().time_zone;
+        let now_ms = session.clock_ms();
         let is_outdated = |zone: &TimeZone| {
             let changes = zone.offsets.iter().chain(&stored.offsets);
             let mut times = changes.map(|(from_ms, _)| now_ms.max(*from_ms));

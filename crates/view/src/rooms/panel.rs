@@ -140,8 +140,8 @@ impl Panel {
     }
 
     fn await_response(&mut self, session: &Session) {
-        (self.load.ticket, self.load.status) =
-            (Some(session.last_ticket()), RequestStatus::Pending);
+        self.load.ticket = Some(session.last_ticket());
+        self.load.status = RequestStatus::Pending;
     }
 
     /// Lists a message that has just arrived, if it has a file.

@@ -11,7 +11,8 @@ const DAY_MS: i64 = 86_400_000;
 /// `before:` does not.
 pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, String> {
     let mut search = Search::new(String::new());
-    let (mut words, mut is_quoted) = (Vec::new(), false);
+    let mut words = Vec::new();
+    let mut is_quoted = false;
     // Phones type curly quotes.
     let query = query.replace(['“', '”', '„'], "\"");
     let mut all = query.split_whitespace();
@@ -78,7 +79,9 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
 /// The number of days from 1970-01-01 to a date.
 fn days(date: &str) -> Option<i64> {
     let mut parts = date.splitn(3, '-').map(|part| part.parse::<i64>().ok());
-    let (year, month, day) = (parts.next()??, parts.next()??, parts.next()??);
+    let year = parts.next()??;
+    let month = parts.next()??;
+    let day = parts.next()??;
     let is_leap = |year: i64| year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
     let length = |month: i64| match month {
         2 => 28 + i64::from(is_leap(year)),

@@ -140,7 +140,8 @@ impl View {
 
     /// Does what follows from the user looking at this conversation.
     fn read_screen(&mut self, conv: ConversationId) {
-        let (attention, me) = (&mut self.attention, self.session.me());
+        let attention = &mut self.attention;
+        let me = self.session.me();
         let room = room_of(conv, me);
         if let Some(lowest) = self.navigation.release_if_caught_up(
             &attention.screen,
@@ -184,7 +185,8 @@ impl View {
 
     /// Looks at an update, which other parts may handle too.
     pub(super) fn observe_update(&mut self, update: &Fact) {
-        let (attention, conversations) = (&mut self.attention, &mut self.conversations);
+        let attention = &mut self.attention;
+        let conversations = &mut self.conversations;
         let panel = attention.panel.as_mut();
         if let Some(update) = ActivityUpdate::read(update) {
             if let Some(panel) = panel {
@@ -195,7 +197,8 @@ impl View {
             self.reopen_if_unread(&rooms);
         } else if let Some(ThreadSummaries { threads, .. }) = ThreadSummaries::read(update) {
             for summary in threads {
-                let (room, root) = (summary.root.room, MessageRef::from(summary.root));
+                let room = summary.root.room;
+                let root = MessageRef::from(summary.root);
                 attention.items.flags.confirm(room, |change| match change {
                     FlagChange::Follow(of, follows) if of == root => {
                         Some(follows == summary.is_following)
@@ -278,7 +281,8 @@ impl View {
         purpose: AttentionRequest,
         response: Result<&Answer, &Failure>,
     ) {
-        let (attention, failure) = (&mut self.attention, response.err());
+        let attention = &mut self.attention;
+        let failure = response.err();
         let mut is_refused = false;
         match purpose {
             AttentionRequest::Watch => {

@@ -256,11 +256,14 @@ impl View {
             ConversationId::Person(_) => self.conversations.get_or_insert(conv, &other_nick(line)),
         };
         if let Some(outgoing) = own.and_then(|ticket| conversation.timeline.take_outgoing(ticket)) {
-            (entry.id, entry.state) = (outgoing.id, outgoing.state);
+            entry.id = outgoing.id;
+            entry.state = outgoing.state;
         }
         let limit =
             if active == Some(conv) { ACTIVE_ENTRIES_MAX } else { conversation.entries_max };
-        let (key, text, by_me) = (line.key(), entry.labelled(&entry.text), line.event.actor == me);
+        let key = line.key();
+        let text = entry.labelled(&entry.text);
+        let by_me = line.event.actor == me;
         let mentions_me =
             entry.mentions_me && self.preferences.accepts_mention(&text, &self.session);
         if let Some(reply) = entry.reply {
@@ -307,7 +310,8 @@ impl View {
         if self.session.has_activity() {
             self.alert_of(conv, line);
         } else {
-            let (account, time_ms) = (line.event.actor, line.event.wall_ms);
+            let account = line.event.actor;
+            let time_ms = line.event.wall_ms;
             let text = translate(&line.event.summary(usize::MAX).unwrap_or_default());
             self.reading.notify(
                 conv,

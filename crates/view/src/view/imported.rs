@@ -63,7 +63,8 @@ impl View {
         if is_closed && earlier.counts.unread == 0 {
             return;
         }
-        let (last, listed_at) = (earlier.last, earlier.listed_at);
+        let last = earlier.last;
+        let listed_at = earlier.listed_at;
         let draft = std::mem::take(&mut earlier.draft);
         let direct = self.conversations.get_or_insert(ConversationId::Person(*peer), nick);
         direct.name.clone_from(nick);

@@ -38,7 +38,8 @@ fn replace_names<'a>(
     text: &str,
     mut replace: impl FnMut(&str) -> Option<(usize, &'a str)>,
 ) -> String {
-    let (mut result, mut rest) = (String::new(), text);
+    let mut result = String::new();
+    let mut rest = text;
     while let Some(at) = rest.find(['@', '`']) {
         result.push_str(&rest[..at]);
         rest = &rest[at..];
@@ -134,7 +135,8 @@ impl View {
             is_member: is_member(profile.account),
             has_namesake: profile.is_name_ambiguous,
         });
-        let (users, mut question) = (Vec::from_iter(loaded.chain(unloaded)), None);
+        let users = Vec::from_iter(loaded.chain(unloaded));
+        let mut question = None;
         let is_group = |after: &str| {
             self.user_groups.names.iter().any(|(name, _)| length_of(name, after).is_some())
         };
@@ -207,7 +209,8 @@ impl View {
         if !entry.mentioned.is_recorded() {
             return;
         }
-        let (me, my_name) = (self.session.me(), self.session.my_name());
+        let me = self.session.me();
+        let my_name = self.session.my_name();
         let users =
             entry.mentioned.iter().map(|(nick, account)| Author::new(account, nick, account == me));
         shown.mentioned = Some(users.collect());

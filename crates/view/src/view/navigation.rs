@@ -123,12 +123,14 @@ impl View {
     pub(super) fn join_with(&mut self, name: &str, key: Option<String>) {
         let conv = self.conversations.room_named(name);
         let conversation = self.conversations.get_or_insert(conv, name);
-        (conversation.status, conversation.mode) = (ConversationStatus::Opening, Mode::Join);
+        conversation.status = ConversationStatus::Opening;
+        conversation.mode = Mode::Join;
         // Let the servers resolve the name, because the old room may have been deleted.
         conversation.has_its_id = false;
         self.activate(conv);
         self.conversations.close_idle(&mut self.session);
-        let (room, purpose) = (name.to_owned(), RequestPurpose::Open);
+        let room = name.to_owned();
+        let purpose = RequestPurpose::Open;
         match key {
             Some(key) => {
                 self.session.request_feature(conv, purpose, &JoinRoom { room, key, last: PAGE })
@@ -300,7 +302,8 @@ impl View {
     /// Joins a room that is not listed. If that creates it, the user is told, because the name may
     /// be a typo.
     fn join_unknown(&mut self, name: &str) {
-        let (conv, room) = (self.conversations.room_named(name), name.to_owned());
+        let conv = self.conversations.room_named(name);
+        let room = name.to_owned();
         self.session.request(conv, RequestPurpose::RoomExists, Ask::Topic { room, text: None });
         self.join(name);
     }

@@ -170,7 +170,8 @@ impl View {
         let (lines, has_older) = self.cache.as_ref()?.page(conv)?;
         self.session.imported.observe(lines);
         let entries = lines.iter().filter(|line| fits(line)).filter_map(|line| {
-            let (files, conversations) = (&mut self.files, &mut self.conversations);
+            let files = &mut self.files;
+            let conversations = &mut self.conversations;
             Some((
                 line.key(),
                 self.messages.entry_of(conv, line, files, conversations, &self.session)?,
@@ -228,7 +229,8 @@ impl View {
     /// Removes the cached entries that no page is about to replace, and those that the cache has dropped.
     fn drop_cached_entries(&mut self) {
         let Some(cache) = &self.cache else { return };
-        let (active, is_offline) = (self.conversations.active_id(), self.session.is_offline());
+        let active = self.conversations.active_id();
+        let is_offline = self.session.is_offline();
         for (conv, conversation) in self.conversations.iter_mut() {
             if !conversation.timelines().any(Timeline::is_cached) {
                 continue;

@@ -32,7 +32,8 @@ impl View {
         conversation.name.clone_from(&opened.room.name);
         conversation.has_its_id = true;
         conversation.topic.reopen(&opened.room.topic, &opened.lines);
-        (conversation.status, conversation.mode) = (ConversationStatus::Open, Mode::Watch);
+        conversation.status = ConversationStatus::Open;
+        conversation.mode = Mode::Watch;
         conversation.watched = Ticket::default();
         let is_created = std::mem::take(&mut conversation.is_newly_created);
         let bytes: usize = opened.lines.iter().map(|line| line.event.cost()).sum();

@@ -215,7 +215,8 @@ impl View {
         });
         let is_archived = self.rooms.is_archived(conv);
         // The owner and administrators also moderate the public rooms that they haven't joined.
-        let (chat, is_room) = (&self.account.state().chat, matches!(conv, ConversationId::Room(_)));
+        let chat = &self.account.state().chat;
+        let is_room = matches!(conv, ConversationId::Room(_));
         let administers =
             is_room && chat.can_administer && !chat.is_owner && c.join_policy == Door::Open;
         let rank = c.rank.or(administers.then_some(Rank::Op));

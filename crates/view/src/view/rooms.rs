@@ -45,7 +45,8 @@ impl View {
             RoomAction::ClosePanel => rooms.panel.show(None),
             RoomAction::Unpin(link) => {
                 if let Some(message) = link::parse(&link) {
-                    let (room, author) = (message.room, message.account);
+                    let room = message.room;
+                    let author = message.account;
                     let unpin = Pin { room, author, line: message.mid, place: Place::Down };
                     session.request_feature(
                         ConversationId::Room(room),

@@ -96,7 +96,8 @@ impl View {
         } else if !options.is_thread_only {
             self.navigation.jump_to_latest(conv, &mut self.conversations, &mut self.session);
         }
-        let (ticket, id) = (self.session.ticket(), self.conversations.next_entry_id());
+        let ticket = self.session.ticket();
+        let id = self.conversations.next_entry_id();
         let me = (self.session.me(), self.session.my_name().to_owned());
         let extras = options.extras(file.as_deref().cloned());
         let entry = entry_text::outgoing(id, me, text, self.session.clock_ms(), options, file);
@@ -155,10 +156,8 @@ impl View {
             // when it is echoed.
             Target::Nick(_) => return,
         };
-        let (me, id) = (
-            (self.session.me(), self.session.my_name().to_owned()),
-            self.conversations.next_entry_id(),
-        );
+        let me = (self.session.me(), self.session.my_name().to_owned());
+        let id = self.conversations.next_entry_id();
         let text = extras.file.as_ref().map_or(text, |file| file.caption(text));
         let options = SendOptions::of_extras(&extras, text);
         let entry = entry_text::outgoing(id, me, text, 0, options, extras.file.map(Arc::from));
@@ -224,7 +223,8 @@ impl View {
     }
 
     pub(super) fn start_upload(&mut self, to: Destination, file: Attachment, caption: &str) {
-        let (Destination { conv, options }, caption) = (to, caption.trim());
+        let Destination { conv, options } = to;
+        let caption = caption.trim();
         let caption = &self.prepare_and_warn(conv, caption);
         let problem = if self.composer.is_logging_in() {
             Some(tr!("view-because-logging-in", "you are still logging in"))

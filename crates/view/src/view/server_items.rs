@@ -87,10 +87,8 @@ impl View {
         else {
             return;
         };
-        let (limit, lowest) = (
-            self.conversations.entries_max(conv),
-            self.reading.position_in(conv, &self.conversations),
-        );
+        let limit = self.conversations.entries_max(conv);
+        let lowest = self.reading.position_in(conv, &self.conversations);
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
         let lacks = |timeline: &Timeline| timeline.message(message.into()).is_none();
         if conversation.thread.as_ref().is_some_and(|thread| lacks(&thread.replies)) {

@@ -177,7 +177,8 @@ impl View {
         else {
             return false;
         };
-        let (entry, message) = (editing.entry, editing.message);
+        let entry = editing.entry;
+        let message = editing.message;
         let text = self.composer.draft(&self.conversations).to_owned();
         if password_at(&text).is_some() {
             let reason = tr!(
@@ -255,7 +256,8 @@ impl View {
             is_confirming: active.is_confirming,
         };
         active.thread_drafts.set(to_root.root, own);
-        (active.draft, active.is_confirming) = (draft, is_confirming);
+        active.draft = draft;
+        active.is_confirming = is_confirming;
         // An edit always uses the conversation's draft, also after `/edit` in a thread.
         if let Some(Mode::Edit(editing)) = std::mem::replace(&mut active.composer_mode, mode) {
             self.act(Action::StartEdit(editing.entry));

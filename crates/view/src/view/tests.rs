@@ -126,13 +126,17 @@ fn room(name: &str) -> ConversationId {
 
 /// A public room in which everyone can post.
 fn open_room(name: &str) -> ConversationKind {
-    let (join_policy, rank, read_only_reason) = (Door::Open, Rank::Member, String::new());
+    let join_policy = Door::Open;
+    let rank = Rank::Member;
+    let read_only_reason = String::new();
     ConversationKind::Room { name: name.into(), door: join_policy, rank, silence: read_only_reason }
 }
 
 fn listed(name: &str, unread: u8, mentions: u8) -> Listing {
     let key = Key { hlc: Hlc::at_ms(MS), origin: Origin::new(9), seq: 1 };
-    let (account, nick, text) = (COOK, "cook".to_owned(), "soup".to_owned());
+    let account = COOK;
+    let nick = "cook".to_owned();
+    let text = "soup".to_owned();
     Listing {
         room: RoomId::public(name),
         with: open_room(name),
@@ -224,7 +228,8 @@ impl TestFrontEnd {
     }
 
     fn item(&mut self, item: Item) {
-        let (now, conn) = (self.now(), self.conn);
+        let now = self.now();
+        let conn = self.conn;
         self.view.handle(now, Input::Net(Net::Item(conn, item)));
         self.work();
     }
@@ -333,7 +338,9 @@ impl TestFrontEnd {
                 [vec![Item::Fact(all.to_fact())], done(sent.request)].concat()
             }
             Request::Feature(sent) if sent.number == TopicLine::NUMBER => {
-                let (request, entries, unreachable) = (sent.request, self.last.clone(), vec![]);
+                let request = sent.request;
+                let entries = self.last.clone();
+                let unreachable = vec![];
                 vec![Item::Page(Page {
                     request,
                     lines: entries,
@@ -387,7 +394,8 @@ impl TestFrontEnd {
                     self.reads.push(request);
                     return vec![];
                 };
-                let (more, unreachable) = (!self.pages.is_empty(), vec![]);
+                let more = !self.pages.is_empty();
+                let unreachable = vec![];
                 vec![Item::Page(Page {
                     request,
                     lines: entries,
@@ -431,9 +439,12 @@ impl TestFrontEnd {
             |(name, account): &&(&str, AccountId)| *name == typed || account.to_string() == typed;
         let found = self.names.iter().find(is_match);
         let Some((nick, account)) = found else { return refused(who.request, Code::Unknown) };
-        let (account, nick, rank) = (*account, (*nick).to_owned(), Rank::Member);
+        let account = *account;
+        let nick = (*nick).to_owned();
+        let rank = Rank::Member;
         let people = vec![Participant { account, nick, rank, member: false, servers: vec![] }];
-        let (request, room) = (who.request, who.room);
+        let request = who.request;
+        let room = who.room;
         Item::Participants(Participants { request, room, people, more: false })
     }
 
@@ -444,7 +455,8 @@ impl TestFrontEnd {
 
     /// Delivers the first pending page.
     fn deliver_page(&mut self, entries: Vec<Sent>) {
-        let (request, unreachable) = (self.reads.remove(0), vec![]);
+        let request = self.reads.remove(0);
+        let unreachable = vec![];
         self.item(Item::Page(Page {
             request,
             lines: entries,
@@ -457,7 +469,8 @@ impl TestFrontEnd {
     /// Delivers a user's message with this ID.
     fn receive_message(&mut self, conv: ConversationId, who: AccountId, text: &str, mid: Mid) {
         self.seq += 1;
-        let (nick, text) = (if who == ME { "bosun" } else { "cook" }.to_owned(), text.to_owned());
+        let nick = if who == ME { "bosun" } else { "cook" }.to_owned();
+        let text = text.to_owned();
         let (room, body): (RoomId, Body) = match conv {
             ConversationId::Room(room) => (room, Msg { nick, text }.into()),
             ConversationId::Person(other) => {
@@ -502,7 +515,9 @@ impl TestFrontEnd {
 
 /// A direct message from the cook, `at` milliseconds after the start.
 fn from_cook(at: u64) -> Sent {
-    let (nick, to_nick, text) = ("cook".to_owned(), "bosun".to_owned(), at.to_string());
+    let nick = "cook".to_owned();
+    let to_nick = "bosun".to_owned();
+    let text = at.to_string();
     let body: Body = Direct { nick, to: ME, to_nick, text }.into();
     let event = Event {
         seq: at,
@@ -551,7 +566,8 @@ fn welcome() -> Welcome {
 }
 
 fn opened(request: RequestId, name: &str, entries: Vec<Sent>) -> Item {
-    let (id, since) = (RoomId::public(name), Hlc::at_ms(MS));
+    let id = RoomId::public(name);
+    let since = Hlc::at_ms(MS);
     let room = OpenedRoom { id, name: name.into(), since, topic: "soup".into() };
     Item::RoomOpened(RoomOpened {
         request,

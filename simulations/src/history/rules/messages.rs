@@ -75,7 +75,8 @@ pub(super) fn duplicated(index: &HistoryIndex<'_>, found: &mut Findings) {
         index.observations.iter().filter(|observation| observation.kind == ObservationKind::OnPage)
     {
         if !pages.insert((observation.index, observation.line.identity(observation.room))) {
-            let (session, mid) = (index.session(observation.session), observation.line.mid);
+            let session = index.session(observation.session);
+            let mid = observation.line.mid;
             let what = format!("{session} read a page with {mid} twice in it");
             found.add(Rule::Duplicated, observation.at, what);
         }
@@ -85,7 +86,8 @@ pub(super) fn duplicated(index: &HistoryIndex<'_>, found: &mut Findings) {
             let mut there = BTreeSet::new();
             for message in *messages {
                 if !there.insert(message.identity(*room)) {
-                    let (server, room) = (index.server(*server), index.room(*room));
+                    let server = index.server(*server);
+                    let room = index.room(*room);
                     let what = format!("{} stands twice in {room} on {server}", message.mid);
                     found.add(Rule::Duplicated, end(index), what);
                 }

@@ -64,7 +64,10 @@ pub(super) fn pages(index: &HistoryIndex<'_>, rule: Rule, found: &mut Findings) 
             }
             ClientOp::Read { room, asked: requested_at, before, lines: messages, more, .. } => {
                 let known = known.entry((*session, *room)).or_default();
-                let (session, room, at, requested_at) = (*session, *room, *at, *requested_at);
+                let session = *session;
+                let room = *room;
+                let at = *at;
+                let requested_at = *requested_at;
                 let page = Page {
                     session,
                     room,

@@ -15,7 +15,8 @@ pub(super) fn reordered(index: &HistoryIndex<'_>, found: &mut Findings) {
     for (room, timelines) in &index.finals {
         for (server, messages) in timelines {
             if let Some(two) = messages.windows(2).find(|two| two[0].key >= two[1].key) {
-                let (server, room) = (index.server(*server), index.room(*room));
+                let server = index.server(*server);
+                let room = index.room(*room);
                 let what = format!(
                     "{room} on {server} does not rise by key: {} at {} stands before {} at {}",
                     two[0].mid, two[0].key, two[1].mid, two[1].key
@@ -58,7 +59,8 @@ fn moved(
     observation: &Observation,
     identity: &Identity,
 ) -> Option<String> {
-    let (seen, position) = (observation.line.key, index.positions.get(identity)?.key);
+    let seen = observation.line.key;
+    let position = index.positions.get(identity)?.key;
     // The event may have been lost with the only disk that had it, and then resent.
     let is_gone = index.may_be_gone(observation.session, observation.index);
     if position > seen && !is_gone {

@@ -41,7 +41,9 @@ fn direct_message_delivered_to_third_user_is_overheard() {
     let notified = |who: usize| {
         let room = ANN_AND_BOB;
         let sent = did(ANN, ClientOp::Sent { ticket: 9, room });
-        let (mid, key, level) = (direct.mid, Some(direct.key), Level::Stored);
+        let mid = direct.mid;
+        let key = Some(direct.key);
+        let level = Level::Stored;
         let answer = did(ANN, ClientOp::Answered { ticket: 9, mid, key, level, server: 0 });
         let shown = did(who, ClientOp::Saw { room, line: direct, late: false });
         let finals = (0..3).map(|server| OpKind::Final(server, room, vec![direct]));
@@ -57,7 +59,9 @@ fn direct_message_delivered_to_third_user_is_overheard() {
 fn undelivered_direct_message_is_missed() {
     let direct = SeenMessage { account: AccountId::new(100), ..line(9) };
     let room = ANN_AND_BOB;
-    let (mid, key, level) = (direct.mid, Some(direct.key), Level::Stored);
+    let mid = direct.mid;
+    let key = Some(direct.key);
+    let level = Level::Stored;
     let ops = |rest: Vec<OpKind>| {
         let mut ops = vec![
             did(BOB, ClientOp::Opened { room, since: Hlc::default() }),
@@ -80,7 +84,8 @@ fn complete_page_may_lack_message_from_lost_disk() {
     let scenario = |lost: usize| {
         let again = SeenMessage { key: key_of(90, 2), account: AccountId::new(100), ..line(9) };
         let answer = |level, key, server| {
-            let (mid, key) = (line(9).mid, Some(key));
+            let mid = line(9).mid;
+            let key = Some(key);
             did(ANN, ClientOp::Answered { ticket: 9, mid, key, level, server })
         };
         let all = [line(1), line(2), line(3)];
@@ -105,7 +110,8 @@ fn complete_page_may_lack_message_from_lost_disk() {
 }
 
 fn topic(value: &str, at: u64) -> OpKind {
-    let (subject, key) = (Subject::Topic(ROOM), key_of(at, 1));
+    let subject = Subject::Topic(ROOM);
+    let key = key_of(at, 1);
     did(BOB, ClientOp::Changed { subject, value: value.into(), key })
 }
 
@@ -149,7 +155,8 @@ fn change_on_lost_disk_may_be_gone() {
 fn last_name_wins_and_members_agree() {
     let account = AccountId::new(100);
     let named = |value: &str, at| {
-        let (subject, key) = (Subject::Nick(account), key_of(at, 1));
+        let subject = Subject::Nick(account);
+        let key = key_of(at, 1);
         did(BOB, ClientOp::Changed { subject, value: value.into(), key })
     };
     let in_the_end = |nicks: [Option<&str>; 3]| {
@@ -168,7 +175,8 @@ fn last_name_wins_and_members_agree() {
 
 /// Eve receives Eve's own kick, which is in a different log from the following messages.
 fn eves_kick() -> OpKind {
-    let (account, key) = (AccountId::new(102), key_of(25, 2));
+    let account = AccountId::new(102);
+    let key = key_of(25, 2);
     did(EVE, ClientOp::Kicked { room: ROOM, account, key })
 }
 
@@ -195,7 +203,8 @@ fn user_who_received_own_kick_gets_nothing_from_any_log() {
 fn rejoined_user_may_receive_messages_despite_late_kick() {
     // Ann learns of the kick at once. Eve's server is cut off, and Eve leaves and rejoins there.
     let knows = || vec![kick(102, 25, 1), opened(EVE, 26)];
-    let (account, key) = (AccountId::new(102), key_of(25, 1));
+    let account = AccountId::new(102);
+    let key = key_of(25, 1);
     let hears_of_it = did(EVE, ClientOp::Kicked { room: ROOM, account, key });
     super::assert_valid(21, [knows(), vec![hears_of_it, receives()]].concat());
     let before = vec![opened(EVE, 24), kick(102, 25, 1), receives()];
@@ -223,12 +232,15 @@ fn reopening_room_resets_late_marking() {
     // arrives.
     let found = |rejoins: Option<OpKind>| {
         let newer = super::line_at(5, key_of(1001 << 16, 2));
-        let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
+        let mid = newer.mid;
+        let key = Some(newer.key);
+        let level = Level::Replicated;
         let answer = did(ANN, ClientOp::Answered { ticket: 5, mid, key, level, server: ANN });
         let mut inserted = vec![sent(ANN, 5), answer, saw(ANN, newer), saw(BOB, newer)];
         inserted.extend(rejoins);
         let mut history = super::with(21, inserted);
-        let (at, all) = (Time::from_micros(99_000), [line(1), line(2), line(3), newer]);
+        let at = Time::from_micros(99_000);
+        let all = [line(1), line(2), line(3), newer];
         history.ops.extend(super::all_read(&all).into_iter().map(|what| Op { at, what }));
         check(&history)
     };
@@ -243,11 +255,14 @@ fn far_future_timestamp_affects_neither_lateness_nor_ordering() {
     // Ann and Bob receive a message from a clock that is ahead, and then the third message.
     let found = |ahead_ms: u64| {
         let newer = super::line_at(5, key_of(ahead_ms << 16, 2));
-        let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
+        let mid = newer.mid;
+        let key = Some(newer.key);
+        let level = Level::Replicated;
         let answer = did(ANN, ClientOp::Answered { ticket: 5, mid, key, level, server: ANN });
         let inserted = vec![sent(ANN, 5), answer, saw(ANN, newer), saw(BOB, newer)];
         let mut history = super::with(17, inserted);
-        let (at, all) = (Time::from_micros(99_000), [line(1), line(2), line(3), newer]);
+        let at = Time::from_micros(99_000);
+        let all = [line(1), line(2), line(3), newer];
         history.ops.extend(super::all_read(&all).into_iter().map(|what| Op { at, what }));
         check(&history).into_iter().map(|violation| violation.rule).collect::<Vec<_>>()
     };

@@ -56,7 +56,8 @@ impl Member {
             .collect();
         let timing = options.timing();
         let clock = Clock::new(Hlc::default(), timing.max_skew_ms);
-        let (usual, server) = (kit::config(1, 1), ServerId::new(me as u128 + 1));
+        let usual = kit::config(1, 1);
+        let server = ServerId::new(me as u128 + 1);
         let config = Config {
             me: ServerIdentity { slot: slot_of(me), server, origin: origin_of(me), ..usual.me },
             servers,

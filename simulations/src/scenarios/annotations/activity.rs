@@ -56,7 +56,8 @@ impl Inbox {
                 .map(|n| context.same_actor(actor, n))
                 .collect::<ScenarioResult<Vec<_>>>()
         };
-        let (writers, readers) = (everywhere(&writer)?, everywhere(&reader)?);
+        let writers = everywhere(&writer)?;
+        let readers = everywhere(&reader)?;
         let root = Identity { room, account: reader.guest.account, mid: context.mid() };
         let (messages, unseen, unseen_replies) = Default::default();
         let inbox =
@@ -79,7 +80,8 @@ impl Inbox {
         extras: Extras,
     ) -> ScenarioResult<Identity> {
         let answer = context.call(by.guest.id, |request| {
-            let (to, text) = (Target::Room(self.name.clone()), text.into());
+            let to = Target::Room(self.name.clone());
+            let text = text.into();
             SendMessage::request(
                 Send { request, to, mid, text, level: Level::Stored },
                 extras.clone(),
@@ -99,8 +101,8 @@ impl Inbox {
     ) -> ScenarioResult {
         let mut extras = Extras::new(is_reply.then(|| Reply::to(self.root.into(), None)), None);
         extras.is_thread_only = is_reply;
-        let (mid, text) =
-            (context.mid(), text.replace("@reader", &format!("@{}", self.readers[A].guest.nick)));
+        let mid = context.mid();
+        let text = text.replace("@reader", &format!("@{}", self.readers[A].guest.nick));
         for n in servers {
             let message = self.publish(context, &self.writers[*n], mid, &text, extras.clone())?;
             self.unseen.extend(text.contains('@').then_some(message));
@@ -123,7 +125,8 @@ impl Inbox {
         n: usize,
         is_released: bool,
     ) -> ScenarioResult {
-        let (held, session) = (self.held(context, n), self.readers[n].guest.id);
+        let held = self.held(context, n);
+        let session = self.readers[n].guest.id;
         let shown = Vec::from_iter(held.iter().map(|(_, key)| (self.room, *key)));
         if !is_released {
             return context.perform(session, &MarkPosition::new(shown)).map(drop);
@@ -224,7 +227,8 @@ pub(super) fn a_mention_arrives_late(context: &mut ScenarioContext<'_>) -> Scena
 pub(super) fn mentions_meet_random_faults(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let mut inbox = Inbox::new(context)?;
     for _ in 0..STEPS {
-        let (n, other) = (context.rng.below(3) as usize, context.rng.below(3) as usize);
+        let n = context.rng.below(3) as usize;
+        let other = context.rng.below(3) as usize;
         // What is in flight arrives, so that a server shows what its disk has.
         context.advance(Duration::from_millis(50))?;
         let held = inbox.held(context, n);

@@ -31,7 +31,8 @@ fn without_users<T>(
 pub(super) fn clients_return_after_a_deletion(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let ann = context.actor(A)?;
     context.move_users(A)?;
-    let (seen, edited) = (context.publish(&ann, SECRET)?, context.publish(&ann, "original")?);
+    let seen = context.publish(&ann, SECRET)?;
+    let edited = context.publish(&ann, "original")?;
     context.wait_for_delivery(edited)?;
     // By then their cursors cover these messages.
     context.advance(Duration::from_secs(2))?;
@@ -57,7 +58,8 @@ fn storm(context: &mut ScenarioContext<'_>, actors: &[Actor], message: Identity)
     for _ in 0..4 {
         for actor in actors {
             let emoji = EMOJI[context.rng.below(EMOJI.len() as u64) as usize];
-            let (mid, add) = (context.mid(), !context.rng.one_in(3));
+            let mid = context.mid();
+            let add = !context.rng.one_in(3);
             context.submit(actor, mid, &React::new(message, emoji.into(), add));
         }
         context.pause(20)?;
@@ -74,7 +76,8 @@ pub(super) fn clients_fail_over_during_a_reaction_storm(
     let actors = actors.into_iter().collect::<ScenarioResult<Vec<Actor>>>()?;
     let ann = context.actor(A)?;
     context.move_users(A)?;
-    let (message, deleted) = (context.publish(&ann, "original")?, context.publish(&ann, SECRET)?);
+    let message = context.publish(&ann, "original")?;
+    let deleted = context.publish(&ann, SECRET)?;
     context.wait_for_delivery(deleted)?;
     context.wait_for_sync(&[A, B, C])?;
     context.isolate(C);
@@ -96,7 +99,8 @@ pub(super) fn clients_fail_over_during_a_reaction_storm(
 pub(super) fn slow_clients_miss_an_edit(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let ann = context.actor(A)?;
     context.move_users(A)?;
-    let (edited, deleted) = (context.publish(&ann, "original")?, context.publish(&ann, SECRET)?);
+    let edited = context.publish(&ann, "original")?;
+    let deleted = context.publish(&ann, SECRET)?;
     context.wait_for_delivery(deleted)?;
     context.wait_for_users()?;
     without_users(context, |context| {

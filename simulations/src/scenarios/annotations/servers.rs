@@ -53,7 +53,8 @@ pub(super) fn a_stalled_server_holds_an_older_edit(
     context.isolate(A);
     let wakes = context.world.time + Duration::from_secs(1);
     context.world.servers[A].pause(wakes);
-    let (mid, older) = (context.mid(), EditMessage::new(message, "older".into()));
+    let mid = context.mid();
+    let older = EditMessage::new(message, "older".into());
     context.submit(&ann, mid, &older);
     context.submit(&failed_over, mid, &older);
     context.wait_for_write(B, mid)?;
@@ -234,10 +235,12 @@ pub(super) fn the_only_direct_message_is_deleted(
 pub(super) fn an_account_is_erased_across_a_partition(
     context: &mut ScenarioContext<'_>,
 ) -> ScenarioResult {
-    let (ann, bob) = (context.actor(A)?, context.actor(A)?);
+    let ann = context.actor(A)?;
+    let bob = context.actor(A)?;
     let isolated = context.same_actor(&ann, C)?;
     context.move_users(A)?;
-    let (retained, early) = (context.publish(&bob, "stays")?, context.publish(&ann, SECRET)?);
+    let retained = context.publish(&bob, "stays")?;
+    let early = context.publish(&ann, SECRET)?;
     context.react(&ann, retained)?;
     context.reply(&ann, retained)?;
     let quoting = context.reply(&bob, early)?;
@@ -261,11 +264,13 @@ pub(super) fn an_account_is_erased_across_a_partition(
 pub(super) fn annotations_arrive_before_their_message(
     context: &mut ScenarioContext<'_>,
 ) -> ScenarioResult {
-    let (ann, bob) = (context.actor(A)?, context.actor(B)?);
+    let ann = context.actor(A)?;
+    let bob = context.actor(B)?;
     let phone = context.same_actor(&ann, B)?;
     context.move_users(C)?;
     context.stall(&[(C, Some(A))]);
-    let (edited, deleted) = (context.publish(&ann, "original")?, context.publish(&ann, SECRET)?);
+    let edited = context.publish(&ann, "original")?;
+    let deleted = context.publish(&ann, SECRET)?;
     context.wait_for_sync(&[A, B])?;
     context.edit(&phone, edited, "edited")?;
     context.react(&bob, edited)?;

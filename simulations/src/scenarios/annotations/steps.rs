@@ -96,7 +96,8 @@ impl ScenarioContext<'_> {
         reply: Option<Reply>,
     ) -> ScenarioResult<Identity> {
         let answer = self.call(actor.guest.id, |request| {
-            let (to, text) = (Target::Room(PRIVATE_ROOM.into()), text.into());
+            let to = Target::Room(PRIVATE_ROOM.into());
+            let text = text.into();
             let send = Send { request, to, mid, text, level: Level::Stored };
             match reply {
                 Some(reply) => SendReply::request(send, reply),

@@ -48,7 +48,8 @@ pub(super) fn tickets_stop_working(context: &mut ScenarioContext<'_>) -> Scenari
     let file = context.send_file(&host, &name, 1)?;
     context.perform(user.id, &register(&user.nick))?;
     let (phone, _) = context.log_in(C, &user.nick)?;
-    let (of_banned, of_phone) = (context.ticket(banned.id, file)?, context.ticket(phone, file)?);
+    let of_banned = context.ticket(banned.id, file)?;
+    let of_phone = context.ticket(phone, file)?;
     expect_everywhere(context, &of_banned, Ok(()))?;
     let expired = FileTicket { expires_ms: context.wall_ms() - 1, ..of_banned };
     expect_everywhere(context, &expired, Err(RefusalCode::Expired))?;

@@ -34,8 +34,10 @@ pub(super) fn a_holder_loses_the_message(context: &mut ScenarioContext<'_>) -> S
     context.eventually("B links", |context| context.links(A) == 2 && context.links(B) == 2)?;
     context.advance(Duration::from_millis(50))?;
     context.stays_stored(A, file)?;
-    context
-        .require("B keeps the bytes", context.has_file(B, file) && context.state(B, file).is_none())
+    context.require(
+        "B keeps the bytes",
+        context.has_file(B, file) && context.file_state(B, file).is_none(),
+    )
 }
 
 /// A heard that B has the file, but B has lost it while it was down.
@@ -57,7 +59,8 @@ pub(super) fn a_holder_returns_without_the_file(
 
 /// A disk that was rolled back is about to be wiped, so its copy doesn't count.
 pub(super) fn a_rolled_back_disk_has_the_file(context: &mut ScenarioContext<'_>) -> ScenarioResult {
-    let (snapshot, disk) = (context.world.servers[B].disk.clone(), context.world.servers[B].id);
+    let snapshot = context.world.servers[B].disk.clone();
+    let disk = context.world.servers[B].id;
     context.replicate(A)?;
     context.advance(Duration::from_secs(1))?;
     context.kill(B);
@@ -83,9 +86,10 @@ pub(super) fn a_deletion_is_lost(context: &mut ScenarioContext<'_>) -> ScenarioR
     context.separate(&[C], &[A, B]);
     context.perform(isolated, &DeleteMessage::new(file))?;
     context.advance(Duration::from_secs(1))?;
-    context.require("C hides the message", context.state(C, file).is_none())?;
+    context.require("C hides the message", context.file_state(C, file).is_none())?;
     context.damage(C, context.event_of(C, file)?);
-    context.require("C has the file again", context.state(C, file) == Some(FileState::Stored))?;
+    context
+        .require("C has the file again", context.file_state(C, file) == Some(FileState::Stored))?;
     context.heal();
     context.perform(author.id, &DeleteMessage::new(file))?;
     context.eventually("all delete the file", |context| (A..=C).all(|n| !context.has_file(n, file)))

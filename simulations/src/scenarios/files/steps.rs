@@ -17,7 +17,8 @@ use crate::scenarios::{ScenarioResult, ScenarioStop};
 /// The request that sends the message of a file with this many pieces.
 pub(super) fn file_request(request: RequestId, mid: Mid, room: &str, pieces: u32) -> Request {
     let file = attachment("scripted", pieces);
-    let (to, text) = (Target::Room(room.into()), file.text_with(""));
+    let to = Target::Room(room.into());
+    let text = file.text_with("");
     SendFile::request(Send { request, to, mid, text, level: Level::Stored }, None, file)
 }
 
@@ -50,7 +51,7 @@ impl ScenarioContext<'_> {
 
     /// Uploads the rest of a file to a server, once that has its message.
     pub(in crate::scenarios) fn upload(&mut self, n: usize, file: Identity) -> ScenarioResult {
-        self.eventually("the message arrives", |it| it.state(n, file).is_some())?;
+        self.eventually("the message arrives", |it| it.file_state(n, file).is_some())?;
         while !self.has_file(n, file) {
             let is_stored = self.world.upload_piece(n, file);
             self.require("a piece is stored", is_stored)?;
@@ -65,7 +66,7 @@ impl ScenarioContext<'_> {
         self.wait_for_state(n, file, FileState::Replicated).map(|()| file)
     }
 
-    pub(in crate::scenarios) fn state(&self, n: usize, file: Identity) -> Option<FileState> {
+    pub(in crate::scenarios) fn file_state(&self, n: usize, file: Identity) -> Option<FileState> {
         self.world.file_state(n, &file)
     }
 
@@ -75,13 +76,13 @@ impl ScenarioContext<'_> {
         file: Identity,
         state: FileState,
     ) -> ScenarioResult {
-        self.eventually(&format!("a file is {state:?}"), |it| it.state(n, file) == Some(state))
+        self.eventually(&format!("a file is {state:?}"), |it| it.file_state(n, file) == Some(state))
     }
 
     /// Requires that a server calls a file only stored, for a second.
     pub(super) fn stays_stored(&mut self, n: usize, file: Identity) -> ScenarioResult {
         self.throughout(1, "a file is only stored", |it| {
-            it.state(n, file) == Some(FileState::Stored)
+            it.file_state(n, file) == Some(FileState::Stored)
         })
     }
 

@@ -70,7 +70,8 @@ pub(super) fn a_member_returns_after_an_import(
     context: &mut ScenarioContext<'_>,
 ) -> ScenarioResult {
     let (room, name, [host, member, _]) = context.private_room([A, B, C])?;
-    let (cursor, since) = (context.world.servers[B].disk.within(), Hlc::at_ms(context.wall_ms()));
+    let cursor = context.world.servers[B].disk.within();
+    let since = Hlc::at_ms(context.wall_ms());
     let messages = recent_mentions(context, room, &member)?;
     context.import(A, &messages)?;
     for text in ["missed", "also missed"] {

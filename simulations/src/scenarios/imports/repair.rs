@@ -33,8 +33,8 @@ pub(super) fn a_user_changes_messages_across_a_partition(
     let ann = context.guest(C)?;
     context.claim_ownership(&ann)?;
     let (room, _) = context.create_room(&ann)?;
-    let (now, user) =
-        (context.world.now_of(A), ImportedUser::new("ann".into(), "ann".into(), false));
+    let now = context.world.now_of(A);
+    let user = ImportedUser::new("ann".into(), "ann".into(), false);
     let replica = context.world.servers[A].replica.as_mut().ok_or(ScenarioStop::Inconclusive)?;
     replica.import_user(now, "simulation", &user).map_err(|_| ScenarioStop::Inconclusive)?;
     context.wait_for_sync(&[A, B, C])?;
@@ -43,7 +43,8 @@ pub(super) fn a_user_changes_messages_across_a_partition(
     context.import(A, &old)?;
     context.perform(ann.id, &AssignIdentity::new(old[0].identity.account, Some(ann.account)))?;
     for pair in messages.chunks_mut(2) {
-        (pair[0].text, pair[1].text) = ("repaired".into(), "part".into());
+        pair[0].text = "repaired".into();
+        pair[1].text = "part".into();
         pair[1].part_of = Some(pair[0].identity);
     }
 

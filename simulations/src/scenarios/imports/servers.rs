@@ -71,7 +71,8 @@ pub(super) fn the_importing_clock_is_ahead(context: &mut ScenarioContext<'_>) ->
     let messages = Import::archive(room, ahead_ms, 1);
     context.continue_import(&mut import, &messages)?;
     context.expect_imported(&[B], &messages)?;
-    let (mid, to) = (context.mid(), chatty_core::session::Target::Room("present".into()));
+    let mid = context.mid();
+    let to = chatty_core::session::Target::Room("present".into());
     let sent = context.send_message(writer.id, &to, "now", mid)?;
     context.require(
         "no clock follows an import",
@@ -156,7 +157,8 @@ pub(super) fn the_voters_change_during_an_import(
     let mut import = context.begin_import(A)?;
     context.continue_import(&mut import, &messages[..20])?;
     context.admit(D, B)?;
-    let (mut written, mut is_removing) = (20, false);
+    let mut written = 20;
+    let mut is_removing = false;
     while !context.world.servers[C].is_outside() {
         context.require("the changes end before the import does", written < messages.len())?;
         context.continue_import(&mut import, &messages[written..=written])?;

@@ -126,7 +126,8 @@ impl ScenarioContext<'_> {
         server: usize,
         messages: &[ImportedMessage],
     ) -> ScenarioResult<usize> {
-        let (mut import, mut repaired) = (self.begin_import(server)?, 0);
+        let mut import = self.begin_import(server)?;
+        let mut repaired = 0;
         for message in messages {
             let report = self.retry(|context| context.try_write(&mut import, message, true))?;
             repaired += usize::from(report.is_repaired);
@@ -175,7 +176,8 @@ impl ScenarioContext<'_> {
                 && (state.edit.is_some(), state.reactions.len()) == (true, 1)
                 && state.replies as usize == replies
         };
-        let (room, limit) = (messages[0].identity.room, messages.len() + 1);
+        let room = messages[0].identity.room;
+        let limit = messages.len() + 1;
         let has_all = |context: &Self, n: usize| {
             let disk = &context.world.servers[n].disk;
             let query = || Query::Page { room, before: Key::MAX, limit, within: disk.within() };

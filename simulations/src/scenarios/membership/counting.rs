@@ -15,7 +15,8 @@ use crate::schedule::Injection;
 pub(super) fn the_founder_is_lost_after_growing(
     context: &mut ScenarioContext<'_>,
 ) -> ScenarioResult {
-    let (author, removal) = (context.author(A)?, context.removal(A));
+    let author = context.author(A)?;
+    let removal = context.removal(A);
     let mut last = context.post(&author)?;
     for n in [B, C] {
         context.admit(n, A)?;
@@ -168,9 +169,13 @@ pub(in crate::scenarios) fn remove_clone(
     context: &mut ScenarioContext<'_>,
     write: fn(&mut ScenarioContext<'_>) -> ScenarioResult,
 ) -> ScenarioResult {
-    let (log, clone) = (Log::of(context.world.servers[C].origin), context.world.servers.len());
+    let log = Log::of(context.world.servers[C].origin);
+    let clone = context.world.servers.len();
     let duration = Duration::from_secs(15);
-    let (fault, client, strength, seed) = (Fault::Clone, 0, 1, 0);
+    let fault = Fault::Clone;
+    let client = 0;
+    let strength = 1;
+    let seed = 0;
     let injection = Injection { fault, server: C, other: A, client, duration, strength, seed };
     let is_cloned = context.world.clone_machine(0, &injection);
     context.require("C is cloned", is_cloned)?;

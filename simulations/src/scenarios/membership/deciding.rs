@@ -10,7 +10,8 @@ use crate::scenarios::script::{A, B, C, D, E, F};
 /// Across a partition, only the side with the third server succeeds.
 pub(super) fn two_servers_remove_each_other(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     context.cut_off(B);
-    let (by_a, by_b) = (context.begin(A, context.removal(B)), context.begin(B, context.removal(A)));
+    let by_a = context.begin(A, context.removal(B));
+    let by_b = context.begin(B, context.removal(A));
     context.finish(by_a)?;
     context.refused(by_b, "majority")?;
     context.heal();

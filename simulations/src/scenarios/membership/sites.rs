@@ -102,7 +102,8 @@ pub(super) fn an_event_crosses_once(context: &mut ScenarioContext<'_>) -> Scenar
     let written = |it: &ScenarioContext<'_>| {
         it.world.servers[D].disk.upto(Log::of(it.world.servers[D].origin))
     };
-    let ((sent, duplicates), before) = (context.crossings(), written(context));
+    let (sent, duplicates) = context.crossings();
+    let before = written(context);
     for author in &authors {
         let event = context.post(author)?;
         context.advance(Duration::from_millis(600))?;
@@ -114,7 +115,8 @@ pub(super) fn an_event_crosses_once(context: &mut ScenarioContext<'_>) -> Scenar
         context.crossings() == (sent + written(context) - before, duplicates),
     )?;
 
-    let (ann, bob) = (context.guest(D)?, with_phone(context, A)?.0);
+    let ann = context.guest(D)?;
+    let bob = with_phone(context, A)?.0;
     context.advance(Duration::from_secs(2))?;
     let event =
         context.send(ann.id, &Target::Account(bob.account), "after a revocation")?.key.event();
@@ -189,7 +191,8 @@ pub(super) fn many_revocations_precede_a_message(
     context: &mut ScenarioContext<'_>,
 ) -> ScenarioResult {
     const SECRET: &str = "not for the lost phone";
-    let ((ann, token), writer) = (with_phone(context, A)?, context.guest(C)?);
+    let (ann, token) = with_phone(context, A)?;
+    let writer = context.guest(C)?;
     context.wait_for_sync(&[A, C, D])?;
     let thief = attach(context, D, &token)?;
     context.separate(&[D], &MAIN);

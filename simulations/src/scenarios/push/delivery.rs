@@ -61,7 +61,8 @@ pub(super) fn two_servers_accept_one_message(it: &mut PushScenario<'_>) -> Scena
     let [first, _, last] = it.ranked;
     let sessions = [attach(&mut it.stage, first, &it.ann.token)?, it.ann.id];
     it.stage.stall(&[(first, Some(last)), (last, Some(first))]);
-    let (to, mid) = (Target::Account(it.bob.account), it.stage.mid());
+    let to = Target::Account(it.bob.account);
+    let mid = it.stage.mid();
     for session in sessions {
         it.stage.send_message(session, &to, "hello", mid)?;
     }
@@ -105,7 +106,8 @@ pub(super) fn a_server_that_is_behind_waits(it: &mut PushScenario<'_>) -> Scenar
     it.run(2)?;
     let (message, _) = it.direct("deleted")?;
     it.stage.wait_for_sync(&[second, last])?;
-    let (request, mid) = (it.stage.request_id(), it.stage.mid());
+    let request = it.stage.request_id();
+    let mid = it.stage.mid();
     let deletion = chatty_core::kit::feature_request(request, mid, &DeleteMessage::new(message));
     it.stage.request(elsewhere, deletion);
     it.run(6)?;

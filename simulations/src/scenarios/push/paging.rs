@@ -38,7 +38,8 @@ struct Team<'a, 'b> {
 
 impl<'a, 'b> Team<'a, 'b> {
     fn new(world: &'a mut PushScenario<'b>) -> ScenarioResult<Self> {
-        let (ann, server) = (world.ann.clone(), world.ranked[2]);
+        let ann = world.ann.clone();
+        let server = world.ranked[2];
         world.stage.claim_ownership(&ann)?;
         world.subscribe(world.cid.id, CID)?;
         for (group, member) in [(ON_CALL, world.bob.account), (LEADS, world.cid.account)] {
@@ -159,7 +160,8 @@ pub(super) fn all_servers_restart_before_the_page(world: &mut PushScenario<'_>) 
 }
 
 pub(super) fn the_rota_changes(world: &mut PushScenario<'_>) -> ScenarioResult {
-    let (ann, bob) = (world.ann.account, world.bob.account);
+    let ann = world.ann.account;
+    let bob = world.bob.account;
     let mut team = Team::new(world)?;
     team.set_group(0, ON_CALL, &[])?;
     team.report(0, 1, false)?;

@@ -169,7 +169,8 @@ fn act(
 ) -> ScenarioResult {
     let [n] = it.stage.servers()?;
     it.bob.id = attach(&mut it.stage, n, &it.bob.token)?;
-    let (kind, number) = (it.stage.rng.below(20), it.stage.rng.below(6000));
+    let kind = it.stage.rng.below(20);
+    let number = it.stage.rng.below(6000);
     match (kind, promises.last_mut()) {
         (0, _) => {
             let ann = attach(&mut it.stage, n, &it.ann.token)?;
@@ -208,7 +209,8 @@ pub(super) fn faults_happen_at_random(it: &mut PushScenario<'_>) -> ScenarioResu
     it.run(20)?;
     it.recover()?;
     for n in it.ranked {
-        let (timeline, listed) = (it.timeline(n), it.listed(n)?);
+        let timeline = it.timeline(n);
+        let listed = it.listed(n)?;
         it.stage.require(&format!("nothing waits or fails, but {listed:?}"), listed.is_empty())?;
         for (message, promise) in &promises {
             let shown = timeline.iter().filter(|line| line.identity() == Some(*message)).count();
@@ -228,7 +230,8 @@ pub(super) fn faults_happen_at_random(it: &mut PushScenario<'_>) -> ScenarioResu
 
 pub(super) fn a_refused_message_fails(it: &mut PushScenario<'_>) -> ScenarioResult {
     let message = it.schedule("later", 3000)?;
-    let (room, nick) = (it.room_name.clone(), it.bob.nick.clone());
+    let room = it.room_name.clone();
+    let nick = it.bob.nick.clone();
     it.stage.call(it.ann.id, |request| {
         Kick { request, room: room.clone(), nick: nick.clone(), reason: String::new() }.into()
     })?;
@@ -277,7 +280,8 @@ pub(super) fn a_reminder_outlives_its_server(it: &mut PushScenario<'_>) -> Scena
 }
 
 pub(super) fn a_poll_is_closed_on_one_side(it: &mut PushScenario<'_>) -> ScenarioResult {
-    let ([first, second, last], (poll, _)) = (it.ranked, it.post(POLL)?);
+    let [first, second, last] = it.ranked;
+    let (poll, _) = it.post(POLL)?;
     it.stage.wait_for_sync(&it.ranked)?;
     it.stage.separate(&[second], &[first, last]);
     it.stage.perform(it.bob.id, &Vote::new(poll, 0b01))?;

@@ -47,7 +47,8 @@ pub(super) fn each_kind_is_pushed_once(it: &mut PushScenario<'_>) -> ScenarioRes
     it.subscribe(it.bob.id, "laptop")?;
     it.post("chatter")?;
     let pushes = it.expect(&["chatter", "chatter"])?;
-    let (one, other) = (&pushes[0].push, &pushes[1].push);
+    let one = &pushes[0].push;
+    let other = &pushes[1].push;
     let is_right = one.subscription != other.subscription && one.urgency == Urgency::Normal;
     it.stage.require("each device gets an ordinary push", is_right)
 }
@@ -155,7 +156,8 @@ pub(super) fn a_subscription_ends_with_its_login(it: &mut PushScenario<'_>) -> S
     it.stage
         .require("the laptop gets it", pushes[0].push.subscription.endpoint.ends_with("laptop"))?;
 
-    let (old, new) = (Secret::new(PASSWORD), Secret::new("battery staple"));
+    let old = Secret::new(PASSWORD);
+    let new = Secret::new("battery staple");
     it.change(it.bob.id, &ChangePassword { old, new })?;
     it.direct("changed")?;
     it.expect(&[]).map(drop)

@@ -56,7 +56,8 @@ impl<'a> PushScenario<'a> {
         ranked.sort_by_key(|n| std::cmp::Reverse(rank_score(bob.account, context.server_name(*n))));
         ann.id = attach(&mut context, ranked[2], &ann.token)?;
         bob.id = attach(&mut context, ranked[1], &bob.token)?;
-        let (responses, attempts) = ([PushOutcome::Accepted; 3], Vec::new());
+        let responses = [PushOutcome::Accepted; 3];
+        let attempts = Vec::new();
         let mut scenario =
             Self { stage: context, ranked, ann, bob, cid, room, room_name, responses, attempts };
         ranked.into_iter().for_each(|n| scenario.enable_push(n));
@@ -123,9 +124,12 @@ impl<'a> PushScenario<'a> {
         text: &str,
         extras: &Extras,
     ) -> ScenarioResult<(Identity, Key)> {
-        let (mid, room) = (self.stage.mid(), &self.room_name);
+        let mid = self.stage.mid();
+        let room = &self.room_name;
         let answer = self.stage.call(self.ann.id, |request| {
-            let (to, text, level) = (Target::Room(room.clone()), text.into(), Level::Stored);
+            let to = Target::Room(room.clone());
+            let text = text.into();
+            let level = Level::Stored;
             SendMessage::request(Send { request, to, mid, text, level }, extras.clone())
         })?;
         let Item::Sent(sent) = answer else { return Err(ScenarioStop::Inconclusive) };

@@ -108,7 +108,8 @@ pub(super) fn reaction() -> AnnotationKind {
 }
 
 pub(super) fn bodies() -> Vec<Body> {
-    let (nick, bob) = (|| text("ann"), || text("bob"));
+    let nick = || text("ann");
+    let bob = || text("bob");
     let boot = Boot {
         server: ServerId::new(1),
         slot: Slot::new("s1").expect("a name"),

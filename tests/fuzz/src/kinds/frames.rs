@@ -63,7 +63,8 @@ fn hello_body(hello: &Hello) -> Vec<u8> {
 fn hello(disk_health: chatty_core::io::Standing) -> Hello {
     let voters = ["s1", "s2"].map(|name| Slot::new(name).expect("a name")).into();
     let common = Some(SharedConfig { voters, retention: Retention { age_ms: 7, messages: 8 } });
-    let (origin, addr) = (LOG.origin, "s1:7".into());
+    let origin = LOG.origin;
+    let addr = "s1:7".into();
     Hello {
         minor: SERVER_MINOR,
         origin,
@@ -78,7 +79,8 @@ fn hello(disk_health: chatty_core::io::Standing) -> Hello {
 }
 
 fn signed_roster() -> SignedRoster {
-    let (name, disk) = (Slot::new("s1").expect("a name"), ServerId::new(1));
+    let name = Slot::new("s1").expect("a name");
+    let disk = ServerId::new(1);
     let first_address = "s1:7".into();
     let member = Member { name, generation: 0, disk, stage: Stage::Full, first_address };
     let view = ClusterView::of(Roster::first(vec![member], Some("chat.example.org".into())));
@@ -87,7 +89,8 @@ fn signed_roster() -> SignedRoster {
 
 fn membership() -> Vec<Frame> {
     let signed = signed_roster();
-    let (roster, ballot) = (signed.view.roster.clone(), Ballot { round: 1, proposer: LOG.origin });
+    let roster = signed.view.roster.clone();
+    let ballot = Ballot { round: 1, proposer: LOG.origin };
     let mark = Mark { roster: roster.id, is_healthy: true, forked: vec![LOG] };
     let steps = [
         VoteStep::Prepare,
@@ -112,7 +115,8 @@ fn others() -> Vec<Frame> {
     let logs = Logs { logs: vec![LOG] };
     let in_room = (AccountId::new(1), Some(room()));
     let attached = (AccountId::new(2), None);
-    let (event, file) = (EventId { log: LOG, seq: 1 }, FileKey::of(&super::transfers::message()));
+    let event = EventId { log: LOG, seq: 1 };
+    let file = FileKey::of(&super::transfers::message());
     vec![
         Frame::Ping(ping),
         Frame::Pong(ping),

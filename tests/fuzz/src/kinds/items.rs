@@ -150,8 +150,11 @@ fn rooms() -> Vec<Item> {
 
 fn others() -> Vec<Item> {
     let request = REQUEST;
-    let (complete, unreachable) = (false, vec![slot("s3")]);
-    let (mids, since, vector) = (vec![(Mid::at(5, 6), 2)], key(), vector());
+    let complete = false;
+    let unreachable = vec![slot("s3")];
+    let mids = vec![(Mid::at(5, 6), 2)];
+    let since = key();
+    let vector = vector();
     vec![
         Item::Done(s::Plain { request }),
         Item::Replicated(s::Replicated { mids }),

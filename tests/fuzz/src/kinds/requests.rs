@@ -32,7 +32,8 @@ pub(super) fn values() -> Vec<Request> {
         CLOSE_MODES.iter().map(|m| Request::from(Close { request, room: room(), mode: *m })),
     );
     all.extend(targets().into_iter().zip(LEVELS.iter().cycle()).map(|(to, level)| {
-        let (mid, text) = (Mid::at(5, 6), text("hello"));
+        let mid = Mid::at(5, 6);
+        let text = text("hello");
         Request::Send(s::Send { request, to, mid, text, level: *level })
     }));
     all.extend(
@@ -50,7 +51,8 @@ pub(super) fn values() -> Vec<Request> {
         [Some(text("tea")), None].map(|text| Request::from(Topic { request, room: room(), text })),
     );
     all.extend(others());
-    let (to, text) = (s::Target::Room(room()), attachment().text_with("hello"));
+    let to = s::Target::Room(room());
+    let text = attachment().text_with("hello");
     let send = s::Send { request, to, mid: Mid::at(5, 6), text, level: Level::Stored };
     all.push(SendFile::request(send, None, attachment()));
     all

@@ -45,7 +45,8 @@ pub(super) fn known() -> BTreeSet<String> {
 }
 
 pub(super) fn of(bytes: &[u8]) -> BTreeSet<String> {
-    let (mut input, mut kinds) = (Input::new(bytes), BTreeSet::new());
+    let mut input = Input::new(bytes);
+    let mut kinds = BTreeSet::new();
     while !input.is_empty() {
         let (table, key, value) = next_row(&mut input);
         kinds.extend(read_row(table, key, value).ok().map(|row| name_of(&row)));

@@ -39,7 +39,8 @@ impl World {
             15 => Frame::Forked(Logs { logs: self.logs(input) }),
             16 => Frame::Digest(self.server.replica.broadcast().digest()),
             17 => {
-                let (announced, held) = (input.number(0), input.number(0));
+                let announced = input.number(0);
+                let held = input.number(0);
                 Frame::RolledBack(RolledBack { log: self.log(input), announced, held })
             }
             18 => {
@@ -176,7 +177,8 @@ fn body(input: &mut Input<'_>) -> Body {
         5 => Join { nick }.into(),
         6 => Leave { nick }.into(),
         7 => {
-            let (account, account_nick) = (account(input), name(input));
+            let account = account(input);
+            let account_nick = name(input);
             Kick { nick, account, account_nick, reason: String::new() }.into()
         }
         8 => {

@@ -60,7 +60,8 @@ impl World {
             }
             15..=16 => {
                 let before = input.byte().is_multiple_of(2).then(|| key(input));
-                let (of, limit) = (target(input), number(input));
+                let of = target(input);
+                let limit = number(input);
                 Request::from(History { request, of, before, limit })
             }
             17 => Request::from(ListRooms { request }),
@@ -113,7 +114,8 @@ fn numbered(request: RequestId, input: &mut Input<'_>) -> Request {
         2 => to_bytes(&name(input)),
         _ => vec![input.byte()],
     };
-    let (number, mid) = (u16::from(input.byte() % 180), mid(input));
+    let number = u16::from(input.byte() % 180);
+    let mid = mid(input);
     let mut what: Vec<u8> = (0..input.below(8)).flat_map(|_| part(input)).collect();
     what.extend([0; 64]);
     kit::trim_request(&Asked { request, mid, number, what })

@@ -11,7 +11,8 @@ use chatty_tests::{LONG, TestCluster, random_file};
 use super::{PIECE, ROOM};
 
 async fn connect(cluster: &TestCluster, nick: &str, patience: Duration) -> (Chat, Events) {
-    let (identity, start) = (IdentityAt::Nowhere, Start::At("s1".into()));
+    let identity = IdentityAt::Nowhere;
+    let start = Start::At("s1".into());
     let options =
         Options { nick: Some(nick.into()), identity, start, patience, ..Options::default() };
     Chat::connect(&Cluster::load(&cluster.dir()).expect("a cluster"), options)

@@ -10,7 +10,8 @@ use super::ROOM;
 
 async fn join(cluster: &TestCluster, nick: &str) -> (Chat, Events) {
     let servers = Cluster::open(cluster.dir().to_str().unwrap()).unwrap();
-    let (nick, identity) = (Some(nick.into()), IdentityAt::Nowhere);
+    let nick = Some(nick.into());
+    let identity = IdentityAt::Nowhere;
     let options = Options { nick, identity, direct: Direct::Take, ..Options::default() };
     let (chat, events) = Chat::connect(&servers, options).await.unwrap();
     chat.join(ROOM, 0).await.unwrap();
@@ -86,7 +87,8 @@ async fn reply_to_a_direct_message_goes_to_the_other_user_after_a_rename() {
     let (ann, mut anns) = join(&cluster, "ann").await;
     let (bob, mut bobs) = join(&cluster, "bob").await;
     ann.dm("bob", "tea?").await.unwrap();
-    let (sent, received) = (next(&mut anns, message).await, next(&mut bobs, message).await);
+    let sent = next(&mut anns, message).await;
+    let received = next(&mut bobs, message).await;
     bob.nick("rob").await.unwrap();
 
     ann.reply(&sent, "or coffee?").await.unwrap();

@@ -37,7 +37,8 @@ fn logs_in_on_irc(cluster: &TestCluster, password: &str) -> bool {
 #[test]
 fn each_credential_opens_only_its_own_listener_and_none_while_its_account_is_suspended() {
     let cluster = TestCluster::up_with_irc(1);
-    let (owner, bob) = (cluster.owner("ann"), User::in_room(&cluster, "bob", "ops"));
+    let owner = cluster.owner("ann");
+    let bob = User::in_room(&cluster, "bob", "ops");
     let (message, file_path) = bob.upload("ops", &File::new("plan.txt", "the plan"));
     let password_file = cluster.folder().join("password");
     std::fs::write(&password_file, PASSWORD).unwrap();

@@ -64,7 +64,8 @@ fn stream_resumes_on_another_server_after_any_event() {
 #[test]
 fn stream_follows_memberships_and_ends_when_its_server_stops() {
     let cluster = TestCluster::up(3);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob").on("s1"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob").on("s1");
     for room in ["lobby", "work"] {
         bob.ok(&["join", room]);
     }

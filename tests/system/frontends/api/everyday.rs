@@ -51,7 +51,8 @@ fn scheduled_message_and_reminder_outlive_their_server() {
             .contains("that time has passed")
     );
 
-    let (keyed, at) = (api.with("Idempotency-Key: 1"), in_seconds(3600));
+    let keyed = api.with("Idempotency-Key: 1");
+    let at = in_seconds(3600);
     let post = |server, at: &str| {
         keyed.on(server).json("POST /rooms/lobby/scheduled", &json!({"text": "never", "at": at}))
     };
@@ -71,7 +72,8 @@ fn scheduled_message_and_reminder_outlive_their_server() {
     remind(&api, &first, 3);
     let later = ann.ok(&["send", "lobby", "later", "--at", "4s"]).remove(0);
     cluster.ok(&["kill", "s1"]);
-    let (ann, api) = (ann.on("s2"), api.on("s2"));
+    let ann = ann.on("s2");
+    let api = api.on("s2");
     ann.wait_for_history("lobby", &["now", "later"]);
     assert_eq!(ann.ok(&["history", "lobby"])[1]["mid"], later["mid"]);
     assert!(ann.ok(&["scheduled"]).is_empty());
@@ -176,8 +178,8 @@ fn backup_keeps_everything_export_keeps_votes_and_purge_erases_what_is_gone() {
     }
     let [olgas, anns] = [&olga, &ann].map(|user| Api::of(&cluster, user));
     let [cancelled, orphaned, question] = [(); 3].map(|()| Marker::random());
-    let (poll, waiting) =
-        (create_poll(&olgas, question.as_str()), schedule(&olgas, cancelled.as_str(), 3600));
+    let poll = create_poll(&olgas, question.as_str());
+    let waiting = schedule(&olgas, cancelled.as_str(), 3600);
     schedule(&anns, orphaned.as_str(), 3600);
     vote(&anns, &poll, &[2]).ok();
     remind(&olgas, &poll, 3600);

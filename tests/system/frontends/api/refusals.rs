@@ -9,10 +9,12 @@ use super::{LOBBY, path_of};
 #[test]
 fn bad_requests_get_a_status_a_code_and_a_reason() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     bob.ok(&["join", "lobby"]);
     let theirs = path_of(&bob.send("lobby", "mine"));
-    let (api, post) = (Api::of(&cluster, &ann), format!("POST {LOBBY}"));
+    let api = Api::of(&cluster, &ann);
+    let post = format!("POST {LOBBY}");
 
     let mut anonymous = api.clone();
     let token = anonymous.headers.remove(0);

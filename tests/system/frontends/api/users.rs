@@ -7,8 +7,8 @@ use super::support::Api;
 
 /// A GIF of one pixel with this comment.
 fn gif(comment: &str) -> Vec<u8> {
-    let (head, length) =
-        (b"GIF89a\x01\0\x01\0\x80\0\0\0\0\0\xff\xff\xff!\xfe", comment.len() as u8);
+    let head = b"GIF89a\x01\0\x01\0\x80\0\0\0\0\0\xff\xff\xff!\xfe";
+    let length = comment.len() as u8;
     [head, &[length][..], comment.as_bytes(), b"\0,\0\0\0\0\x01\0\x01\0\0\x02\x02D\x01\0;"].concat()
 }
 
@@ -24,11 +24,12 @@ fn profile_is_the_same_in_the_api_the_command_line_and_whois() {
     assert_eq!((&own["name"], &own["time_zone"]), (&"Ann Lee".into(), &"Asia/Tokyo".into()));
     let status = json!({"emoji": "🌴", "text": "<b>Away</b>", "expires_ms": null});
     api.json("PATCH /me/profile", &json!({"title": "Cook", "status": status})).ok();
-    let (mut listed, mut printed) =
-        (api.ok("GET /users/ann"), bob.ok(&["profile", "@ann"]).remove(0));
+    let mut listed = api.ok("GET /users/ann");
+    let mut printed = bob.ok(&["profile", "@ann"]).remove(0);
     assert_eq!((&listed["name"], &listed["status"]), (&own["name"], &status));
     // Each command's session ends a moment after its process.
-    (listed["type"], printed["online"]) = ("profile".into(), listed["online"].clone());
+    printed["online"] = listed["online"].clone();
+    listed["type"] = "profile".into();
     assert_eq!(listed, printed);
     let text = String::from_utf8(bob.run_with_input(&["profile", "ann"], b"").stdout).unwrap();
     assert!(text.contains("Ann Lee") && text.contains("Asia/Tokyo"), "{text}");
@@ -60,7 +61,8 @@ fn photo_is_served_as_an_upload_and_a_deleted_profile_is_in_no_file_after_a_purg
     let api = Api::of(&cluster, &ann);
     let markers = [(); 4].map(|()| Marker::random());
     let [name, title, status, comment] = markers.each_ref().map(Marker::as_str);
-    let (photo, set_photo) = (gif(comment), |bytes: &[u8]| api.request("PUT /me/photo", bytes));
+    let photo = gif(comment);
+    let set_photo = |bytes: &[u8]| api.request("PUT /me/photo", bytes);
     assert_eq!(set_photo(&[0; 16_385]).refusal(), "413 too-large");
     assert_eq!(set_photo(b"<svg onload=").refusal(), "400 invalid");
     assert!(set_photo(&photo[..30]).text().contains("damaged"));

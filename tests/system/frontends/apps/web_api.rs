@@ -49,7 +49,8 @@ fn blocks_survive_a_round_trip(team: &Team, ops: &Value) {
     ] {
         payload["channel"] = ops.clone();
         let posted = team.json("chat.postMessage", payload.clone());
-        let (mut read, shown) = (team.newest(ops), text(team.history().last().unwrap()).to_owned());
+        let mut read = team.newest(ops);
+        let shown = text(team.history().last().unwrap()).to_owned();
         assert_eq!(
             [&read["blocks"], &read["attachments"]],
             [&posted["message"]["blocks"], &payload["attachments"]]

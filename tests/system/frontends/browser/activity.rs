@@ -162,7 +162,8 @@ mod long {
         send_unread_messages(&cluster);
 
         for (nick, is_phone) in devices {
-            let (page, user) = (browser.open(nick, &address), cluster.user(nick));
+            let page = browser.open(nick, &address);
+            let user = cluster.user(nick);
             wait_until_on_screen(&page, ".unread-marker + .message", "The first unread message");
             page.wait_for_selector("button:text-is('Mark as read')");
             // They follow the thread, but the mention in its only reply stands for it.

@@ -44,7 +44,8 @@ fn generate(folder: &Path, size: usize) {
     list("channels", &[json!({"id": "C1", "name": "general", "members": members(0, size)})]);
     list("general/2024-05-01", &[message(12, 0, "Welcome aboard")]);
     let squad = |n: usize| {
-        let (first, plan) = (n * SQUAD_SIZE, format!("plan {n}"));
+        let first = n * SQUAD_SIZE;
+        let plan = format!("plan {n}");
         let mut messages = [(0, "question"), (1, "answer"), (2, "upload")]
             .map(|(nth, what)| message(first + nth, nth, &format!("secret {what} of squad {n}")));
         for nth in [0, 1] {
@@ -65,7 +66,8 @@ fn generate(folder: &Path, size: usize) {
 
 /// Imports a generated team, and returns the chat's owner.
 fn import(cluster: &TestCluster, size: usize) -> TestUser {
-    let (owner, export) = (cluster.owner("olga").on("s1"), cluster.dir().join("slack"));
+    let owner = cluster.owner("olga").on("s1");
+    let export = cluster.dir().join("slack");
     generate(&export, size);
     let [config, export] =
         [cluster.server("s1").config(), export].map(|path| path.display().to_string());
@@ -99,7 +101,8 @@ mod long {
         assert_eq!(invite(&olga), csv);
 
         olga.ok(&["identity", "invite", "--revoke", "p21@example.org"]);
-        let (sam, renewed) = (cluster.user("sam"), invite(&olga));
+        let sam = cluster.user("sam");
+        let renewed = invite(&olga);
         assert_eq!(csv.lines().filter(|row| !renewed.contains(row)).count(), 1);
         assert!(sam.refused(&["accept", "--yes", link_of(&csv, 21)]).contains("revoked"));
         assert!(sam.run(&["accept", link_of(&renewed, 21)]).errors.contains("pass --yes"));

@@ -40,7 +40,8 @@ fn mid(message: &Value) -> &str {
 
 fn works_in_flight_mode(browser: &Browser) {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     registers(&cluster, &ann);
     ann.ok(&["join", "deck"]);
     bob.send("deck", "The anchor is up");
@@ -124,7 +125,8 @@ mod long {
     fn cache_is_deleted_by_logout_revocation_suspension_and_account_deletion() {
         let Some(browser) = Browser::start() else { return };
         let cluster = TestCluster::up(1);
-        let (owner, ann) = (cluster.owner("cid"), cluster.user("ann"));
+        let owner = cluster.owner("cid");
+        let ann = cluster.user("ann");
         registers(&cluster, &ann);
         ann.ok(&["join", ROOM]);
         owner.send(ROOM, "a cached text");
@@ -171,7 +173,8 @@ mod long {
     fn cache_loses_deleted_expired_and_forbidden_messages_in_rooms_that_are_not_opened() {
         let Some(browser) = Browser::start() else { return };
         let cluster = TestCluster::up_with(1, &[("# check_seconds = 3600", "check_seconds = 1")]);
-        let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+        let ann = cluster.user("ann");
+        let bob = cluster.user("bob");
         registers(&cluster, &ann);
         for room in [ROOM, "deck", "log"] {
             bob.ok(&["join", room]);

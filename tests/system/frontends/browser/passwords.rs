@@ -101,7 +101,8 @@ mod long {
     fn password_reset_by_owner_is_attributed_in_old_browser() {
         let Some(browser) = Browser::start() else { return };
         let cluster = TestCluster::up(1);
-        let (address, owner) = (cluster.web_address("s1"), cluster.user("ann"));
+        let address = cluster.web_address("s1");
+        let owner = cluster.user("ann");
         owner.ok(&["own", &cluster.owner_link()]);
         registers(&cluster, &owner);
         registers(&cluster, &cluster.user("Zoë"));

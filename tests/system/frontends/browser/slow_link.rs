@@ -77,8 +77,10 @@ impl Line {
 
 fn join(line: &Arc<Line>, browser: TcpStream, server: TcpStream) {
     let both = |stream: &TcpStream| stream.try_clone().expect("a socket");
-    let (up, down) = (Arc::clone(line), Arc::clone(line));
-    let (from, to) = (both(&browser), both(&server));
+    let up = Arc::clone(line);
+    let down = Arc::clone(line);
+    let from = both(&browser);
+    let to = both(&server);
     thread::spawn(move || up.up(from, to));
     thread::spawn(move || down.down(server, browser));
 }
@@ -86,7 +88,8 @@ fn join(line: &Arc<Line>, browser: TcpStream, server: TcpStream) {
 /// Starts a cluster in which `s1` serves the web app through the proxy.
 fn behind_a_line(servers: usize) -> (TestCluster, Arc<Line>) {
     let cluster = TestCluster::stopped(servers);
-    let (here, there) = (cluster.base_port(), cluster.base_port() + 9);
+    let here = cluster.base_port();
+    let there = cluster.base_port() + 9;
     let web = format!(
         "\n[web]\nlisten = [\"127.0.0.1:{there}\"]\naddress = \"http://127.0.0.1:{here}\"\n"
     );
@@ -159,7 +162,8 @@ fn reads_on_a_slow_line(servers: usize, span: Duration) -> Option<i64> {
     let browser = Browser::start()?;
     let (cluster, line) = behind_a_line(servers);
     let names = cluster.names();
-    let (others, last) = (&names[servers / 2], &names[servers - 1]);
+    let others = &names[servers / 2];
+    let last = &names[servers - 1];
     let mut bob = cluster.user("bob").on(others).sender(ROOM);
     let ann = browser.open("ann", &cluster.web_address("s1"));
     ann.join_as_guest("ann");
@@ -167,7 +171,8 @@ fn reads_on_a_slow_line(servers: usize, span: Duration) -> Option<i64> {
     let more = || memory(&cluster, "s1") - memory(&cluster, last);
 
     line.rate.store(BYTES, Ordering::Relaxed);
-    let (began, before) = (Instant::now(), more());
+    let began = Instant::now();
+    let before = more();
     let mut sent = 0;
     while began.elapsed() < span {
         let carried = line.carried.load(Ordering::Relaxed);

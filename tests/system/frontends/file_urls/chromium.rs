@@ -26,7 +26,8 @@ fn loads(page: &Page<'_>, tag: &str, source: &str) -> bool {
 fn uploaded_html_svg_and_scripts_never_run() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
-    let (ann, origin) = (User::in_room(&cluster, "ann", ROOM), cluster.web_address("s1"));
+    let ann = User::in_room(&cluster, "ann", ROOM);
+    let origin = cluster.web_address("s1");
     let html = format!("<!doctype html><script>{SCRIPT}</script>");
     let svg = format!("<svg xmlns='http://www.w3.org/2000/svg'><script>{SCRIPT}</script></svg>");
     let upload = |name: &str, bytes: &[u8], claimed: &str| {
@@ -84,7 +85,8 @@ fn wave() -> Vec<u8> {
 fn app_uses_files_of_another_server_and_other_sites_cannot_read_them() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(2);
-    let (ann, s2) = (User::in_room(&cluster, "ann", ROOM), cluster.web_address("s2"));
+    let ann = User::in_room(&cluster, "ann", ROOM);
+    let s2 = cluster.web_address("s2");
     let app = browser.open("ann", &cluster.web_address("s1"));
 
     let image = File::new("dot.gif", GIF);

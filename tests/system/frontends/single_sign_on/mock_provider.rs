@@ -91,7 +91,8 @@ fn invalid_logins_are_refused_with_their_reason() {
         "login_required",
     );
 
-    let (callback, other) = (sso.visit(json!({})), sso.visit(json!({})));
+    let callback = sso.visit(json!({}));
+    let other = sso.visit(json!({}));
     for (login, reason) in [(&other["login"], "state of another login"), (&json!(""), "no login")] {
         let mixed = json!({"login": login, "response": callback["response"]});
         assert_refused(&sso.post("s1", "result", &mixed), "sso-invalid-state", reason);

@@ -108,7 +108,8 @@ mod long {
     fn account_moves_to_a_new_issuer() {
         let Some(browser) = Browser::start() else { return };
         let cluster = TestCluster::up(1);
-        let (_old, address) = (start_provider(&cluster), cluster.web_address("s1"));
+        let _old = start_provider(&cluster);
+        let address = cluster.web_address("s1");
         let ann = sign_up(&browser, &address, "ann", || {});
         let new = Provider::start(
             &cluster,
@@ -188,7 +189,8 @@ mod long {
     fn personal_invitation_survives_the_trip_to_the_provider() {
         let Some(browser) = Browser::start() else { return };
         let cluster = TestCluster::up(1);
-        let (owner, _provider) = (cluster.owner("olga"), start_provider(&cluster));
+        let owner = cluster.owner("olga");
+        let _provider = start_provider(&cluster);
         let [config, export] =
             [cluster.server("s1").config(), repository().join("tests/fixtures/slack-export")]
                 .map(|path| path.display().to_string());

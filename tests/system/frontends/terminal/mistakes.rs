@@ -9,7 +9,8 @@ fn rooms(user: &TestUser) -> Vec<String> {
 #[test]
 fn long_paste_requires_second_enter() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (opened(&cluster.user("ann")), cluster.user("bob"));
+    let ann = opened(&cluster.user("ann"));
+    let bob = cluster.user("bob");
     let paste = format!("{}\nthe end", "word ".repeat(14_000));
     ann.paste(&paste);
     ann.press("Enter");

@@ -32,7 +32,8 @@ fn send_long_messages(user: &TestUser, room: &str, count: usize) {
 #[test]
 fn two_devices_agree_on_unread_counts_and_show_each_message_once() {
     let cluster = TestCluster::up(2);
-    let (ann, bob) = (cluster.user("ann").on("s1"), cluster.user("bob"));
+    let ann = cluster.user("ann").on("s1");
+    let bob = cluster.user("bob");
     let devices = two_devices(&cluster, &bob, ["lobby", "work"]);
     ann.send("work", "bob, are you there?");
     devices.iter().for_each(|device| device.wait_for_unread("work", "@1"));
@@ -53,7 +54,8 @@ fn two_devices_agree_on_unread_counts_and_show_each_message_once() {
 #[test]
 fn mute_syncs_between_devices_and_mentions_override_it() {
     let cluster = TestCluster::up(2);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let [here, there] = two_devices(&cluster, &bob, ["lobby", "work"]);
     ann.send("work", "Good evening.");
     there.wait_for_unread("work", "1");
@@ -66,7 +68,8 @@ fn mute_syncs_between_devices_and_mentions_override_it() {
 #[test]
 fn mention_in_other_room_rings_bell() {
     let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let account = account_in(&cluster, &bob, &["lobby", "work"]);
     let bob = device(&bob, &account);
     bob.wait_for_unread("work", "");
@@ -85,7 +88,8 @@ fn mention_in_other_room_rings_bell() {
 #[test]
 fn ignored_users_cause_no_unreads_and_keywords_notify() {
     let cluster = TestCluster::up(2);
-    let (ann, cyn) = (cluster.user("ann"), cluster.user("cyn"));
+    let ann = cluster.user("ann");
+    let cyn = cluster.user("cyn");
     let [here, there] = two_devices(&cluster, &cluster.user("bob"), ["lobby", "work"]);
     ann.send("work", "bob, is there soup?");
     there.wait_for_unread("work", "@1");
@@ -100,7 +104,8 @@ fn ignored_users_cause_no_unreads_and_keywords_notify() {
 #[test]
 fn new_device_counts_unreads_after_full_restart() {
     let cluster = TestCluster::up(2);
-    let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+    let ann = cluster.user("ann");
+    let bob = cluster.user("bob");
     let account = account_in(&cluster, &bob, &["galley", "lobby", "work"]);
     cluster.wait_converged(); // or ann's server would not know bob
     for (room, line) in [
@@ -170,7 +175,8 @@ mod long {
         #[ignore = "long"]
         fn read_state_syncs_between_devices_within_a_second() {
             let cluster = TestCluster::up(2);
-            let (ann, bob) = (cluster.user("ann"), cluster.user("bob"));
+            let ann = cluster.user("ann");
+            let bob = cluster.user("bob");
             let [here, there] = two_devices(&cluster, &bob, ["lobby", "work"]);
             let takes = || {
                 ann.send("work", "bob, are you there?");

@@ -82,7 +82,8 @@ fn furnish(cluster: &TestCluster) -> [User<'_>; 3] {
 fn profiles_emoji_and_the_state_of_rooms_survive_an_export() {
     let old = TestCluster::up(1);
     let [ann, ..] = furnish(&old);
-    let (export, by_owner) = (export_cluster(&old), old.folder().join("by owner"));
+    let export = export_cluster(&old);
+    let by_owner = old.folder().join("by owner");
     ann.ok(&["export", path(&by_owner)]);
     let [all, readable] = [&export, &by_owner].map(|it| String::from_iter(contents(it)));
     for expected in [

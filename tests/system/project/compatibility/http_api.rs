@@ -114,7 +114,8 @@ impl Descriptions<'_> {
     }
 
     fn compare(&self, path: &str, now: &Value, then: &Value) -> Result<(), String> {
-        let (now, then) = (resolve(self.current, now), resolve(self.released, then));
+        let now = resolve(self.current, now);
+        let then = resolve(self.released, then);
         let is_request = !path.contains("/responses/");
         let is_compatible = match (now, then) {
             (Value::Object(current), Value::Object(released)) => {

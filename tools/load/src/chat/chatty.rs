@@ -35,7 +35,8 @@ pub async fn run(args: &Args, user: &User, mut outbox: Outbox) -> Result<()> {
     let mut send = command(args, user, "send").args(["--stdin", "--level", "stored"]).spawn()?;
     let mut events = BufReader::new(tail.stdout.take().context("no pipe")?).lines();
     let mut receipts = BufReader::new(send.stdout.take().context("no pipe")?).lines();
-    let (mut input, mut sent) = (send.stdin.take().context("no pipe")?, Vec::new());
+    let mut input = send.stdin.take().context("no pipe")?;
+    let mut sent = Vec::new();
     user.joined.notify_one();
     loop {
         tokio::select! {

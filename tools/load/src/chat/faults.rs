@@ -78,7 +78,8 @@ pub async fn run(args: &Args, users: &[Arc<User>], ledger: &Ledger) -> Result<Va
     // Whatever has not arrived by then is counted below.
     ledger.drain(args, WAIT_LIMIT).await;
 
-    let (mut lost, mut doubled) = (BTreeSet::new(), BTreeSet::new());
+    let mut lost = BTreeSet::new();
+    let mut doubled = BTreeSet::new();
     let is_running = |user: usize| is_partition || args.servers.len() == 1 || !is_affected(user);
     for reader in users.iter().filter(|it| it.member < args.servers.len() && is_running(it.index)) {
         let stored = timeout(WAIT_LIMIT, history(args, reader)).await.context("no history")??;

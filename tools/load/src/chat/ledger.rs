@@ -78,7 +78,9 @@ pub struct User {
 
 impl User {
     pub fn new(args: &Args, index: usize, ledger: Ledger) -> (Arc<Self>, Outbox) {
-        let (room, member, run) = (index / args.members, index % args.members, std::process::id());
+        let room = index / args.members;
+        let member = index % args.members;
+        let run = std::process::id();
         let (outbox, queued) = mpsc::unbounded_channel();
         let user = Self {
             index,
@@ -98,7 +100,8 @@ impl User {
         let mut messages = self.ledger.messages();
         // A client that has ended fails the run.
         let _ = self.outbox.send(messages.len());
-        let (sender, sent) = (self.index, Instant::now());
+        let sender = self.index;
+        let sent = Instant::now();
         messages.push(Message { sender, sent, acknowledged: None, deliveries: Vec::new() });
     }
 

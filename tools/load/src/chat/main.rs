@@ -126,7 +126,9 @@ async fn supervise<T>(
 #[tokio::main(flavor = "local")]
 async fn main() -> Result<()> {
     let args = Arc::new(Args::parse());
-    let (ledger, mut users, mut clients) = (Ledger::default(), Vec::new(), JoinSet::new());
+    let ledger = Ledger::default();
+    let mut users = Vec::new();
+    let mut clients = JoinSet::new();
     // Users join in turn, so that each room is created on its first member's server.
     for index in 0..args.rooms * args.members {
         let (user, outbox) = User::new(&args, index, ledger.clone());

@@ -115,7 +115,9 @@ pub async fn history(args: &Args, user: &User) -> Result<Vec<MessageId>> {
     let identifier = json!({"type": "m.id.user", "user": user.name});
     let login = json!({"type": "m.login.password", "identifier": identifier, "password": PASSWORD});
     let session = Session::open(args, user, "login", login).await?;
-    let (room, mut from, mut found) = (session.join(user).await?, String::new(), Vec::new());
+    let room = session.join(user).await?;
+    let mut from = String::new();
+    let mut found = Vec::new();
     loop {
         let path = format!("rooms/{room}/messages?dir=b&limit=1000{from}");
         let page = session.call(Method::GET, &path, None).await?;

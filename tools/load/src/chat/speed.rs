@@ -59,10 +59,12 @@ pub async fn throughput(
     ledger: &Ledger,
     windows: &[usize],
 ) -> Result<Value> {
-    let (senders, mut results) = (senders(args, users), Vec::new());
+    let senders = senders(args, users);
+    let mut results = Vec::new();
     warm_up(args, &senders, ledger).await?;
     for &window in windows {
-        let (first, start) = (ledger.messages().len(), Instant::now());
+        let first = ledger.messages().len();
+        let start = Instant::now();
         let sending = join_all(senders.iter().map(|sender| keep_in_flight(sender, window)));
         let _ = timeout(args.duration(), sending).await;
         drain(args, ledger).await?;

@@ -42,8 +42,10 @@ type XmlReader = quick_xml::Reader<BufReader<OwnedReadHalf>>;
 
 /// Returns `None` when the stream ends or fails.
 async fn read_stanza(reader: &mut XmlReader) -> Option<Stanza> {
-    let (mut stanza, mut depth) = (Stanza::default(), 0_usize);
-    let (mut buffer, mut text) = (Vec::new(), String::new());
+    let mut stanza = Stanza::default();
+    let mut depth = 0_usize;
+    let mut buffer = Vec::new();
+    let mut text = String::new();
     loop {
         match reader.read_event_into_async(&mut buffer).await.ok()? {
             Event::Start(element) if element.local_name().as_ref() != b"stream" => {
@@ -130,7 +132,8 @@ impl Connection {
     }
 
     async fn send(&mut self, id: MessageId) -> Result<()> {
-        let (room, text) = (&self.room, text_of(id));
+        let room = &self.room;
+        let text = text_of(id);
         self.write(&format!(
             "<message to='{room}' type='groupchat' id='{id}'><body>{text}</body></message>"
         ))

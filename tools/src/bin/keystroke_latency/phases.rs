@@ -157,7 +157,9 @@ impl Rig {
     /// Pages back. Returns the memory use at the halfway point and the number of messages.
     fn scroll_back(&mut self, newest: u64) -> Result<(f64, u64), String> {
         let wanted = BACK_MAX.min(self.sizes.lines * 9 / 10);
-        let (mut back, mut half, mut moved) = (0, None, Instant::now());
+        let mut back = 0;
+        let mut half = None;
+        let mut moved = Instant::now();
         while back < wanted {
             self.window.press(PAGE_UP)?;
             let older = |screen: &vt100::Screen| {

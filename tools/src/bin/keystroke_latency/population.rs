@@ -74,11 +74,13 @@ async fn connect(cluster: &Cluster, nick: &str, identity: IdentityAt) -> Result<
 
 /// Creates the rooms, users and messages, and an account that is a member of all rooms.
 pub async fn fill(cluster: &Cluster, sizes: Sizes, typist: &Path) -> Result<(), String> {
-    let (next, turns) = (Arc::new(AtomicU64::new(1)), Arc::new(Semaphore::new(AT_ONCE)));
+    let next = Arc::new(AtomicU64::new(1));
+    let turns = Arc::new(Semaphore::new(AT_ONCE));
     let mut people = JoinSet::new();
     for nth in 0..sizes.people {
         let turn = turns.clone().acquire_owned().await.map_err(|reason| reason.to_string())?;
-        let (cluster, next) = (cluster.clone(), next.clone());
+        let cluster = cluster.clone();
+        let next = next.clone();
         people.spawn(async move {
             let result = populate_as_user(&cluster, sizes, nth, &next).await;
             drop(turn);
@@ -116,10 +118,12 @@ async fn populate_as_user(
         chat.send(&room, "hello").await.map_err(failed)?;
         chat.join(&room, 0).await.map_err(failed)?;
     }
-    let (people, nth) = (sizes.people as u64, nth as u64);
+    let people = sizes.people as u64;
+    let nth = nth as u64;
     let share = sizes.lines / people + u64::from(nth < sizes.lines % people);
     for left in (0..share).rev() {
-        let (to, text) = (Target::Room(ROOM.into()), line(next.fetch_add(1, Ordering::Relaxed)));
+        let to = Target::Room(ROOM.into());
+        let text = line(next.fetch_add(1, Ordering::Relaxed));
         if left > 0 {
             chat.submit(to, &text, Level::Stored).await.map_err(failed)?;
         } else {
@@ -193,7 +197,8 @@ async fn talk(chat: Chat, next: Arc<AtomicU64>, is_over: Arc<AtomicBool>) -> Res
     let mut sent = 0;
     while !is_over.load(Ordering::Relaxed) {
         turns.tick().await;
-        let (to, text) = (Target::Room(ROOM.into()), line(next.fetch_add(1, Ordering::Relaxed)));
+        let to = Target::Room(ROOM.into());
+        let text = line(next.fetch_add(1, Ordering::Relaxed));
         chat.submit(to, &text, Level::Stored).await.map_err(|reason| reason.to_string())?;
         sent += 1;
     }

@@ -73,7 +73,8 @@ async fn fill(cluster: &Cluster, messages: usize) -> Result<(), Failure> {
     for client in 0..ROOMS {
         let chat = connect(cluster, format!("writer-{client}")).await?;
         for sender in (0..WINDOW).map(|nth| nth * ROOMS + client) {
-            let (chat, mut corpus) = (chat.clone(), Corpus::new(sender as u64));
+            let chat = chat.clone();
+            let mut corpus = Corpus::new(sender as u64);
             senders.spawn(async move {
                 for _ in (sender..messages).step_by(ROOMS * WINDOW) {
                     chat.say(room(client), &corpus.message(), Level::Stored).await?;
@@ -86,10 +87,12 @@ async fn fill(cluster: &Cluster, messages: usize) -> Result<(), Failure> {
 }
 
 async fn latency(cluster: &Cluster) -> Result<(), Failure> {
-    let (chat, mut corpus) = (connect(cluster, "reader".into()).await?, Corpus::new(u64::MAX));
+    let chat = connect(cluster, "reader".into()).await?;
+    let mut corpus = Corpus::new(u64::MAX);
     let mut all = Vec::new();
     for (kind, query) in QUERIES {
-        let (mut times, mut hits) = (Vec::new(), 0);
+        let mut times = Vec::new();
+        let mut hits = 0;
         for nth in 0..REPEATS {
             let mut search = Search::new(query(&mut corpus));
             match nth % 8 {
@@ -122,7 +125,8 @@ async fn delay(cluster: &Cluster) -> Result<(), Failure> {
     // One at a time, because a session's searches would wait for each other.
     while !load.is_finished() {
         tokio::time::sleep(PROBE_INTERVAL).await;
-        let (word, sent) = (format!("marker{}x", times.len()), Instant::now());
+        let word = format!("marker{}x", times.len());
+        let sent = Instant::now();
         writer.say(room(0), &word, Level::Stored).await?;
         while reader.search(Search::new(word.clone())).await?.matches.is_empty() {
             if sent.elapsed() > DELAY_MAX {

@@ -8,7 +8,8 @@ fn hex(text: &str) -> String {
 
 #[test]
 fn interrupted_write_is_ordered_by_completion() {
-    let (file, new) = (hex("/d/a"), hex("/d/b"));
+    let file = hex("/d/a");
+    let new = hex("/d/b");
     let log = format!(
         "7 1.5 openat(AT_FDCWD<{}>, \"{file}\", O_WRONLY|O_CREAT, 0600) = 3<{file}>\n\
          7 2.0 write(3<{file}>, \"{}\", 2 <unfinished ...>\n\
@@ -35,7 +36,8 @@ fn interrupted_write_is_ordered_by_completion() {
 
 #[test]
 fn descriptor_can_be_reused_before_its_close_returns() {
-    let (old, new) = (hex("/d/a"), hex("/d/b"));
+    let old = hex("/d/a");
+    let new = hex("/d/b");
     let log = format!(
         "7 2.0 close(3<{old}> <unfinished ...>\n\
          8 2.1 open(\"{new}\", O_WRONLY) = 3<{new}>\n\
@@ -70,7 +72,8 @@ fn unfinished_write_is_inferred_from_directory_state() {
     for (flags, at) in [("O_WRONLY", [0, 3].map(Some)), ("O_WRONLY|O_APPEND", [None; 2])] {
         for (end, arrived) in ends.iter().flat_map(|end| ["", "ne", "new!"].map(|a| (end, a))) {
             let (root, file) = folder("never-back", &format!("old{arrived}"));
-            let (old, new) = (hex("old"), hex("new!"));
+            let old = hex("old");
+            let new = hex("new!");
             let log = format!(
                 "7 1.5 openat(AT_FDCWD<{}>, \"{file}\", {flags}) = 3<{file}>\n\
                  7 1.6 write(3<{file}>, \"{old}\", 3) = 3\n\
@@ -80,7 +83,8 @@ fn unfinished_write_is_inferred_from_directory_state() {
             let steps = read(log.as_bytes(), &root).unwrap();
             let ops: Vec<FileOp> = steps.into_iter().map(|step| step.op).collect();
             let write = |(at, text): (Option<u64>, &str)| {
-                let (path, bytes) = ("a".into(), text.as_bytes().to_vec());
+                let path = "a".into();
+                let bytes = text.as_bytes().to_vec();
                 (!text.is_empty()).then_some(FileOp::Write { path, at, bytes })
             };
             let due: Vec<FileOp> = at.into_iter().zip(["old", arrived]).filter_map(write).collect();

@@ -160,13 +160,17 @@ impl Actor {
         let state = chat.state();
         let account = state.account.ok_or_else(|| failed(&"it has no account"))?;
         let opened = chat.join(&actor.activity_room, 0).await.map_err(|error| failed(&error))?;
-        let (square, since) = (opened.room.id, opened.room.since);
+        let square = opened.room.id;
+        let since = opened.room.since;
         session_recorder.did(ClientOp::Opened { room: square, since });
         if actor.role == ActorRole::Actor {
-            let (identity, session) = (actor.identity.clone(), session_recorder.session());
+            let identity = actor.identity.clone();
+            let session = session_recorder.session();
             book.add(Contact { account, nick: state.nick, identity, session });
         }
-        let (stands, tried, turns) = (ActorPresence::Inside, false, 0);
+        let stands = ActorPresence::Inside;
+        let tried = false;
+        let turns = 0;
         Ok(Self {
             comer: actor,
             chat,
@@ -373,7 +377,8 @@ mod tests {
     use super::*;
 
     fn entry(n: u128) -> Contact {
-        let (account, nick) = (AccountId::new(n), format!("r{n}"));
+        let account = AccountId::new(n);
+        let nick = format!("r{n}");
         Contact { account, nick, identity: PathBuf::new(), session: 0 }
     }
 

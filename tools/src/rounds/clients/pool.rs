@@ -88,7 +88,8 @@ pub fn clients_for<'a>(
         let identity = accounts.join(format!("{name}.id"));
         let patience = if stays == Lifetime::WholeRound { TIMEOUT } else { VISIT_TIMEOUT };
         let padding = if mix == ClientMix::Varied { PADDING } else { 0 };
-        let (server, rooms) = (server.into(), rooms.into());
+        let server = server.into();
+        let rooms = rooms.into();
         let who = SenderConfig {
             name,
             server,
@@ -159,7 +160,9 @@ pub fn actors_for(
         // interfere.
         let name = format!("{what}-{server}-{square}");
         let identity = accounts.join(format!("{name}.id"));
-        let (server, square, rooms) = (server.into(), square.into(), rooms.into());
+        let server = server.into();
+        let square = square.into();
+        let rooms = rooms.into();
         ActorConfig { name, role: part, server, activity_room: square, rooms, identity }
     };
     let founder = founder.then(|| actor(ActorRole::Founder));
@@ -201,13 +204,17 @@ impl ClientPool {
         actors: Vec<(&NetRuntime, ActorConfig)>,
     ) -> Result<Self, String> {
         let (phase, phases) = watch::channel(Phase::Quiet);
-        let (busy, book) = (Arc::new(AtomicUsize::new(0)), Arc::new(ContactBook::default()));
+        let busy = Arc::new(AtomicUsize::new(0));
+        let book = Arc::new(ContactBook::default());
         let mut clients =
             Self { recorder, phase, running: Vec::new(), busy, book, turns: Vec::new() };
         // Connect them in order, because the first one creates the room.
         for (runtime, actor) in actors {
-            let (book, busy, phases) = (clients.book.clone(), clients.busy.clone(), phases.clone());
-            let (cluster, recorder) = (cluster.clone(), clients.recorder.clone());
+            let book = clients.book.clone();
+            let busy = clients.busy.clone();
+            let phases = phases.clone();
+            let cluster = cluster.clone();
+            let recorder = clients.recorder.clone();
             let comes = async move { Actor::start(&cluster, actor, recorder, book).await };
             let turns = Arc::new(AtomicUsize::new(0));
             clients.turns.push(turns.clone());
@@ -218,7 +225,8 @@ impl ClientPool {
         let mut coming = Vec::new();
         for ClientSpec { place: runtime, who, stays } in guests {
             let cluster = cluster.clone();
-            let (recorder, phases) = (clients.recorder.clone(), phases.clone());
+            let recorder = clients.recorder.clone();
+            let phases = phases.clone();
             if stays == Lifetime::OneMessage {
                 let busy = clients.busy.clone();
                 let visits = reconnect_repeatedly(cluster, who, recorder, phases, busy);

@@ -122,7 +122,8 @@ impl RoundClient {
             };
             let opened = opened.map_err(|error| failed(&error))?;
             talker.rooms.push((room.clone(), opened.room.id));
-            let (room, since) = (opened.room.id, opened.room.since);
+            let room = opened.room.id;
+            let since = opened.room.since;
             talker.recorder.did(ClientOp::Opened { room, since });
         }
         Ok(talker)
@@ -189,7 +190,8 @@ impl RoundClient {
         }
         // Most messages wait for a majority, and some for only one disk.
         let level = if self.said.is_multiple_of(4) { Level::Stored } else { Level::Replicated };
-        let (at, room) = (self.recorder.now(), *room);
+        let at = self.recorder.now();
+        let room = *room;
         match self.chat.submit(Target::Room(name.clone()), &text, level).await {
             Ok(ticket) => self.recorder.on_sent(at, ticket, room),
             Err(failure) => self.recorder.ended(failure.to_string()),
@@ -201,7 +203,9 @@ impl RoundClient {
         let Some((name, room)) = self.rooms.get(self.pages % self.rooms.len().max(1)) else {
             return;
         };
-        let (chat, of, room) = (self.chat.clone(), Target::Room(name.clone()), *room);
+        let chat = self.chat.clone();
+        let of = Target::Room(name.clone());
+        let room = *room;
         let started = self.recorder.now();
         self.reading = Some(tokio::spawn(async move {
             Reading { room, asked: started, page: chat.page(of, None, PAGE_LINES).await }

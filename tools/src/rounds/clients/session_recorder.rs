@@ -89,7 +89,9 @@ impl SessionRecorder {
 
     /// Records a page that was read.
     pub fn read(&self, room: RoomId, started: Time, before: Option<Key>, page: &Page) {
-        let (lines, more, complete) = (shown_on(page), page.more, page.complete);
+        let lines = shown_on(page);
+        let more = page.more;
+        let complete = page.complete;
         self.did(ClientOp::Read { room, asked: started, before, lines, more, complete });
     }
 
@@ -103,7 +105,8 @@ impl SessionRecorder {
             }
             Event::Lost { .. } => self.did(ClientOp::Lost),
             Event::Message(message) | Event::Direct(message) => {
-                let (room, late) = (message.room_id, message.late);
+                let room = message.room_id;
+                let late = message.late;
                 self.did(ClientOp::Saw { room, line: shown(&message), late });
             }
             Event::State(state) => return self.on_state(&state),
@@ -134,7 +137,10 @@ impl SessionRecorder {
             self.unsettled.remove(&state.ticket);
         }
         let server = self.recorder.server(&state.server);
-        let (ticket, mid, key, level) = (state.ticket.0, state.mid, state.key, state.level);
+        let ticket = state.ticket.0;
+        let mid = state.mid;
+        let key = state.key;
+        let level = state.level;
         self.did(ClientOp::Answered { ticket, mid, key, level, server });
         self.report_unsettled();
         Observation::Settled(state.ticket)
@@ -143,11 +149,12 @@ impl SessionRecorder {
     fn on_failed(&mut self, ticket: Ticket, failure: &Failure) -> Observation {
         self.unanswered.remove(&ticket);
         self.unsettled.remove(&ticket);
-        let (number, reason) = (ticket.0, failure.to_string());
+        let number = ticket.0;
+        let reason = failure.to_string();
         self.did(if failure.is_certain() {
-            ClientOp::Refused { ticket: number, why: reason }
+            ClientOp::Refused { ticket: number, reason }
         } else {
-            ClientOp::Indeterminate { ticket: number, why: reason }
+            ClientOp::Indeterminate { ticket: number, reason }
         });
         self.report_unsettled();
         Observation::Settled(ticket)

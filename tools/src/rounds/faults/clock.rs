@@ -45,7 +45,8 @@ impl Skew {
         let seconds = OFFSETS[rng.number(0, OFFSETS.len() as u64) as usize];
         let seconds = if rng.one_in(2) { -seconds } else { seconds };
         let when = if rng.one_in(3) { SkewStart::AtStartup } else { SkewStart::WhileRunning };
-        let (victim, duration) = (rng.victim(), rng.millis(1000, 3000));
+        let victim = rng.victim();
+        let duration = rng.millis(1000, 3000);
         Self { victim, seconds, when, duration, clock: None, fenced: None, corrected: None }
     }
 
@@ -77,7 +78,8 @@ impl FaultInjection for Skew {
             SkewStart::AtStartup => "from its start",
             SkewStart::WhileRunning => "as it runs",
         };
-        let (victim, ms) = (self.victim + 1, self.duration.as_millis());
+        let victim = self.victim + 1;
+        let ms = self.duration.as_millis();
         format!("the clock of s{victim} {:+} s, {when}, for {ms} ms", self.seconds)
     }
 

@@ -129,7 +129,8 @@ pub struct DuplicateServer {
 
 impl DuplicateServer {
     pub fn draw(rng: &mut FaultRng) -> Self {
-        let (victim, duration) = (rng.victim(), rng.millis(500, 2000));
+        let victim = rng.victim();
+        let duration = rng.millis(500, 2000);
         Self { victim, duration, copied: None, run: String::new() }
     }
 
@@ -155,7 +156,8 @@ impl FaultInjection for DuplicateServer {
         }
         let folder = context.stage.dir().join("copy");
         let original = context.stage.server(self.victim)?;
-        let (name, home) = (original.name().to_owned(), original.home().to_owned());
+        let name = original.name().to_owned();
+        let home = original.home().to_owned();
         context.recorder.note(OpKind::Down(self.victim));
         context.stage.server(self.victim)?.kill()?;
         copy_folder(&home, &folder)?;
@@ -294,7 +296,8 @@ pub struct FullDisk {
 
 impl FullDisk {
     pub fn draw(rng: &mut FaultRng) -> Self {
-        let (victim, duration) = (rng.victim(), rng.millis(1000, 4000));
+        let victim = rng.victim();
+        let duration = rng.millis(1000, 4000);
         Self { victim, duration, volume: None, full: None, ended: None }
     }
 }

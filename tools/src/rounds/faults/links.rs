@@ -60,7 +60,8 @@ pub(super) fn wait_until_suspected(
     of: Server,
     upon: Server,
 ) -> Result<bool, String> {
-    let (name, other) = (context.stage.name(of), context.stage.name(upon));
+    let name = context.stage.name(of);
+    let other = context.stage.name(upon);
     until(&format!("{name} does not count upon {other}"), SHOW_MAX, || {
         let Ok(status) = context.stage.status(of) else { return Ok(false) };
         let link = status.links.iter().find(|link| link.server.as_str() == other);
@@ -115,14 +116,17 @@ impl Cut {
 
     fn draw(rng: &mut FaultRng, ways: Direction) -> Self {
         let order = rng.shuffled();
-        let (one, other) = (order[0], order[1]);
+        let one = order[0];
+        let other = order[1];
         Self { one, other, ways, duration: rng.millis(500, 6000), silence: DropRules(Vec::new()) }
     }
 }
 
 impl FaultInjection for Cut {
     fn describe(&self) -> String {
-        let (one, other, ms) = (self.one + 1, self.other + 1, self.duration.as_millis());
+        let one = self.one + 1;
+        let other = self.other + 1;
+        let ms = self.duration.as_millis();
         match self.ways {
             Direction::Both => format!("s{one} and s{other} cut off from each other for {ms} ms"),
             Direction::One => format!("s{other} does not hear s{one} for {ms} ms"),
@@ -185,7 +189,9 @@ impl FaultInjection for Isolate {
         let names = |side: &[Server]| {
             side.iter().map(|server| format!("s{}", server + 1)).collect::<Vec<_>>().join(" ")
         };
-        let (apart, rest, ms) = (names(&self.apart), names(&self.rest), self.duration.as_millis());
+        let apart = names(&self.apart);
+        let rest = names(&self.rest);
+        let ms = self.duration.as_millis();
         format!("{apart} | {rest} for {ms} ms")
     }
 
@@ -248,7 +254,8 @@ impl Loss {
         let mut ways = Vec::new();
         for _ in 0..rng.number(1, 4) {
             let order = rng.shuffled();
-            let (from, to) = (order[0], order[1]);
+            let from = order[0];
+            let to = order[1];
             ways.push(match rng.number(0, 4) {
                 0 => (client_host(to), server_address(to), format!("s{0} to its clients", to + 1)),
                 1 => (
@@ -261,7 +268,8 @@ impl Loss {
                 }
             });
         }
-        let (percent, duration) = (rng.number(1, 31), rng.millis(2000, 5000));
+        let percent = rng.number(1, 31);
+        let duration = rng.millis(2000, 5000);
         Self { percent, ways, duration, silence: DropRules(Vec::new()) }
     }
 }
@@ -314,7 +322,8 @@ impl BandwidthFault {
     /// Picks a bandwidth from below the load to above it.
     pub fn draw(rng: &mut FaultRng) -> Self {
         let victim = rng.shuffled()[0];
-        let (kbit, duration) = (rng.number(64, 512), rng.millis(2000, 5000));
+        let kbit = rng.number(64, 512);
+        let duration = rng.millis(2000, 5000);
         Self { victim, kbit, duration, narrow: None, lasted: Duration::ZERO }
     }
 
@@ -325,7 +334,8 @@ impl BandwidthFault {
 
 impl FaultInjection for BandwidthFault {
     fn describe(&self) -> String {
-        let (victim, ms) = (self.victim + 1, self.duration.as_millis());
+        let victim = self.victim + 1;
+        let ms = self.duration.as_millis();
         format!("{} kbit/s to and from s{victim} for {ms} ms", self.kbit)
     }
 

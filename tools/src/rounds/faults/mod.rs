@@ -68,7 +68,8 @@ mod tests {
         let run = Origin::new(7);
         let one = |messages: u64, acknowledged_at: u64, origin| {
             let sent = ClientOp::Sent { ticket: messages, room: RoomId::public("lobby") };
-            let (mid, level) = (Mid::default(), Level::Stored);
+            let mid = Mid::default();
+            let level = Level::Stored;
             let key = Some(Key { origin, ..Key::MIN });
             let answer = ClientOp::Answered { ticket: messages, mid, key, level, server: 0 };
             let op = |s, client_op| Op { at: at(s), what: OpKind::Client(0, client_op) };

@@ -159,7 +159,8 @@ impl Stop {
     /// Picks a pause that is usually too short to be detected, and sometimes much longer.
     pub fn draw(rng: &mut FaultRng) -> Self {
         let most = if rng.one_in(3) { 20_000 } else { 5000 };
-        let (victim, duration) = (rng.victim(), rng.millis(1000, most));
+        let victim = rng.victim();
+        let duration = rng.millis(1000, most);
         Self { victim, duration, from: None, cpu_ticks: 0, missed: false }
     }
 

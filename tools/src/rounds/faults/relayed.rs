@@ -124,7 +124,8 @@ impl HighLatency {
     /// One time in three the server's clients are distant too.
     pub fn draw(rng: &mut FaultRng) -> Self {
         let order = rng.shuffled();
-        let (one, rest) = (Endpoint::Server(order[0]), &order[1..]);
+        let one = Endpoint::Server(order[0]);
+        let rest = &order[1..];
         let others = if rng.one_in(2) { &rest[..1] } else { rest };
         let mut others: Vec<_> = others.iter().map(|other| Endpoint::Server(*other)).collect();
         if rng.one_in(3) {
@@ -168,7 +169,8 @@ impl FaultInjection for HighLatency {
             return String::new();
         };
         let way = |way: &PathProfile| {
-            let (base, jitter) = (way.base, way.jitter);
+            let base = way.base;
+            let jitter = way.jitter;
             format!("{} to {} ms", base.as_millis(), (base + jitter).as_millis())
         };
         let length = if there == back {
@@ -199,7 +201,8 @@ impl FaultInjection for HighLatency {
             .round_trip(context)
             .map(|rtt| format!(", a round trip takes {} ms", rtt.as_millis()));
         let sum = self.paths.end()?;
-        let (left, mean) = (sum.forwarded, sum.mean());
+        let left = sum.forwarded;
+        let mean = sum.mean();
         context.note("near again");
         let least = self.paths.pairs.iter().map(|pair| pair.there.base.min(pair.back.base)).min();
         if Some(mean) < least {
@@ -229,7 +232,8 @@ impl Reorder {
         let mut ends = std::collections::BTreeSet::new();
         for _ in 0..rng.number(1, 4) {
             let order = rng.shuffled();
-            let (one, other) = (order[0].min(order[1]), order[0].max(order[1]));
+            let one = order[0].min(order[1]);
+            let other = order[0].max(order[1]);
             let other =
                 if rng.one_in(4) { Endpoint::Clients(one) } else { Endpoint::Server(other) };
             ends.insert((Endpoint::Server(one), other));

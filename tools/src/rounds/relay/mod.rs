@@ -67,7 +67,8 @@ impl Relay {
     /// A system call or command failed.
     pub fn route(&mut self, machine: &str, ends: PathEnds, way: PathProfile) -> Result<(), String> {
         self.hub.queue().open(ends, way);
-        let (hub, to) = (self.hub.clone(), SocketAddrV4::new(ends.1, PORT));
+        let hub = self.hub.clone();
+        let to = SocketAddrV4::new(ends.1, PORT);
         self.runtime.run(async move { hub.socket(to).map(drop) })??;
         self.detours.push(RelayRoute::install(machine, ends.1)?);
         Ok(())

@@ -187,7 +187,8 @@ mod tests {
     }
 
     fn push(queue: &mut Queue, now: Time, text: u32) {
-        let (from, to) = (SocketAddrV4::new(ONE, 1), SocketAddrV4::new(OTHER, 2));
+        let from = SocketAddrV4::new(ONE, 1);
+        let to = SocketAddrV4::new(OTHER, 2);
         queue.push(now, from, to, &text.to_be_bytes());
     }
 
@@ -230,7 +231,8 @@ mod tests {
     fn jitter_is_uniform_and_reordering_is_counted() {
         let (left, counts) = passed(way(100, 50), 1000);
         let delays: Vec<_> = left.iter().map(|(at, n)| at.since(ms(u64::from(*n)))).collect();
-        let (least, most) = (delays.iter().min().unwrap(), delays.iter().max().unwrap());
+        let least = delays.iter().min().unwrap();
+        let most = delays.iter().max().unwrap();
         assert!((100..103).contains(&least.as_millis()) && (147..=150).contains(&most.as_millis()));
         assert!((123..127).contains(&counts.mean().as_millis()), "{counts:?}");
         let late = (1..left.len()).filter(|i| left[..*i].iter().any(|(_, n)| *n > left[*i].1));
@@ -276,7 +278,8 @@ mod tests {
     #[test]
     fn directions_are_independent_and_unknown_paths_are_dropped() {
         let mut queue = queue(way(100, 0));
-        let (one, other) = (SocketAddrV4::new(ONE, 1), SocketAddrV4::new(OTHER, 2));
+        let one = SocketAddrV4::new(ONE, 1);
+        let other = SocketAddrV4::new(OTHER, 2);
         queue.push(ms(0), other, one, b"nowhere");
         assert_eq!(queue.len(), 0);
         queue.open((OTHER, ONE), way(300, 0));

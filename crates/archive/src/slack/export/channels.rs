@@ -37,8 +37,8 @@ impl Channels {
         days: &[String],
         catalog: &mut Catalog,
     ) -> Result<(Self, Vec<Room>), Error> {
-        let (mut channels, mut rooms) =
-            (Self { has_legacy_names: source.has_legacy_names, ..Self::default() }, Vec::new());
+        let mut channels = Self { has_legacy_names: source.has_legacy_names, ..Self::default() };
+        let mut rooms = Vec::new();
         let mut claims: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         for (file, kind) in LISTS {
             for workspace in workspaces {

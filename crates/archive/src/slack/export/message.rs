@@ -19,7 +19,8 @@ impl Workspace {
         entry: &Value,
         notes: &mut Vec<&'static str>,
     ) -> Result<Message, &'static str> {
-        let (id, subtype) = (text(entry, "ts"), text(entry, "subtype"));
+        let id = text(entry, "ts");
+        let subtype = text(entry, "subtype");
         skipped_subtype(subtype).map_or(Ok(()), Err)?;
         let room = self.channels.room_of(day)?;
         let time = timestamp(id).ok_or(match text(entry, "mimetype") {
@@ -60,7 +61,8 @@ impl Workspace {
 
     /// Also adds a file that is gone, because the others' IDs depend on their positions.
     fn add_file(&self, day: &str, file: &Value, message: &mut Message) {
-        let (id, name) = (text(file, "id"), files::file_name(file));
+        let id = text(file, "id");
+        let name = files::file_name(file);
         let caption = files::caption(file, &message.text);
         message.text = join([std::mem::take(&mut message.text), caption], "\n");
         message.pinned |= self.is_pinned(&message.room, id, file);
@@ -92,8 +94,8 @@ impl Workspace {
 /// The author's ID, and their name unless the catalog has it.
 fn author(entry: &Value) -> Option<(String, String)> {
     let id = |value: &Value| value.as_str().filter(|id| !id.is_empty()).map(str::to_owned);
-    let (user, bot) =
-        (id(&entry["user"]).or_else(|| id(&entry["comment"]["user"])), id(&entry["bot_id"]));
+    let user = id(&entry["user"]).or_else(|| id(&entry["comment"]["user"]));
+    let bot = id(&entry["bot_id"]);
     if let Some(user) = user.filter(|_| entry["subtype"] != "bot_message" || bot.is_none()) {
         return Some((user, String::new()));
     }
@@ -143,7 +145,8 @@ fn reactions(entry: &Value, converter: &mut Converter<'_>) -> Vec<Reaction> {
     let items = [entry, &entry["comment"]].into_iter().chain(shared_files(entry));
     let mut reactions: Vec<Reaction> = Vec::new();
     for reaction in items.flat_map(|item| list(item, "reactions")) {
-        let (emoji, users) = (converter.emoji(text(reaction, "name")), strings(reaction, "users"));
+        let emoji = converter.emoji(text(reaction, "name"));
+        let users = strings(reaction, "users");
         if reaction["count"].as_u64().is_some_and(|count| count > users.len() as u64) {
             converter
                 .notes

@@ -44,7 +44,8 @@ pub(super) fn file_id(path: &str) -> Option<&str> {
             && id.bytes().all(|b| b.is_ascii_uppercase() || b.is_ascii_digit())
     };
     let mut parts = path.rsplit('/');
-    let (name, folder) = (parts.next()?, parts.next()?);
+    let name = parts.next()?;
+    let folder = parts.next()?;
     let own_folder = parts.next().and(Some(folder)).filter(is_id);
     own_folder.or_else(|| name.split(['-', '_', '.']).next().filter(is_id))
 }

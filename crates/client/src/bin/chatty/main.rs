@@ -121,7 +121,9 @@ async fn run(mut args: Args) -> Result<(), Trouble> {
 }
 
 async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble> {
-    let (args, cluster, out) = (&context.args, &context.cluster, context.out);
+    let args = &context.args;
+    let cluster = &context.cluster;
+    let out = context.out;
     match &args.command {
         None if !has_person() => piped::run(args, cluster).await,
         None if args.plain => plain::run(args, cluster).await,

@@ -48,7 +48,9 @@ fn room(join_policy: Door) -> (Rooms, [(AccountId, AccessLevel); 6]) {
 
 /// Writes a feature register of the room, after the setup.
 fn keep(rooms: &mut Rooms, feature: u16, about: u128, value: &impl serde::Serialize) {
-    let (key, merge, by) = (Key { seq: 6, ..Key::MIN }, Merge::Last, AccountId::new(6));
+    let key = Key { seq: 6, ..Key::MIN };
+    let merge = Merge::Last;
+    let by = AccountId::new(6);
     let value = postcard::to_allocvec(value).unwrap();
     let value = Register::Feature { key, merge, value, by };
     rooms.write_for_tests(RegisterKey::Feature(feature, ROOM, about), value);
@@ -160,7 +162,8 @@ fn banned_founder_can_only_lift_the_ban() {
 #[test]
 fn moderator_who_left_private_room_can_neither_rejoin_nor_read() {
     let (mut rooms, users) = room(Door::Invited);
-    let ((op, _), key) = (users[4], Key { seq: 6, ..Key::MIN });
+    let (op, _) = users[4];
+    let key = Key { seq: 6, ..Key::MIN };
     let left = Register::Member { key, state: Membership::Left };
     rooms.write_for_tests(RegisterKey::Member(ROOM, op), left);
     let permissions = [Permission::Join, Permission::Read];
@@ -206,7 +209,8 @@ fn directory_shows_all_or_name_or_nothing() {
         keep(&mut rooms, registers::ROOM, 2, &listing);
         (users.map(|(who, _)| directory_visibility(&rooms, who, ROOM)), is_public(&rooms, ROOM))
     };
-    let (open, closed) = (Door::Open, Door::Invited);
+    let open = Door::Open;
+    let closed = Door::Invited;
     assert_eq!(seen(open, Listing::Listed), ([All; 6], true));
     let members = [Nothing, Nothing, Nothing, All, All, All];
     assert_eq!(seen(open, Listing::Hidden), (members, false));

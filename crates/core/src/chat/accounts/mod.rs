@@ -138,8 +138,8 @@ impl Rooms {
     ) -> Option<(Hlc, StoredDevice)> {
         let Written { value: (mut stored, sources, approvers), key, .. } =
             self.written(registers::device(account, device))?;
-        let (sources, approvers) =
-            (self.all_sources(account, sources.or_default()), approvers.or_default());
+        let sources = self.all_sources(account, sources.or_default());
+        let approvers = approvers.or_default();
         let revoked_at = |other| self.revoked_at(account, other);
         if sources.into_iter().find_map(revoked_at).is_some()
             || (approvers.into_iter().filter_map(revoked_at).any(|at| at < key.hlc)
@@ -186,8 +186,9 @@ impl Rooms {
 
     /// All devices whose approval a device depends on.
     fn approvers(&self, account: AccountId, device: DeviceId) -> BTreeSet<DeviceId> {
-        let (mut approvers, mut visited, mut next) =
-            (BTreeSet::new(), BTreeSet::new(), vec![device]);
+        let mut approvers = BTreeSet::new();
+        let mut visited = BTreeSet::new();
+        let mut next = vec![device];
         while let Some(device) = next.pop() {
             let origin = self.device_origin(account, device);
             next.extend(

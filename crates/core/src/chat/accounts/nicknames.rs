@@ -75,7 +75,8 @@ impl NickIndex {
         before: NickRequest<'_>,
         now: NickRequest<'_>,
     ) -> BTreeSet<AccountId> {
-        let (before, now) = (self.claims_of(account, before), self.claims_of(account, now));
+        let before = self.claims_of(account, before);
+        let now = self.claims_of(account, now);
         self.replace(account, before, now)
     }
 
@@ -385,7 +386,8 @@ mod tests {
 
     #[test]
     fn earliest_claim_holds_nick_in_any_arrival_order() {
-        let (a, b) = (AccountId::new(1), AccountId::new(2));
+        let a = AccountId::new(1);
+        let b = AccountId::new(2);
         let mut late = Rooms::default();
         claim(&mut late, 2, "Bob", 20);
         assert_eq!(late.nick(b).as_deref(), Some("Bob"));
@@ -450,7 +452,9 @@ mod tests {
 
     #[test]
     fn earliest_registration_beats_guests_and_later_registrations() {
-        let (guest, late, early) = (AccountId::new(1), AccountId::new(2), AccountId::new(3));
+        let guest = AccountId::new(1);
+        let late = AccountId::new(2);
+        let early = AccountId::new(3);
         let mut rooms = Rooms::default();
         claim(&mut rooms, 1, "bob", 10);
         claim(&mut rooms, 2, "bob", 20);
@@ -508,7 +512,8 @@ mod tests {
 
     #[test]
     fn released_guest_is_found_by_suffix_and_can_reclaim_name() {
-        let (bob, other) = (AccountId::new(1), AccountId::new(2));
+        let bob = AccountId::new(1);
+        let other = AccountId::new(2);
         let mut rooms = Rooms::default();
         claim(&mut rooms, 1, "bob", 10);
         keep(&mut rooms, 1, LAST_USED, &GuestUsage::Now, 11);
@@ -525,7 +530,8 @@ mod tests {
     #[test]
     fn last_visit_converges_in_any_order() {
         let guest = AccountId::of_guest(1, 2).bits();
-        let (mut one, mut other) = (Rooms::default(), Rooms::default());
+        let mut one = Rooms::default();
+        let mut other = Rooms::default();
         claim(&mut one, guest, "bob", 10);
         keep(&mut one, guest, LAST_USED, &GuestUsage::Now, 11);
         keep(&mut other, guest, LAST_USED, &GuestUsage::Now, 11);

@@ -65,10 +65,12 @@ fn describe(
     let own_site = node.members().site(&node.members().me);
     let participant = |(seat, route): &(Seat, Route)| {
         let mut listed = CallParticipant::default();
-        (listed.account, listed.nick) = (seat.account, chat.nick_of(seat.account));
+        listed.account = seat.account;
+        listed.nick = chat.nick_of(seat.account);
         listed.speaker = StreamId::voice(room, seat.account, seat.joined_ms).speaker();
-        (listed.can_speak, listed.sending, listed.throttle) =
-            (seat.can_speak, seat.sending, seat.throttle);
+        listed.can_speak = seat.can_speak;
+        listed.sending = seat.sending;
+        listed.throttle = seat.throttle;
         listed.is_lost = seat.is_connecting || matches!(route, Route::Lost(_));
         listed.site = (seat.site.as_ref() != own_site)
             .then(|| seat.site.as_ref().map(ToString::to_string).unwrap_or_default());

@@ -158,7 +158,8 @@ impl Calls {
     ) {
         self.leave(now, id);
         self.last_connection += 1;
-        let (offer, viewing) = (Some(offer.to_owned()), Viewing::default());
+        let offer = Some(offer.to_owned());
+        let viewing = Viewing::default();
         self.connections.insert(
             id,
             Connection { id: ConnectionId(self.last_connection), attempt, offer, seat, viewing },
@@ -169,7 +170,9 @@ impl Calls {
         if let Some(Connection { seat: Some((_, seat)), viewing: current, .. }) =
             self.connections.get_mut(&id)
         {
-            (seat.sending, *current, self.is_outdated) = (sending, viewing, true);
+            seat.sending = sending;
+            *current = viewing;
+            self.is_outdated = true;
         }
     }
 
@@ -309,7 +312,8 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now: Now) {
         && calls.table.is_empty()
         && calls.received.is_empty()
         && !calls.endings.is_waiting();
-    (calls.is_outdated, calls.refresh_at) = (false, (!is_idle).then(|| now.time + REFRESH_PERIOD));
+    calls.is_outdated = false;
+    calls.refresh_at = (!is_idle).then(|| now.time + REFRESH_PERIOD);
     lists::send_changes(chat, node, now_ms);
 }
 

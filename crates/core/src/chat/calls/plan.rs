@@ -14,7 +14,8 @@ pub(super) fn derive(
     calls: &Calls,
     node: &Node,
 ) -> (MediaPlan, BTreeMap<(RoomId, LinkId), Announcement>) {
-    let (mut plan, mut announcements) = (MediaPlan::default(), BTreeMap::new());
+    let mut plan = MediaPlan::default();
+    let mut announcements = BTreeMap::new();
     let mut needed = BTreeSet::new();
     for (session, connection) in &calls.connections {
         let mut own = connection_plan(calls, connection);
@@ -86,7 +87,8 @@ fn connection_plan(calls: &Calls, connection: &Connection) -> ConnectionPlan {
     let mut plan = ConnectionPlan::default();
     let Some((room, own)) = &connection.seat else {
         let echo = StreamId::voice(RoomId::new(0), AccountId::new(0), connection.id.0);
-        (plan.sends, plan.voices) = (vec![echo], vec![echo]);
+        plan.sends = vec![echo];
+        plan.voices = vec![echo];
         return plan;
     };
     let Some(seats) = calls.table.get(room) else { return plan };

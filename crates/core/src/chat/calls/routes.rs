@@ -147,7 +147,8 @@ impl Calls {
 
 /// Every participant whom this server's own access rules allow, whatever their server says.
 pub(super) fn table(chat: &Chat, node: &Node, now: Time, now_ms: u64) -> Table {
-    let (calls, me) = (&chat.calls, &node.members().me);
+    let calls = &chat.calls;
+    let me = &node.members().me;
     let here = calls.connections.iter().filter_map(|(id, connection)| {
         let (room, seat) = connection.seat.as_ref()?;
         Some((*room, seat, Route::Here(Some(*id))))

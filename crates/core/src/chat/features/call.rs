@@ -69,7 +69,8 @@ impl FeatureHandler for JoinCall {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_available(context)?;
-        let (account, now_ms) = (context.account(), context.clock_ms());
+        let account = context.account();
+        let now_ms = context.clock_ms();
         let calls = &mut context.chat.calls;
         if calls.others_in(self.room, account) >= PARTICIPANTS_MAX {
             return Err((
@@ -152,7 +153,8 @@ impl FeatureHandler for DeclineCall {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (room, account) = (self.room, context.account());
+        let room = self.room;
+        let account = context.account();
         context.chat.ephemeral_outbox.push(RawEphemeral {
             account,
             room,

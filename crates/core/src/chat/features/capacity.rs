@@ -85,7 +85,8 @@ pub(crate) fn check(
     let written_ms = |about| {
         rooms.written_by(&RegisterKey::Feature(feature, room, about)).map_or(0, |key| key.hlc.ms())
     };
-    let (mut active, mut ended) = (0, 0);
+    let mut active = 0;
+    let mut ended = 0;
     for (about, value, by) in rooms.features(feature, room) {
         if is_in_effect(rooms, now_ms, FeatureKey::new(feature, room, about), value, by) {
             active += 1;

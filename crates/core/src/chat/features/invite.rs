@@ -171,7 +171,9 @@ fn check_capacity(
     context: &RequestContext<'_>,
     audience: InvitationAudience,
 ) -> Result<(), Refusal> {
-    let (mut all, mut own, mut good) = (0, 0, 0);
+    let mut all = 0;
+    let mut own = 0;
+    let mut good = 0;
     for stored in StoredInvitation::all(context.rooms()) {
         let is_active =
             stored.terms.until_ms > context.clock_ms() && !stored.is_revoked(context.rooms());
@@ -351,7 +353,8 @@ impl FeatureHandler for UseInvitation {
         if let Some(link) = claim::PersonalLink::find(context, &self.secret) {
             return link.offer(context);
         }
-        let (id, account) = (id(&self.secret, context.token_key())?, context.account());
+        let id = id(&self.secret, context.token_key())?;
+        let account = context.account();
         let invitation = Invitation::find(context.rooms(), id, &context.unreachable())?;
         let is_first = !context.invitations().has_used(id, account);
         if is_first {

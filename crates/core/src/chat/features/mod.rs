@@ -394,8 +394,10 @@ mod tests {
     /// One of each first-release request, with its kind and postcard-encoded body.
     fn released() -> [(Request, &'static [u8]); 11] {
         let request = RequestId(300);
-        let (room, nick) = (|| "tea".to_string(), || "bob".to_string());
-        let (text, reason) = (Some("milk".to_string()), "spam".to_string());
+        let room = || "tea".to_string();
+        let nick = || "bob".to_string();
+        let text = Some("milk".to_string());
+        let reason = "spam".to_string();
         let topic = Topic { request, room: room(), text };
         let kick = Kick { request, room: room(), nick: nick(), reason };
         let role = Role { request, room: room(), nick: nick(), rank: Rank::Op };
@@ -439,7 +441,8 @@ mod tests {
             assert_eq!(read(kind, b"\x07\x09tea"), Err(DecodeError::Malformed(kind)));
         }
         assert_eq!(read(11, b"\x07\x03teas"), Err(DecodeError::Malformed(11)), "too long");
-        let (request, mid) = (RequestId(7), Mid::new(1));
+        let request = RequestId(7);
+        let mid = Mid::new(1);
         let newer = Request::Feature(Asked { request, mid, number: u16::MAX, what: vec![1] });
         assert_eq!(validate_body(newer.clone()), Ok(newer));
     }

@@ -176,7 +176,8 @@ impl RequestContext<'_> {
         target: AccountId,
         room: Option<RoomId>,
     ) -> Result<(), Refusal> {
-        let (rooms, requester) = (self.rooms(), self.account());
+        let rooms = self.rooms();
+        let requester = self.account();
         if !rooms.can_administer(target)
             || target == requester
             || owner(rooms) == Some(requester)
@@ -217,8 +218,8 @@ impl RequestContext<'_> {
         if !access::is_removed(rooms, now_ms, user) {
             return Ok(());
         }
-        let (nick, is_suspended) =
-            (self.nick_of(user), Inactivity::Suspended.check(rooms, now_ms, user).is_err());
+        let nick = self.nick_of(user);
+        let is_suspended = Inactivity::Suspended.check(rooms, now_ms, user).is_err();
         let reason = if is_suspended && self.chat_rank() >= ChatRank::Administrator {
             text!("user-is-suspended", "{nick} is suspended; lift the suspension first", nick)
         } else {

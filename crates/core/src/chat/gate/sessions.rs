@@ -18,7 +18,8 @@ const RECORD_ARRIVES_WITHIN_MS: u64 = 600_000;
 
 impl Chat {
     pub(crate) fn actor(&self, id: SessionId) -> Actor {
-        let (account, credential) = (self.sessions.account(id), self.sessions.credential(id));
+        let account = self.sessions.account(id);
+        let credential = self.sessions.credential(id);
         let scope = credential
             .map_or(Scope::Anonymous, |credential| credential.scope(&self.rooms, account));
         Actor { account, scope }

@@ -260,7 +260,8 @@ impl HistoryCache {
         else {
             return false;
         };
-        (tail.words, tail.capacity) = (words, self.depth(room));
+        tail.words = words;
+        tail.capacity = self.depth(room);
         let is_consistent = !is_stale && news.into_iter().all(|news| tail.apply(news));
         if is_consistent {
             self.hold(room, tail);

@@ -161,7 +161,8 @@ impl Positions {
 }
 
 fn event(key: PositionKey, position: &Position) -> RawEphemeral {
-    let (room, payload) = (RoomId::new(key.about), to_bytes(&(key.kind, position)));
+    let room = RoomId::new(key.about);
+    let payload = to_bytes(&(key.kind, position));
     RawEphemeral { account: key.account, room, number: POSITION_EVENT, what: payload }
 }
 
@@ -201,7 +202,8 @@ pub(crate) fn on_remote(
 ) -> Option<(PositionKey, u64)> {
     let (kind, position): (u16, Position) = postcard::from_bytes(&event.what).ok()?;
     let key = PositionKey { account: event.account, kind, about: event.room.bits() };
-    let (time_ms, known) = (position.time_ms, chat.positions.get(&chat.rooms, key));
+    let time_ms = position.time_ms;
+    let known = chat.positions.get(&chat.rooms, key);
     if ![DEVICE_CURSOR, READ_TIME].contains(&kind)
         || known.is_some_and(|known| known.time_ms >= time_ms)
     {

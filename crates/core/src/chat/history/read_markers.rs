@@ -312,7 +312,8 @@ impl Chat {
                 continue;
             }
             write(node, now, &self.rooms, marker, &read);
-            let (state, at) = (MarkerState::Written, now.time + HOLD_FOR);
+            let state = MarkerState::Written;
+            let at = now.time + HOLD_FOR;
             self.marks.put(marker, BufferedMarker { state, at, ..held });
         }
     }

@@ -113,7 +113,8 @@ impl RetentionState {
                 broadcast.held_by(*link).filter(|(log, _)| !broadcast.is_forked(*log)).collect();
             (peer.slot.clone(), events.without_imports())
         });
-        let (held, awaited) = (BTreeMap::from_iter(held), std::mem::take(&mut self.awaited));
+        let held = BTreeMap::from_iter(held);
+        let awaited = std::mem::take(&mut self.awaited);
         let is_caught_up = node.members().is_quorum(|server| {
             let mut targets = held.get(server).into_iter().chain(awaited.get(server));
             *server == node.members().me
@@ -402,7 +403,8 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
     };
     let expired = chat.rooms.features_everywhere(registers::PROFILE).filter(is_expired);
     for user in Vec::from_iter(expired.map(|(.., by)| by)) {
-        let (by, status) = (Author::without_session(user), registers::status(user));
+        let by = Author::without_session(user);
+        let status = registers::status(user);
         // After a failure, the next check tries again.
         _ = chat.write_change(node, now, by, status, &UserStatus::default());
     }

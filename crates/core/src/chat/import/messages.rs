@@ -135,7 +135,8 @@ impl ImportedMessage {
     /// The ID of its `nth` annotation. It is the same in every run, and sorts by `nth`.
     fn annotation_id(&self, time_ms: u64, nth: usize) -> Mid {
         let hash = first_sixteen(&blake3::hash(&to_bytes(&self.identity)));
-        let (carry, order) = (nth >> ORDERED_BITS, nth % (1 << ORDERED_BITS));
+        let carry = nth >> ORDERED_BITS;
+        let order = nth % (1 << ORDERED_BITS);
         Mid::at(time_ms + carry as u64, hash << ORDERED_BITS | order as u128)
     }
 
@@ -171,7 +172,8 @@ impl ImportedMessage {
             change.value.extend(trailer.encode(usize::MAX));
         }
         let body = change.encode();
-        let (hlc, wall_ms) = (self.timestamp(), mid.unix_ms());
+        let hlc = self.timestamp();
+        let wall_ms = mid.unix_ms();
         Event { seq: 0, hlc, wall_ms, room, actor, mid, kind: Change::KIND, body }
     }
 
@@ -221,7 +223,8 @@ impl ImportedMessage {
         let mut details = MessageDetails::with_extras(salt(), extras);
         details.extensions = self.extensions.clone();
         details.attention.urgent_for.clone_from(&self.urgent_for);
-        let (kind, body) = (message.kind(), details.encode_after(&message, &besides));
+        let kind = message.kind();
+        let body = details.encode_after(&message, &besides);
         events.push(Event { seq: 0, hlc, wall_ms: time_ms, room, actor: author, mid, kind, body });
         if bug!(ImportedMessageFirst) {
             events.rotate_right(1);

@@ -131,7 +131,8 @@ impl Importer<'_> {
         user: &ImportedUser,
         preview: &mut ImportPreview,
     ) -> Result<bool, ImportError> {
-        let (rooms, identity) = (&self.chat.rooms, AccountId::imported(self.source, &user.id));
+        let rooms = &self.chat.rooms;
+        let identity = AccountId::imported(self.source, &user.id);
         if rooms.identity(identity).is_some() || rooms.is_account_deleted(identity) {
             return Ok(false);
         }
@@ -157,7 +158,8 @@ impl Importer<'_> {
         room: &ImportedRoom,
         preview: &mut ImportPreview,
     ) -> Result<RoomPlan, ImportError> {
-        let (rooms, id) = (&self.chat.rooms, RoomId::imported(self.source, &room.id));
+        let rooms = &self.chat.rooms;
+        let id = RoomId::imported(self.source, &room.id);
         let without_members = |outcome| Ok(RoomPlan { outcome, members: Vec::new() });
         if rooms.is_deleted(id) {
             return without_members(RoomOutcome::Skipped("the room was deleted".into()));
@@ -242,7 +244,8 @@ impl Importer<'_> {
 
     /// Whether a name leads to no room, and is neither reserved nor about to be used.
     fn is_free(&self, name: &str, preview: &ImportPreview) -> bool {
-        let (rooms, uncommitted) = (&self.chat.rooms, &self.chat.sessions.uncommitted);
+        let rooms = &self.chat.rooms;
+        let uncommitted = &self.chat.sessions.uncommitted;
         let folded = fold(name);
         let is_unused = rooms.find(name).is_none()
             && rooms.check_unreserved(NOBODY, name, Naming::Implicit).is_ok()
@@ -321,7 +324,8 @@ pub(crate) fn import_room(
 
 /// Checks that the disk and the other servers keep up. Other obstacles are reported by the write.
 pub(crate) fn check_ready(node: &Node) -> Result<(), ImportError> {
-    let (own, broadcast) = (node.own_log(), &node.broadcast);
+    let own = node.own_log();
+    let broadcast = &node.broadcast;
     let settled = broadcast.durable().upto(own).min(broadcast.replicated_upto(own));
     let is_ahead = broadcast.next_seq().saturating_sub(settled) > PENDING_EVENTS_MAX;
     match node.writable() {

@@ -169,7 +169,8 @@ mod tests {
 
     #[test]
     fn away_status_replicates_with_original_start_time() {
-        let (mut one, mut two) = (AwayStatuses::default(), AwayStatuses::default());
+        let mut one = AwayStatuses::default();
+        let mut two = AwayStatuses::default();
         pass_on(one.set_local(5, PAT, Some("tea".into())).as_slice(), &mut two);
         assert_eq!((one.of(PAT), two.of(PAT)), (Some((5, "tea")), Some((5, "tea"))));
         two.set_local(8, PAT, Some("tea".into()));
@@ -181,12 +182,14 @@ mod tests {
 
     #[test]
     fn new_link_delivers_only_latest_status() {
-        let (mut one, mut two) = (AwayStatuses::default(), AwayStatuses::default());
+        let mut one = AwayStatuses::default();
+        let mut two = AwayStatuses::default();
         one.set_local(5, PAT, Some("tea".into()));
         pass_on(&one.events_for_new_link(), &mut two);
         // The link is down, and the user returns on the other server.
         two.set_local(9, PAT, None);
-        let (ones, twos) = (one.events_for_new_link(), two.events_for_new_link());
+        let ones = one.events_for_new_link();
+        let twos = two.events_for_new_link();
         pass_on(&ones, &mut two);
         pass_on(&twos, &mut one);
         assert_eq!((one.of(PAT), two.of(PAT)), (None, None));
@@ -199,13 +202,15 @@ mod tests {
 
     #[test]
     fn stale_return_does_not_clear_newer_away_status() {
-        let (mut one, mut two) = (AwayStatuses::default(), AwayStatuses::default());
+        let mut one = AwayStatuses::default();
+        let mut two = AwayStatuses::default();
         one.set_local(5, PAT, Some("tea".into()));
         one.set_local(9, PAT, None);
         pass_on(&one.events_for_new_link(), &mut two);
         // The link is down, the user goes away again on the other server, and the link recovers.
         two.set_local(8, PAT, Some("soup".into()));
-        let (ones, twos) = (one.events_for_new_link(), two.events_for_new_link());
+        let ones = one.events_for_new_link();
+        let twos = two.events_for_new_link();
         pass_on(&ones, &mut two);
         pass_on(&twos, &mut one);
         assert_eq!([one.of(PAT), two.of(PAT)], [Some((10, "soup")); 2]);
@@ -219,7 +224,8 @@ mod tests {
 
     #[test]
     fn status_set_on_two_servers_is_sent_by_both() {
-        let (mut one, mut two) = (AwayStatuses::default(), AwayStatuses::default());
+        let mut one = AwayStatuses::default();
+        let mut two = AwayStatuses::default();
         pass_on(one.set_local(5, PAT, Some("tea".into())).as_slice(), &mut two);
         pass_on(two.set_local(8, PAT, Some("tea".into())).as_slice(), &mut one);
         assert_eq!([one.events_for_new_link().len(), two.events_for_new_link().len()], [1, 1]);

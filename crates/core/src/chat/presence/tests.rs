@@ -160,7 +160,8 @@ fn in_room(presence: &Presence, room: RoomId) -> Vec<AccountId> {
 #[test]
 fn full_update_replaces_and_delta_adds_and_removes() {
     let mut presence = Presence::default();
-    let (one, two) = ((PAT, Some(ROOM)), (EVE, Some(ROOM)));
+    let one = (PAT, Some(ROOM));
+    let two = (EVE, Some(ROOM));
     presence.link_up(&server_name("s2"), Origin::new(1));
     presence.apply_remote(&server_name("s2"), update(true, &[one], &[]));
     presence.apply_remote(&server_name("s2"), update(false, &[two], &[]));
@@ -228,7 +229,8 @@ impl Model {
     /// Applies one possible event to one of a few entries and servers.
     fn step(&mut self, action: u8, who: u128, room: u128, server: u8) {
         self.seconds += 7;
-        let (now, other) = (at(self.seconds), server_name(&format!("s{}", server + 2)));
+        let now = at(self.seconds);
+        let other = server_name(&format!("s{}", server + 2));
         let key = (AccountId::new(who), (room > 0).then(|| RoomId::new(room)));
         let presence = &mut self.presence;
         match action {

@@ -59,7 +59,8 @@ impl<V> TypedKey<V> {
         V: Serialize,
     {
         let FeatureKey { feature, about, .. } = self.key;
-        let (merge, value) = ((self.merge)(value), crate::types::to_bytes(value));
+        let merge = (self.merge)(value);
+        let value = crate::types::to_bytes(value);
         Change { nick: String::new(), feature, about, merge, value }
     }
 }

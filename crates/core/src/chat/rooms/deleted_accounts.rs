@@ -63,7 +63,8 @@ impl Rooms {
 
     /// Removes everything that a deleted account had, except for its ownership of the cluster.
     pub(super) fn remove_account(&mut self, account: AccountId) -> Applied {
-        let (request, last_used) = (self.nick_request(account), self.last_used(account));
+        let request = self.nick_request(account);
+        let last_used = self.last_used(account);
         let request = request.map(|(key, nick)| (key, nick.to_owned()));
         let request = request.as_ref().map(|(key, nick)| (*key, nick.as_str()));
         let renamed = self.names.on_account_deleted(account, request, last_used);

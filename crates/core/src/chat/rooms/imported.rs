@@ -134,7 +134,8 @@ impl Rooms {
             _ => None,
         };
         let previous = previous.filter(|_| !bug!(FormerHolderStays));
-        let (holder, held) = (self.identity_holder(identity), &mut self.identities.held);
+        let holder = self.identity_holder(identity);
+        let held = &mut self.identities.held;
         if let Some(previous) = previous {
             held.entry(previous).or_default().remove(&identity);
             held.extract_if(previous..=previous, |_, left| left.is_empty()).for_each(drop);

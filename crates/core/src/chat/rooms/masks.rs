@@ -65,7 +65,8 @@ pub(crate) fn is_matched(rooms: &Rooms, room: RoomId, list: MaskList, account: A
     if masks.peek().is_none() {
         return false;
     }
-    let (nick, host) = (rooms.display_name(account), mask::host(account));
+    let nick = rooms.display_name(account);
+    let host = mask::host(account);
     masks.any(|(_, stored)| {
         let mut parts = split(&stored.mask).into_iter().zip([&nick, mask::USER, &host]);
         parts.all(|(pattern, text)| mask::matches(pattern, text))

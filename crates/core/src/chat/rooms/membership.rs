@@ -183,7 +183,8 @@ mod tests {
 
     #[test]
     fn mutual_demotion_removes_both_moderators_but_not_founder() {
-        let (mut rooms, cid) = (Rooms::default(), AccountId::new(3));
+        let mut rooms = Rooms::default();
+        let cid = AccountId::new(3);
         let made = Register::Room { key: key(1), founder: ANN, name: "tea".into() };
         rooms.write(RegisterKey::Room(ROOM), made);
         // The founder promotes both, and then they demote each other concurrently on two servers.

@@ -610,7 +610,8 @@ mod tests {
     #[test]
     fn members_exclude_users_who_left_or_were_kicked() {
         let mut rooms = Rooms::default();
-        let (ann, bob) = (AccountId::new(1), AccountId::new(2));
+        let ann = AccountId::new(1);
+        let bob = AccountId::new(2);
         let mut set = |who, at, state: Membership| {
             let value = Register::Member { key: key(at), state };
             rooms.write(RegisterKey::Member(ROOM, who), value);
@@ -633,7 +634,9 @@ mod tests {
     #[test]
     fn founder_outranks_every_role() {
         let mut rooms = Rooms::default();
-        let (ann, bob, cid) = (AccountId::new(1), AccountId::new(2), AccountId::new(3));
+        let ann = AccountId::new(1);
+        let bob = AccountId::new(2);
+        let cid = AccountId::new(3);
         let value = Register::Room { key: key(1), founder: ann, name: "Tea".into() };
         rooms.write(RegisterKey::Room(ROOM), value);
         for who in [ann, bob] {
@@ -652,11 +655,14 @@ mod tests {
     #[test]
     fn direct_conversation_has_two_parties_and_ends_with_last_message() {
         let mut rooms = Rooms::default();
-        let (ann, bob, cid) = (AccountId::new(1), AccountId::new(2), AccountId::new(3));
+        let ann = AccountId::new(1);
+        let bob = AccountId::new(2);
+        let cid = AccountId::new(3);
         let with = |rooms: &mut Rooms, room, low, high| {
             rooms.write(RegisterKey::Direct(room), Register::Direct { low, high });
         };
-        let (first, second) = (RoomId::new(8), RoomId::new(9));
+        let first = RoomId::new(8);
+        let second = RoomId::new(9);
         with(&mut rooms, first, ann, bob);
         with(&mut rooms, second, ann, cid);
         let value = Register::Room { key: key(1), founder: ann, name: "Tea".into() };
@@ -725,7 +731,8 @@ mod tests {
     #[test]
     fn founder_count_follows_each_room() {
         let mut rooms = Rooms::default();
-        let (ann, bob) = (AccountId::new(1), AccountId::new(2));
+        let ann = AccountId::new(1);
+        let bob = AccountId::new(2);
         for n in 0..3 {
             let value = Register::Room { key: key(9), founder: ann, name: String::new() };
             rooms.write(RegisterKey::Room(RoomId::new(n)), value);

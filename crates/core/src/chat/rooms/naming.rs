@@ -135,7 +135,8 @@ impl Rooms {
 
     /// Whether this event created a room with this original name.
     pub(crate) fn was_created_by(&self, name: &str, event: Key) -> bool {
-        let (first, next) = (RoomId::public(&fold(name)), self.next_id_for(name));
+        let first = RoomId::public(&fold(name));
+        let next = self.next_id_for(name);
         let rooms = successors(Some(first), |room| Some(room.successor()));
         let is_it = |room| self.written_by(&RegisterKey::Room(room)) == Some(event);
         rooms.take_while(|room| *room != next).any(is_it)
@@ -162,7 +163,8 @@ impl Rooms {
     /// means none.
     pub fn freed_ms(&self, name: &str) -> u64 {
         let Some(folded) = self.deleted_name(name) else { return 0 };
-        let (found, claims) = (self.find(name), self.claims(&folded, NOW));
+        let found = self.find(name);
+        let claims = self.claims(&folded, NOW);
         let taken = claims.iter().find(|claim| Some(claim.room) == found).map(|claim| claim.since);
         let freed = claims.iter().filter_map(|claim| match claim.holds {
             ClaimState::Deleted(at, ms) if taken.is_none_or(|taken| at < taken) => Some(ms),

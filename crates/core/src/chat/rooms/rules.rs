@@ -33,7 +33,8 @@ impl RoomRulesSource for Rooms {
         let is_private =
             room.is_group() && !self.was_imported_public(room) && !bug!(GroupsBeginOpen);
         let mut join_policy = if is_private { Door::Invited } else { Door::Open };
-        let (mut listing, mut writers) = (None, Writers::All);
+        let mut listing = None;
+        let mut writers = Writers::All;
         for (about, value, _) in self.features(ROOM, room) {
             match about {
                 JOIN_POLICY => {

@@ -67,7 +67,9 @@ pub(crate) fn run(chat: &mut Chat, node: &mut Node, now: Now, due: &FoundPlans) 
 
 /// Sends a message or records its failure. Otherwise returns when to consider it again.
 fn handle_due(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled) -> Option<u64> {
-    let (members, now_ms, message) = (node.members(), node.clock.client_time_ms(now), plan.message);
+    let members = node.members();
+    let now_ms = node.clock.client_time_ms(now);
+    let message = plan.message;
     let is_of_site =
         |name| members.site(name) == plan.content.site.as_ref() || bug!(ScheduledAtEverySite);
     // Any server takes over from a site that was removed.
@@ -168,8 +170,9 @@ fn send(
 
 /// Stands for a message that was not sent, in its author's notification.
 fn unsent_line(chat: &Chat, plan: &FoundScheduled) -> Line {
-    let (Identity { room, account: actor, mid }, Key { hlc, origin, seq }, body) =
-        (plan.message, plan.position, body(chat, plan));
+    let Identity { room, account: actor, mid } = plan.message;
+    let Key { hlc, origin, seq } = plan.position;
+    let body = body(chat, plan);
     let mut details = MessageDetails::default();
     details.extensions = Extensions::marking(plan.content.extensions.mark());
     let besides = Besides { manner: Manner::of(&plan.content.text).0, ..Besides::default() };

@@ -98,7 +98,8 @@ impl Balance {
         let servers = others.len() as u64 + 1;
         let all = others.iter().map(|(_, clients)| clients).sum::<u64>() + own;
         // Scaled by the number of servers to avoid rounding the mean.
-        let (own_scaled, beyond) = (own * servers, EXCESS_TOLERATED * servers);
+        let own_scaled = own * servers;
+        let beyond = EXCESS_TOLERATED * servers;
         let clearly = own_scaled * 4 > all * 5 && own_scaled > all + beyond;
         if self.moving.is_none() {
             if !clearly {

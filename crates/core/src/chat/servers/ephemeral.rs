@@ -139,7 +139,9 @@ mod tests {
     #[test]
     fn events_are_split_into_bounded_frames() {
         let event = |bytes: usize| {
-            let (account, room, payload) = (AccountId::new(1), RoomId::new(2), vec![0; bytes]);
+            let account = AccountId::new(1);
+            let room = RoomId::new(2);
+            let payload = vec![0; bytes];
             RawEphemeral { account, room, number: 1, what: payload }
         };
         let lengths = |events: Vec<RawEphemeral>| -> Vec<usize> {

@@ -69,7 +69,8 @@ impl Problems {
     pub(crate) fn set_own(&mut self, problems: &[Problem]) -> Option<RawEphemeral> {
         let problems = Problem::merge(problems);
         (problems != self.own).then(|| {
-            (self.own, self.is_changed) = (problems, true);
+            self.own = problems;
+            self.is_changed = true;
             self.event()
         })
     }
@@ -80,7 +81,8 @@ impl Problems {
     }
 
     fn event(&self) -> RawEphemeral {
-        let (account, room) = (AccountId::new(0), RoomId::new(0));
+        let account = AccountId::new(0);
+        let room = RoomId::new(0);
         let payload = crate::types::to_bytes(&self.own);
         RawEphemeral { account, room, number: PROBLEMS_EVENT, what: payload }
     }

@@ -88,7 +88,8 @@ const BEGUN: &str = "catching up: 20000 events behind; clients are sent to other
 
 #[test]
 fn progress_counts_only_durable_events() {
-    let (mut replica, mut source) = (linked(), Source::new());
+    let mut replica = linked();
+    let mut source = Source::new();
     outputs(&mut replica);
     replica.handle(at(1000), Input::Frame(LINK, source.holds(20_000)));
     assert_eq!(progress_logs(&mut replica, 1000), [BEGUN]);
@@ -113,7 +114,8 @@ fn progress_counts_only_durable_events() {
 
 #[test]
 fn progress_is_logged_every_five_seconds() {
-    let (mut replica, mut source) = (linked(), Source::new());
+    let mut replica = linked();
+    let mut source = Source::new();
     replica.handle(at(1000), Input::Frame(LINK, source.holds(20_000)));
     assert_eq!(progress_logs(&mut replica, 1000), [BEGUN]);
     let mut emitted = Vec::new();
@@ -131,7 +133,8 @@ fn progress_is_logged_every_five_seconds() {
 
 #[test]
 fn losing_all_links_is_not_caught_up() {
-    let (mut replica, mut source) = (linked(), Source::new());
+    let mut replica = linked();
+    let mut source = Source::new();
     replica.handle(at(1000), Input::Frame(LINK, source.holds(20_000)));
     assert_eq!(progress_logs(&mut replica, 1000), [BEGUN]);
     assert_eq!(take(&mut replica, source.next(1000), 2000), [""; 0]);
@@ -143,7 +146,8 @@ fn losing_all_links_is_not_caught_up() {
 
 #[test]
 fn small_gap_is_not_logged() {
-    let (mut replica, source) = (linked(), Source::new());
+    let mut replica = linked();
+    let source = Source::new();
     let lag = replica.node.config.limits.attach_lag as u64;
     replica.handle(at(1000), Input::Frame(LINK, source.holds(lag)));
     assert_eq!(progress_logs(&mut replica, 1000), [""; 0]);
@@ -181,7 +185,8 @@ fn large_or_slow_startup_is_logged() {
 
 #[test]
 fn startup_reports_loss_of_only_source() {
-    let (mut replica, source) = (starting(), Source::new());
+    let mut replica = starting();
+    let source = Source::new();
     save(&mut replica);
     let Frame::Have(haves) = source.holds(500) else { unreachable!() };
     replica.handle(at(4), Input::Frame(LINK, Frame::Vector(haves)));

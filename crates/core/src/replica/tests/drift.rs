@@ -134,8 +134,8 @@ fn site_returns_after_sixty_days_ahead_or_behind() {
             servers.restart(SHIP);
         }
         assert_eq!(error_ms(&servers, SHIP).abs() / MINUTE_MS, 17);
-        let (questions, dated_ms) =
-            ([0, SHIP].map(|n| write(&mut servers, n)), servers.now_of(SHIP).wall_ms);
+        let questions = [0, SHIP].map(|n| write(&mut servers, n));
+        let dated_ms = servers.now_of(SHIP).wall_ms;
         (0..3).for_each(|n| servers.link(n, SHIP));
         run(&mut servers, 3);
         assert_right(&servers, &[0, 1, 2, SHIP]);
@@ -147,7 +147,8 @@ fn site_returns_after_sixty_days_ahead_or_behind() {
         }
         let (ship, now) = node(&mut servers, SHIP);
         assert!(ship.latest_id_ms(now) >= dated_ms, "its clients are not refused");
-        let ((main, now), hour_ms) = (node(&mut servers, 0), 3_600_000);
+        let (main, now) = node(&mut servers, 0);
+        let hour_ms = 3_600_000;
         assert!(
             main.expired_upto_ms(now.time, now.wall_ms + hour_ms - 5000, hour_ms) < dated_ms,
             "nothing expires early"

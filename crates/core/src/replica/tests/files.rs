@@ -95,10 +95,8 @@ fn drain_waits_for_a_majority_to_have_an_upload_even_without_links() {
 fn another_site_is_sent_only_the_part_of_the_list_that_it_does_not_know() {
     let [mut main, mut ship] = [(1, 2600), (4, 2590)].map(|(n, files)| {
         let row = FileRow { bytes: 1, event: EventId { log: Log::of(Origin::new(5)), seq: 1 } };
-        let (files, roster) = (
-            (0..files).map(|ms| (message(ms), row)).collect(),
-            Some(crate::kit::roster_with_site(4)),
-        );
+        let files = (0..files).map(|ms| (message(ms), row)).collect();
+        let roster = Some(crate::kit::roster_with_site(4));
         Replica::new(
             config(n, 4),
             &LoadedState { files, roster, ..LoadedState::default() },

@@ -101,7 +101,8 @@ impl Cluster {
         self.change(at, &RosterChange::Add(candidate))?;
         let StoredRoster { key, view, .. } = &**self.replica(at).membership().saved().unwrap();
         let member = view.roster.member(disk(n)).unwrap();
-        (config.me.slot, config.me.generation) = (member.name.clone(), member.generation);
+        config.me.slot = member.name.clone();
+        config.me.generation = member.generation;
         let roster = Some(Arc::new(StoredRoster::new(key.clone(), view.clone())));
         self.0.disks.push(Disk { roster, ..Disk::default() });
         self.0.configs.push(config);
@@ -155,7 +156,8 @@ fn revoked_and_expired_join_links_are_refused() {
     cluster.change(0, &RosterChange::RevokeLinks(0)).unwrap();
     assert!(cluster.join(0, TICKET).unwrap_err().contains("was revoked"));
 
-    let (key, other) = (RosterKey::derive(b"key"), RosterKey::derive(b"other"));
+    let key = RosterKey::derive(b"key");
+    let other = RosterKey::derive(b"other");
     assert_eq!(JoinTicket::open(&key, &TICKET.seal(&key)), Some(TICKET));
     assert_eq!(JoinTicket::open(&key, &TICKET.seal(&other)), None);
 }

@@ -66,8 +66,10 @@ impl Servers {
         self.sessions.push(n);
         let id = SessionId(self.sessions.len() as u64);
         self.all.input(n, Input::SessionUp(id));
-        let (nick, direct) = (nick.map(str::to_string), Direct::Ignore);
-        let (cursor, rooms) = (Vector::new(), Vec::new());
+        let nick = nick.map(str::to_string);
+        let direct = Direct::Ignore;
+        let cursor = Vector::new();
+        let rooms = Vec::new();
         let attach = Attach { minor: CLIENT_MINOR, token, nick, cursor, rooms, direct };
         self.all.input(n, Input::Request(id, Request::Attach(attach)));
         id
@@ -116,7 +118,8 @@ fn two() -> Servers {
 #[test]
 fn exactly_one_concurrent_name_request_succeeds() {
     let mut servers = two();
-    let ((ann, _), (bob, _)) = (servers.guest(0, "ann"), servers.guest(1, "bob"));
+    let (ann, _) = servers.guest(0, "ann");
+    let (bob, _) = servers.guest(1, "bob");
     servers.request_name(ann);
     servers.request_name(bob);
     servers.run_until_idle();
@@ -129,7 +132,8 @@ fn exactly_one_concurrent_name_request_succeeds() {
 #[test]
 fn name_granted_elsewhere_is_rejected() {
     let mut servers = two();
-    let ((ann, _), (bob, _)) = (servers.guest(0, "ann"), servers.guest(1, "bob"));
+    let (ann, _) = servers.guest(0, "ann");
+    let (bob, _) = servers.guest(1, "bob");
     for id in [bob, ann] {
         servers.request_name(id);
         servers.run_until_idle();
@@ -152,7 +156,8 @@ fn exactly_one_concurrent_registration_succeeds() {
     let mut servers = two();
     let ids = [(0, "ann"), (1, "bob")].map(|(n, nick)| servers.guest(n, nick).0);
     for (n, id) in ids.into_iter().enumerate() {
-        let (name, password) = ("zoe".to_string(), Secret::new("correct horse"));
+        let name = "zoe".to_string();
+        let password = Secret::new("correct horse");
         let feature = RegisterAccount { name, password, device: "laptop".into() };
         let requested = kit::feature_request(RequestId(8), Mid::at(WALL_MS, id.0.into()), &feature);
         servers.all.input(n, Input::Request(id, requested));
@@ -164,7 +169,8 @@ fn exactly_one_concurrent_registration_succeeds() {
 #[test]
 fn silent_server_is_awaited_for_250_ms() {
     let mut servers = two();
-    let ((ann, _), (bob, _)) = (servers.guest(0, "ann"), servers.guest(1, "bob"));
+    let (ann, _) = servers.guest(0, "ann");
+    let (bob, _) = servers.guest(1, "bob");
     servers.all.is_partitioned = true;
     [ann, bob].into_iter().for_each(|id| servers.request_name(id));
     servers.pass(240);

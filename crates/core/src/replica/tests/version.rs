@@ -52,15 +52,18 @@ fn write_of(replica: &mut Replica, feature: u16) -> Result<(), String> {
 
 fn changed() -> Event {
     let (room, actor, mid) = ABOUT;
-    let (hlc, wall_ms) = (Hlc::at_ms(at(2).wall_ms), at(2).wall_ms);
-    let (kind, body) = (Change::KIND, change().encode());
+    let hlc = Hlc::at_ms(at(2).wall_ms);
+    let wall_ms = at(2).wall_ms;
+    let kind = Change::KIND;
+    let body = change().encode();
     Event { seq: 1, hlc, wall_ms, room, actor, mid, kind, body }
 }
 
 /// A change that was written at `s2`.
 fn pushed_change(feature: u16) -> Frame {
     let event = Event { body: Change { feature, ..change() }.encode(), ..changed() };
-    let (log, chain) = (Log::of(Origin::at(0, 2)), event.chain(CHAIN_START));
+    let log = Log::of(Origin::at(0, 2));
+    let chain = event.chain(CHAIN_START);
     Frame::Events(Events { log, base: 1, hops: 0, events: vec![Arc::new(event)], chain })
 }
 
@@ -162,7 +165,8 @@ fn users_of_disconnected_server_expire_after_grace() {
 
 /// The state of a disk with a change of this feature.
 fn changed_disk(feature: u16) -> LoadedState {
-    let (key, by) = (Key { hlc: Hlc::default(), origin: Origin::new(1), seq: 1 }, ABOUT.1);
+    let key = Key { hlc: Hlc::default(), origin: Origin::new(1), seq: 1 };
+    let by = ABOUT.1;
     let value = Register::Feature { key, merge: Merge::Last, value: vec![3], by };
     let registers = vec![(RegisterKey::Feature(feature, ABOUT.0, 2), value)];
     LoadedState { registers, ..LoadedState::default() }

@@ -9,7 +9,8 @@ use crate::tls::CredentialsError;
 #[tokio::test]
 async fn peers_know_each_other_by_their_certificates() {
     let authority = authority(1);
-    let ((a, _), (b, b_address)) = (server(&authority, 1), server(&authority, 2));
+    let (a, _) = server(&authority, 1);
+    let (b, b_address) = server(&authority, 2);
 
     let (dialled, accepted) = tokio::join!(a.dial_peer(b_address, TIMEOUT), soon(b.accept()));
 
@@ -32,7 +33,8 @@ async fn client_connects_to_its_pinned_cluster() {
 #[tokio::test]
 async fn a_client_refuses_every_authority_but_the_pinned_one() {
     // The other cluster even has the same id.
-    let (ours, other) = (authority(1), authority(1));
+    let ours = authority(1);
+    let other = authority(1);
     let (_endpoint, address) = server(&other, 1);
     let client = Endpoint::client().unwrap();
     let error = client.dial_server(address, &trust(ours.fingerprint()), TIMEOUT).await.unwrap_err();
@@ -41,7 +43,8 @@ async fn a_client_refuses_every_authority_but_the_pinned_one() {
 
 #[tokio::test]
 async fn client_rejects_a_foreign_certificate_presented_with_the_pinned_authority() {
-    let (ours, other) = (authority(1), authority(1));
+    let ours = authority(1);
+    let other = authority(1);
     let forged = config(&other, 1);
     let chain = crate::tls::tests::accept_showing(&forged.credentials, ours.cert_pem());
     let socket = crate::endpoint::config::bind(forged.listen).unwrap();
@@ -81,7 +84,8 @@ async fn a_peer_without_a_certificate_never_reaches_accept() {
 
 #[tokio::test]
 async fn peer_with_a_foreign_certificate_learns_why_it_is_refused() {
-    let (ours, foreign) = (authority(1), authority(1));
+    let ours = authority(1);
+    let foreign = authority(1);
     let (_endpoint, address) = server(&ours, 1);
     let (stranger, _) = server(&foreign, 2);
     let credentials = config(&foreign, 2).credentials;
@@ -102,8 +106,10 @@ async fn peer_with_a_foreign_certificate_learns_why_it_is_refused() {
 
 #[tokio::test]
 async fn a_peer_of_another_cluster_is_not_dialled() {
-    let (one, two) = (authority(1), authority(2));
-    let ((a, _), (_b, b_address)) = (server(&one, 1), server(&two, 1));
+    let one = authority(1);
+    let two = authority(2);
+    let (a, _) = server(&one, 1);
+    let (_b, b_address) = server(&two, 1);
     let error = a.dial_peer(b_address, TIMEOUT).await.unwrap_err();
     assert!(matches!(error, DialError::WrongCluster { .. }), "{error:?}");
     let client = Endpoint::client().unwrap();
@@ -124,10 +130,13 @@ async fn port_in_use_is_reported() {
 
 #[tokio::test]
 async fn each_credential_mismatch_has_its_own_error() {
-    let (ours, same_id, other) = (authority(1), authority(1), authority(2));
+    let ours = authority(1);
+    let same_id = authority(1);
+    let other = authority(2);
     let good = config(&ours, 1);
     let refused = |credentials: &Credentials, authority_pem: &str| {
-        let (credentials, authority_pem) = (credentials.clone(), authority_pem.to_owned());
+        let credentials = credentials.clone();
+        let authority_pem = authority_pem.to_owned();
         match bind_error(ServerEndpointConfig { credentials, authority_pem, ..good.clone() }) {
             BindError::Credentials(error) => error,
             error => panic!("{error:?}"),
@@ -135,7 +144,8 @@ async fn each_credential_mismatch_has_its_own_error() {
     };
 
     let foreign = refused(&good.credentials, other.cert_pem());
-    let (certificate, authority) = (ours.cluster(), other.cluster());
+    let certificate = ours.cluster();
+    let authority = other.cluster();
     assert_eq!(foreign, CredentialsError::OtherCluster { certificate, authority });
 
     assert_eq!(refused(&good.credentials, same_id.cert_pem()), CredentialsError::NotSigned);
@@ -152,7 +162,8 @@ async fn each_credential_mismatch_has_its_own_error() {
 #[tokio::test]
 async fn reloaded_certificate_is_used_in_both_directions() {
     let authority = authority(1);
-    let ((a, a_address), (b, b_address)) = (server(&authority, 1), server(&authority, 2));
+    let (a, a_address) = server(&authority, 1);
+    let (b, b_address) = server(&authority, 2);
     let renewed = Identity { generation: 2, ..identity(authority.cluster(), 1) };
     let credentials = authority.issue_server(&renewed, SERVER_VALIDITY).unwrap();
 
@@ -174,8 +185,8 @@ async fn reloaded_certificate_is_used_in_both_directions() {
 #[tokio::test]
 async fn an_expired_certificate_is_refused_with_the_reason_on_both_sides() {
     let authority = authority(1);
-    let ((good, good_address), (late, late_address)) =
-        (server(&authority, 1), server(&authority, 2));
+    let (good, good_address) = server(&authority, 1);
+    let (late, late_address) = server(&authority, 2);
     let identity = identity(authority.cluster(), 2);
     // On a slow machine, a certificate may expire before it is loaded.
     let is_loaded = [2, 8, 32].into_iter().any(|seconds| {
@@ -248,7 +259,8 @@ async fn renewed_certificate_keeps_the_key_and_extends_the_validity() {
 
 #[tokio::test]
 async fn two_authorities_of_one_cluster_are_trusted_while_one_replaces_the_other() {
-    let (old, new) = (authority(1), authority(1));
+    let old = authority(1);
+    let new = authority(1);
     let both = format!("{}{}", old.cert_pem(), new.cert_pem());
     let bundled = |authority, number| {
         let config =
@@ -257,7 +269,8 @@ async fn two_authorities_of_one_cluster_are_trusted_while_one_replaces_the_other
         let address = endpoint.local_addr().unwrap();
         (endpoint, address)
     };
-    let ((a, a_address), (b, b_address)) = (bundled(&old, 1), bundled(&new, 2));
+    let (a, a_address) = bundled(&old, 1);
+    let (b, b_address) = bundled(&new, 2);
     peers(&a, &b).await;
     peers(&b, &a).await;
     // A client that pinned either finds the servers that it signed.

@@ -62,7 +62,8 @@ async fn servers_of_different_families_dial_each_other() {
 #[tokio::test]
 async fn close_sends_its_reason_and_ends_accept_and_dials() {
     let authority = authority(1);
-    let ((a, a_address), (b, _)) = (server(&authority, 1), server(&authority, 2));
+    let (a, a_address) = server(&authority, 1);
+    let (b, _) = server(&authority, 2);
     let (at_a, at_b) = peers(&a, &b).await;
 
     a.close("upgrade");
@@ -84,7 +85,8 @@ async fn close_sends_its_reason_and_ends_accept_and_dials() {
 async fn a_server_is_found_at_any_address_of_its_name() {
     let authority = authority(1);
     let (living, address) = server(&authority, 1);
-    let (client, pinned) = (Endpoint::client().unwrap(), trust(authority.fingerprint()));
+    let client = Endpoint::client().unwrap();
+    let pinned = trust(authority.fingerprint());
     let silent = std::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     let dead = {
         let gone = std::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
@@ -214,7 +216,8 @@ async fn a_connection_to_a_dead_server_ends_after_the_idle_time() {
 async fn recent_probe_of_the_same_address_is_not_repeated() {
     let endpoint = Endpoint::client().unwrap();
     let sockets = [(); 2].map(|()| std::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap());
-    let (long, none) = (Duration::from_secs(3600), Duration::ZERO);
+    let long = Duration::from_secs(3600);
+    let none = Duration::ZERO;
     for (nth, recent) in [(0, long), (1, long), (0, long), (1, long), (1, none)] {
         endpoint.probe_unless_recent(sockets[nth].local_addr().unwrap(), recent).unwrap();
     }

@@ -14,7 +14,8 @@ use crate::link::{LinkError, LinkStreams, accept_classes, class_to_byte};
 #[tokio::test]
 async fn frames_of_each_class_come_out_of_a_stream_of_their_own() {
     let authority = authority(1);
-    let ((a, _), (b, _)) = (server(&authority, 1), server(&authority, 2));
+    let (a, _) = server(&authority, 1);
+    let (b, _) = server(&authority, 2);
     let (at_a, at_b) = peers(&a, &b).await;
     let mut to_b = LinkStreams::open(&at_a).await.unwrap();
     for class in Class::ALL {
@@ -44,7 +45,8 @@ async fn live_and_catch_up_traffic_share_a_saturated_link() {
     const FRAMES: u32 = 64;
     const FRAME: [u8; 16 << 10] = [1; 16 << 10];
     let authority = authority(1);
-    let ((a, _), (b, _)) = (server(&authority, 1), server(&authority, 2));
+    let (a, _) = server(&authority, 1);
+    let (b, _) = server(&authority, 2);
     let (at_a, at_b) = peers(&a, &b).await;
     let mut to_b = LinkStreams::open(&at_a).await.unwrap();
     let mut from_a = accept_classes(&at_b);
@@ -61,9 +63,11 @@ async fn live_and_catch_up_traffic_share_a_saturated_link() {
         assert!(is_ready(writer.flush()));
     }
 
-    let (mut live, mut catch_up) = (0, 0);
+    let mut live = 0;
+    let mut catch_up = 0;
     let mut from = |class| readers.remove(&class).unwrap();
-    let (mut live_from, mut catch_up_from) = (from(Class::Live), from(Class::CatchUp));
+    let mut live_from = from(Class::Live);
+    let mut catch_up_from = from(Class::CatchUp);
     while live < FRAMES {
         let next = async {
             tokio::select! {
@@ -84,7 +88,8 @@ async fn live_and_catch_up_traffic_share_a_saturated_link() {
 #[tokio::test]
 async fn a_bad_or_second_class_is_an_error() {
     let authority = authority(1);
-    let ((a, _), (b, _)) = (server(&authority, 1), server(&authority, 2));
+    let (a, _) = server(&authority, 1);
+    let (b, _) = server(&authority, 2);
     for (bytes, expected) in
         [([1, 1], LinkError::Duplicate(Class::Control)), ([2, 99], LinkError::UnknownClass(99))]
     {
@@ -118,7 +123,8 @@ async fn a_client_may_open_one_stream_and_fill_only_a_small_buffer_with_datagram
     let connection = dialled.unwrap();
 
     let (mut first, _) = soon(connection.open_bi()).await.unwrap();
-    let (mut taken, piece) = (0, [0; 4096]);
+    let mut taken = 0;
+    let piece = [0; 4096];
     while is_ready(first.write(&piece)) {
         taken += piece.len();
         assert!(taken <= 64 << 10, "the server holds what it does not read");
@@ -163,7 +169,8 @@ async fn client_uses_one_bidirectional_stream() {
 #[tokio::test]
 async fn both_sides_are_asked_to_acknowledge_less_often() {
     let authority = authority(1);
-    let ((a, _), (b, address)) = (server(&authority, 1), server(&authority, 2));
+    let (a, _) = server(&authority, 1);
+    let (b, address) = server(&authority, 2);
     let client = Endpoint::client().unwrap();
     let pinned = trust(authority.fingerprint());
     let wait_for_request = async |connection: &Connection| {
@@ -194,7 +201,9 @@ async fn relay_packets(
     for nth in 0_u64.. {
         let Ok((len, address)) = from.recv_from(&mut bytes).await else { return };
         sender.get_or_init(|| address);
-        let (to, destination, packet) = (to.clone(), destination.clone(), bytes[..len].to_vec());
+        let to = to.clone();
+        let destination = destination.clone();
+        let packet = bytes[..len].to_vec();
         tokio::spawn(async move {
             tokio::time::sleep(Duration::from_millis(100 + nth % 2 * 80)).await;
             to.send_to(&packet, *destination.get().unwrap()).await
@@ -207,7 +216,8 @@ async fn reordering_relay(server: SocketAddr) -> SocketAddr {
     let near = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
     let back = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
     let here = near.local_addr().unwrap();
-    let (server, dialler) = (SharedAddress::new(server.into()), SharedAddress::default());
+    let server = SharedAddress::new(server.into());
+    let dialler = SharedAddress::default();
     tokio::spawn(relay_packets(near.clone(), back.clone(), server.clone(), dialler.clone()));
     tokio::spawn(relay_packets(back, near, dialler, server));
     here

@@ -57,8 +57,10 @@ fn sent(request: u64, n: u64, level: Level) -> Sent {
 
 #[test]
 fn group_message_keeps_its_room_across_restart() {
-    let (group, to) = (RoomId::new(7), Target::Room("den".into()));
-    let (mut outbox, mut next) = (Outbox::new(), Outbox::new());
+    let group = RoomId::new(7);
+    let to = Target::Room("den".into());
+    let mut outbox = Outbox::new();
+    let mut next = Outbox::new();
     outbox.restore(at(0), &Journal::default());
     outbox
         .submit(

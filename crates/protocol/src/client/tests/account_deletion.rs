@@ -18,7 +18,8 @@ fn succeeds(deletion: DeleteAccount, reason: &str, after_failover: bool) -> bool
         conn = dialed(&mut client).0;
         client.handle(at(100), Input::Connected(conn));
     }
-    let (request, code) = (RequestId(0), Code::BadToken);
+    let request = RequestId(0);
+    let code = Code::BadToken;
     let refused = Refused { request, code, reason: reason.into(), retry_ms: 0 };
     client.handle(at(100), Input::Item(conn, Item::Refused(refused)));
     let [result, end] = &events(&mut client)[..] else { panic!("expected a result and the end") };

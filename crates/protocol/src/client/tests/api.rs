@@ -12,7 +12,8 @@ fn multipart_response_is_delivered_whole() {
     let request = read::<ListRooms>(rooms).request;
     let list = |name: &str, more| {
         let id = RoomId::public(name);
-        let (name, topic) = (name.to_owned(), String::new());
+        let name = name.to_owned();
+        let topic = String::new();
         let rooms = vec![RoomInfo {
             id,
             name,
@@ -239,7 +240,9 @@ fn name_changed_elsewhere_is_reported_once_and_kept() {
     let (mut client, conn) = attached();
     let anna = || "anna".to_string();
     let conn = fail_over(&mut client, conn, Welcome { nick: anna(), ..welcome("s2") });
-    let (request, nick, taken) = (RequestId(0), anna(), None);
+    let request = RequestId(0);
+    let nick = anna();
+    let taken = None;
     let named = Item::Named(crate::wire::session::Named { request, nick, taken });
     client.handle(at(101), Input::Item(conn, named));
     let expected = ClientEvent::Named { nick: anna(), taken: None };

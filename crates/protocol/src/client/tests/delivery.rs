@@ -49,7 +49,8 @@ fn entries_reaching_stale_server_later_are_not_redelivered() {
 #[test]
 fn replayed_entries_are_delivered_once() {
     let (mut client, conn) = attached();
-    let (old, new) = (timeline_entry(1, 1, 0, "old"), timeline_entry(1, 2, 10, "new"));
+    let old = timeline_entry(1, 1, 0, "old");
+    let new = timeline_entry(1, 2, 10, "new");
     open_lobby(&mut client, conn, vec![old.clone()]);
     client.handle(at(3), Input::Item(conn, shown(&new)));
     assert_eq!(events(&mut client), [entry_event(&new)]);

@@ -71,7 +71,8 @@ impl Net {
                 }
                 Output::Request(conn, Request::Attach(_)) => {
                     let server = self.dials[&conn];
-                    let (request, code) = (RequestId(0), Code::NotReady);
+                    let request = RequestId(0);
+                    let code = Code::NotReady;
                     let item = match self.behaviors[server] {
                         ServerBehavior::Accepts(_) => {
                             Item::Welcome(welcome(["s1", "s2", "s3"][server]))

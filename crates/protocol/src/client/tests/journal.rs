@@ -23,7 +23,8 @@ fn attach(client: &mut Client) -> Conn {
 
 /// The journal batches emitted and the messages sent.
 fn left(client: &mut Client) -> (Vec<(u64, Vec<Note>)>, Vec<Send>) {
-    let (mut notes, mut sends) = (Vec::new(), Vec::new());
+    let mut notes = Vec::new();
+    let mut sends = Vec::new();
     for output in drain(client) {
         match output {
             Output::Keep(batch, noted) => notes.push((batch, noted)),
@@ -145,7 +146,8 @@ fn restored_message_keeps_its_file_its_parent_and_its_id() {
 
 #[test]
 fn restored_messages_are_sent_first_with_their_ids() {
-    let (first, second) = (Mid::at(CLOCK_MS - 90, 1), Mid::at(CLOCK_MS - 80, 2));
+    let first = Mid::at(CLOCK_MS - 90, 1);
+    let second = Mid::at(CLOCK_MS - 80, 2);
     let submitted = |nth, text| {
         let (to, text) = lobby(text);
         Note::Said { nth, to, text, level: Level::Replicated }
@@ -220,13 +222,15 @@ fn messages_are_sent_after_journal_failure() {
 /// accepted under exactly one id.
 #[test]
 fn journaled_message_has_one_id_across_crashes() {
-    let (mut crashes, mut resent) = (0, 0);
+    let mut crashes = 0;
+    let mut resent = 0;
     for seed in 0..300 {
         let mut rng = Rng::new(seed);
         let mut disk: Vec<Vec<Note>> = Vec::new();
         let mut taken: BTreeMap<String, BTreeSet<Mid>> = BTreeMap::new();
         let mut safe: BTreeSet<String> = BTreeSet::new();
-        let (mut sent_count, mut now) = (0, 0);
+        let mut sent_count = 0;
+        let mut now = 0;
         let restart = |disk: &[Vec<Note>]| keeping(disk.iter().flatten().cloned().collect());
         let mut client = restart(&disk);
         let mut writing: VecDeque<(u64, Vec<Note>)> = VecDeque::new();
@@ -261,7 +265,8 @@ fn journaled_message_has_one_id_across_crashes() {
                     sent_count += 1;
                     let (to, text) = lobby(&format!("text {sent_count}"));
                     texts.insert(Ticket(sent_count), text.clone());
-                    let (ticket, level) = (Ticket(sent_count), Level::Replicated);
+                    let ticket = Ticket(sent_count);
+                    let level = Level::Replicated;
                     let send = Command::Send { ticket, to, text, level };
                     client.handle(at(now), Input::Command(send));
                 }

@@ -144,7 +144,9 @@ fn login_with_token_is_refused_until_journal_is_sent() {
 
 /// A journal with an unsent message, possibly from before there was an account.
 fn journal_of(account: Option<AccountId>) -> Journal {
-    let (to, text, level) = (Target::Room("lobby".into()), "hello".to_owned(), Level::Stored);
+    let to = Target::Room("lobby".into());
+    let text = "hello".to_owned();
+    let level = Level::Stored;
     let note = Note::Said { nth: 1, to, text, level };
     let named = Note::Named { nth: 1, mid: Mid::at(CLOCK_MS, 1) };
     account.map(Note::Account).into_iter().chain([note, named]).collect()
@@ -187,7 +189,8 @@ fn login_with_foreign_journal_ends_client() {
 
 #[test]
 fn debug_output_hides_password() {
-    let (mut client, conn) = (Client::new(config(), 1), Conn(1));
+    let mut client = Client::new(config(), 1);
+    let conn = Conn(1);
     client.handle_timeout(at(0));
     accept(&mut client, 0, conn, Welcome { minor: FEATURES_SINCE, ..welcome("s1") });
     client.ask(at(1), Ticket(1), &login());
@@ -208,7 +211,8 @@ fn login_at_older_server_is_refused() {
 #[test]
 fn a_reset_is_retried_at_the_next_server_with_the_same_id() {
     let mut client = Client::new(config(), 1);
-    let (secret, password) = (Secret::new("link"), Secret::new("battery staple"));
+    let secret = Secret::new("link");
+    let password = Secret::new("battery staple");
     let reset = ResetPassword { secret, password, device: "laptop".into() };
     client.reset_password(at(0), &reset).unwrap();
     client.handle_timeout(at(0));

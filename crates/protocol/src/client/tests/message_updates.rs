@@ -67,7 +67,8 @@ fn lagging_server_does_not_bring_back_a_deleted_message() {
 fn message_edited_between_two_refetched_pages_has_its_new_text() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
-    let (older, newer) = (timeline_entry(1, 1, 1, "older"), timeline_entry(1, 2, 2, "tee"));
+    let older = timeline_entry(1, 1, 1, "older");
+    let newer = timeline_entry(1, 2, 2, "tee");
     let gap = Gap { room: older.event.room, since: older.key(), with: None };
     client.handle(at(3), Input::Item(conn, Item::Gap(gap)));
     let request = history_request(&mut client);

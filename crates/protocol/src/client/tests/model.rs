@@ -161,7 +161,8 @@ impl World {
         let log = self.servers[server].logs.entry(origin).or_default();
         let mut event =
             (*timeline_entry(origin, log.len() as u64 + 1, self.clock, text).event).clone();
-        (event.mid, event.actor) = (mid, actor);
+        event.mid = mid;
+        event.actor = actor;
         let entry = Line { origin: Origin::new(origin), event: Arc::new(event) };
         log.push(entry.clone());
         entry
@@ -187,7 +188,8 @@ impl World {
                     let open: Open = read(&open);
                     let mut entries = self.servers[server].timeline();
                     entries.drain(..entries.len().saturating_sub(10));
-                    let (request, room) = (open.request, lobby());
+                    let request = open.request;
+                    let room = lobby();
                     self.item(Item::RoomOpened(RoomOpened {
                         request,
                         room,
@@ -210,7 +212,8 @@ impl World {
                         .retain(|entry| history.before.is_none_or(|before| entry.key() < before));
                     let skip = entries.len().saturating_sub(3);
                     entries.drain(..skip);
-                    let (request, more) = (history.request, skip > 0);
+                    let request = history.request;
+                    let more = skip > 0;
                     let unreachable = vec![];
                     self.item(Item::Page(Page {
                         request,
@@ -245,8 +248,10 @@ impl World {
         match step {
             Step::Submit => {
                 self.sent_count += 1;
-                let (ticket, to) = (Ticket(self.sent_count), Target::Room("lobby".into()));
-                let (text, level) = (self.sent_count.to_string(), Level::Stored);
+                let ticket = Ticket(self.sent_count);
+                let to = Target::Room("lobby".into());
+                let text = self.sent_count.to_string();
+                let level = Level::Stored;
                 let send = Command::Send { ticket, to, text, level };
                 self.client.handle(at(self.clock), Input::Command(send));
                 self.drain();
@@ -261,7 +266,8 @@ impl World {
             Step::Serve(count) => self.serve(count),
             Step::Token => {
                 if let Some((_, server)) = self.attached {
-                    let (token, vector) = (vec![2], self.servers[server].vector());
+                    let token = vec![2];
+                    let vector = self.servers[server].vector();
                     self.item(Item::Token(TokenBytes { token, vector }));
                 }
             }

@@ -184,7 +184,9 @@ fn reporting_resumes_once_nothing_is_held() {
     sent_away.handle(at(7010), Input::Item(conn, refuse(RequestId(0), Code::Busy)));
     assert_eq!(server_events(&drain(&mut sent_away)), [format!("lost {here}")]);
 
-    let (to, text, level) = (Target::Room("lobby".into()), "two".to_owned(), Level::Stored);
+    let to = Target::Room("lobby".into());
+    let text = "two".to_owned();
+    let level = Level::Stored;
     client.handle(at(7010), Input::Command(Command::Send { ticket: Ticket(6), to, text, level }));
     let reported = reject(&mut client, &mut conn, 7020, Code::Storage);
     assert_eq!(reported, [format!("held at {here}")]);

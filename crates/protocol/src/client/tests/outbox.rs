@@ -70,7 +70,8 @@ fn window_limits_in_flight_messages_and_drafts_are_bounded() {
 #[test]
 fn flood_is_paced_below_server_limit() {
     let (mut client, conn) = attached();
-    let (mut sent_at, mut ms) = (Vec::new(), 1);
+    let mut sent_at = Vec::new();
+    let mut ms = 1;
     for n in 0..1200 {
         send_text(&mut client, n, "x");
     }
@@ -96,7 +97,8 @@ fn busy_server_is_retried_in_order_after_its_delay() {
     }
     let first = sends(&mut client);
     for send in &first[..2] {
-        let (request, code) = (send.request, Code::Busy);
+        let request = send.request;
+        let code = Code::Busy;
         let refused = Refused { request, code, reason: "slow".into(), retry_ms: 50 };
         client.handle(at(5), Input::Item(conn, Item::Refused(refused)));
     }
@@ -141,12 +143,17 @@ fn ids_wait_for_server_clock() {
 #[test]
 fn resolved_nick_is_kept_after_failover() {
     let (mut client, conn) = attached();
-    let (to, text, level) = (Target::Nick("bob".into()), "hi".to_owned(), Level::Stored);
+    let to = Target::Nick("bob".into());
+    let text = "hi".to_owned();
+    let level = Level::Stored;
     client.handle(at(1), Input::Command(Command::Send { ticket: Ticket(1), to, text, level }));
     let [send] = &sends(&mut client)[..] else { panic!() };
     let bob = AccountId::new(8);
-    let (request, mid, room) = (send.request, send.mid, RoomId::direct(ME, bob));
-    let (level, to) = (Level::Stored, Some(bob));
+    let request = send.request;
+    let mid = send.mid;
+    let room = RoomId::direct(ME, bob);
+    let level = Level::Stored;
+    let to = Some(bob);
     let sent = Sent { request, mid, room, key: Key::MIN, level, replicas: 1, to };
     client.handle(at(2), Input::Item(conn, Item::Sent(sent)));
     fail_over(&mut client, conn, welcome("s2"));
@@ -161,7 +168,8 @@ fn burst_of_busy_rejections_counts_once() {
         send_text(&mut client, n, "x");
     }
     for send in sends(&mut client) {
-        let (request, code) = (send.request, Code::Busy);
+        let request = send.request;
+        let code = Code::Busy;
         let refused = Refused { request, code, reason: "slow".into(), retry_ms: 50 };
         client.handle(at(5), Input::Item(conn, Item::Refused(refused)));
     }
@@ -172,7 +180,8 @@ fn burst_of_busy_rejections_counts_once() {
 #[test]
 fn expired_message_is_rejected_permanently() {
     let mid = Mid::at(CLOCK_MS - 3_600_000, 1);
-    let (to, text) = (Target::Room("lobby".into()), "old".to_owned());
+    let to = Target::Room("lobby".into());
+    let text = "old".to_owned();
     let notes =
         [Note::Said { nth: 1, to, text, level: Level::Stored }, Note::Named { nth: 1, mid }];
     let journal = Some(notes.into_iter().collect());
@@ -181,7 +190,8 @@ fn expired_message_is_rejected_permanently() {
     let (conn, _) = dialed(&mut client);
     accept(&mut client, 0, conn, welcome("s1"));
     let [send] = &sends(&mut client)[..] else { panic!() };
-    let (request, code) = (send.request, Code::BadMid);
+    let request = send.request;
+    let code = Code::BadMid;
     let refused = Refused { request, code, reason: "below the floor".into(), retry_ms: 0 };
     client.handle(at(5), Input::Item(conn, Item::Refused(refused)));
     let outputs = drain(&mut client);

@@ -105,7 +105,8 @@ fn closing_room_cancels_refetch() {
 fn unseen_direct_conversation_is_refetched() {
     let (mut client, conn) = attached();
     let bob = AccountId::new(8);
-    let (room, with) = (RoomId::direct(ME, bob), Some(bob));
+    let room = RoomId::direct(ME, bob);
+    let with = Some(bob);
     client.handle(at(3), Input::Item(conn, Item::Gap(Gap { room, since: Key::MIN, with })));
     let [Request::History(history)] = &requests(&mut client)[..] else { panic!() };
     assert_eq!(read::<History>(history).of, Target::Account(bob));
@@ -136,11 +137,9 @@ fn gap_is_refetched_before_cursor_advances() {
         let request = history.request;
         Item::Page(Page { request, lines: entries, more, complete: true, unreachable: vec![] })
     };
-    let (b, c, d) = (
-        timeline_entry(1, 2, 10, "b"),
-        timeline_entry(1, 3, 20, "c"),
-        timeline_entry(1, 4, 30, "d"),
-    );
+    let b = timeline_entry(1, 2, 10, "b");
+    let c = timeline_entry(1, 3, 20, "c");
+    let d = timeline_entry(1, 4, 30, "d");
     let entries = vec![d.clone(), live];
     client.handle(at(6), Input::Item(conn, page(&history, entries, true)));
     let history = requested(&drain(&mut client)).expect("the page before");

@@ -57,7 +57,9 @@ fn fail_over_to_unaware_server() -> (Client, Conn, Vec<Request>) {
     let (mut client, conn) = attached();
     submit(&mut client, 1, 1, Ask::Open { room: "den".into(), last: 0, mode: Mode::Join });
     let [Request::Open(open)] = &requests(&mut client)[..] else { panic!("no open") };
-    let (request, entries, unreachable) = (read::<Open>(open).request, vec![], vec![]);
+    let request = read::<Open>(open).request;
+    let entries = vec![];
+    let unreachable = vec![];
     let opened =
         RoomOpened { request, room: den(GROUP), lines: entries, complete: true, unreachable };
     client.handle(at(2), Input::Item(conn, Item::RoomOpened(opened)));
@@ -73,15 +75,19 @@ fn group_traffic_never_reaches_namesake_room() {
     let [Request::Attach(_), Request::Close(close), Request::Open(open)] = &requested[..] else {
         panic!("{requested:?}")
     };
-    let (close, open): (Close, Open) = (read(close), read(open));
-    let (other, group) = (by_id(RoomId::public("den"), "den"), by_id(GROUP, "den"));
+    let close: Close = read(close);
+    let open: Open = read(open);
+    let other = by_id(RoomId::public("den"), "den");
+    let group = by_id(GROUP, "den");
     assert_eq!((&close.room, &open.room), (&other, &group));
     let detail = RefusalDetail { request: open.request, why: Why::NotHere }.to_fact();
     for item in [Item::Fact(detail), refuse(open.request, Code::Unknown)] {
         client.handle(at(101), Input::Item(conn, item));
     }
     assert_eq!(client.room_name(GROUP), None);
-    let (to, text, level) = (Target::Room("den".into()), "psst".to_owned(), Level::Stored);
+    let to = Target::Room("den".into());
+    let text = "psst".to_owned();
+    let level = Level::Stored;
     client.handle(at(102), Input::Command(Command::Send { ticket: Ticket(2), to, text, level }));
     assert_eq!(sends(&mut client)[0].to, Target::Room(group));
 }
@@ -98,7 +104,8 @@ fn resent_message_addresses_room_per_server_version() {
         sent.extend(sends(&mut client));
     }
     let to: Vec<Target> = sent.into_iter().map(|send| send.to).collect();
-    let (by_name, by_id) = ("lobby".to_owned(), by_id(RoomId::public("lobby"), "lobby"));
+    let by_name = "lobby".to_owned();
+    let by_id = by_id(RoomId::public("lobby"), "lobby");
     assert_eq!(to, [by_name.clone(), by_id, by_name].map(Target::Room));
 }
 
@@ -155,7 +162,9 @@ fn leave_and_rejoin_wait_for_earlier_messages() {
 fn messages_do_not_delay_requests_for_other_rooms() {
     let (mut client, _) = attached();
     send_text(&mut client, 1, "bye");
-    let (to, text, level) = (Target::Room("attic".into()), "hello".to_owned(), Level::Stored);
+    let to = Target::Room("attic".into());
+    let text = "hello".to_owned();
+    let level = Level::Stored;
     client.handle(at(1), Input::Command(Command::Send { ticket: Ticket(2), to, text, level }));
     drain(&mut client);
     let leave = |room: &str| Ask::Close { room: room.into(), mode: CloseMode::Leave };
@@ -180,7 +189,9 @@ fn leave_is_sent_before_detach() {
 #[test]
 fn leave_at_dead_server_takes_effect() {
     let left = |name: &str| {
-        let (room, name, reason) = (RoomId::public(name), name.to_owned(), ClosedWhy::Left);
+        let room = RoomId::public(name);
+        let name = name.to_owned();
+        let reason = ClosedWhy::Left;
         RoomClosed { room, name, why: reason }
     };
     for (requested, by_another) in [("Lobby", false), ("attic", true)] {
@@ -225,7 +236,9 @@ fn opens_again() -> (Client, Conn, RoomOpened) {
     open_lobby(&mut client, conn, vec![]);
     let conn = fail_over(&mut client, conn, welcome("s2"));
     let [.., Request::Open(open)] = &requests(&mut client)[..] else { panic!("no open") };
-    let (request, entries, unreachable) = (read::<Open>(open).request, vec![], vec![]);
+    let request = read::<Open>(open).request;
+    let entries = vec![];
+    let unreachable = vec![];
     (
         client,
         conn,
@@ -260,7 +273,9 @@ fn late_open_is_undone_unless_requested_again() {
         let open = || Ask::Open { room: "lobby".into(), last: 10, mode: Mode::Watch };
         submit(&mut client, 1, 5, open());
         let [Request::Open(first)] = &requests(&mut client)[..] else { panic!("no open") };
-        let (request, entries, unreachable) = (read::<Open>(first).request, vec![], vec![]);
+        let request = read::<Open>(first).request;
+        let entries = vec![];
+        let unreachable = vec![];
         client.handle_timeout(at(10_001));
         if is_retried {
             submit(&mut client, 10_001, 6, open());
@@ -303,7 +318,9 @@ fn room_opened_by_invitation_is_rejoined() {
     let [Request::Feature(feature_request)] = &requests(&mut client)[..] else {
         panic!("not asked")
     };
-    let (request, entries, unreachable) = (feature_request.request, vec![], vec![]);
+    let request = feature_request.request;
+    let entries = vec![];
+    let unreachable = vec![];
     let opened = RoomOpened { request, room: lobby(), lines: entries, complete: true, unreachable };
     client.handle(at(102), Input::Item(conn, Item::RoomOpened(opened)));
     client.handle(at(103), Input::Disconnected(conn, "gone".into()));

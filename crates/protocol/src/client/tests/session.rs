@@ -89,7 +89,9 @@ fn direct_message_identifies_its_conversation() {
     let bob = AccountId::new(8);
     let room = RoomId::direct(ME, bob);
     let direct = |actor: AccountId, to: AccountId, mid: Mid| {
-        let (nick, to_nick, text) = ("x".into(), "y".into(), "psst".into());
+        let nick = "x".into();
+        let to_nick = "y".into();
+        let text = "psst".into();
         let body = Body::from(crate::types::event::Direct { nick, to, to_nick, text });
         let event = Event {
             room,
@@ -122,8 +124,10 @@ fn direct_message_identifies_its_conversation() {
         [(ME, bob, Target::Account(bob)), (bob, ME, Target::Nick("bob".into()))]
     {
         let (mut client, conn) = attached();
-        let (to_nick, text) = (Target::Nick("bob".into()), "psst".to_owned());
-        let (ticket, level) = (Ticket(1), Level::Stored);
+        let to_nick = Target::Nick("bob".into());
+        let text = "psst".to_owned();
+        let ticket = Ticket(1);
+        let level = Level::Stored;
         client.handle(at(1), Input::Command(Command::Send { ticket, to: to_nick, text, level }));
         let [send] = &sends(&mut client)[..] else { panic!("no message") };
         client.handle(at(2), Input::Item(conn, direct(actor, to, send.mid)));
@@ -250,7 +254,8 @@ fn a_foreign_token_ends_the_client_with_the_reason() {
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
     client.handle(at(1), Input::Connected(conn));
-    let (request, code) = (RequestId(0), Code::BadToken);
+    let request = RequestId(0);
+    let code = Code::BadToken;
     let refused = Refused { request, code, reason: "not ours".into(), retry_ms: 0 };
     client.handle(at(2), Input::Item(conn, Item::Refused(refused)));
     let ended = ClientEvent::Ended(Some(Failure::Refused(code, "not ours".into())));

@@ -90,7 +90,8 @@ impl NotificationPreferences {
             let offsets = self.time_zone.offsets.iter().map(|(from_ms, _)| *from_ms);
             daily.chain(offsets).chain([self.paused_until_ms]).filter(|ms| ms > at).min()
         };
-        let (from_ms, is_quiet) = (unix_ms.max(self.paused_until_ms), self.is_quiet(unix_ms));
+        let from_ms = unix_ms.max(self.paused_until_ms);
+        let is_quiet = self.is_quiet(unix_ms);
         std::iter::successors(Some(from_ms), next)
             .take_while(|at| *at < from_ms.saturating_add(WEEK_MS))
             .find(|at| self.is_quiet(*at) != is_quiet)

@@ -50,7 +50,8 @@ pub struct ClaimIdentity {
 impl GetIdentityOffer {
     /// The request as sent before the attach.
     pub fn before_attach(&self, request: RequestId) -> Request {
-        let (mid, what) = (Mid::default(), to_bytes(self));
+        let mid = Mid::default();
+        let what = to_bytes(self);
         Request::Feature(Asked { request, mid, number: Self::NUMBER, what })
     }
 }

@@ -92,7 +92,8 @@ pub struct RoomRules {
 
 impl Default for RoomRules {
     fn default() -> Self {
-        let (join_policy, writers) = (Door::default(), Writers::default());
+        let join_policy = Door::default();
+        let writers = Writers::default();
         Self { door: join_policy, listing: Listing::Listed, writers }
     }
 }

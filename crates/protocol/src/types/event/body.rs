@@ -307,8 +307,10 @@ mod tests {
 
     #[test]
     fn manner_follows_the_access_changes() {
-        let (nick, text) = (String::from("ann"), String::from("/me waves"));
-        let (to, to_nick) = (AccountId::new(7), String::from("bob"));
+        let nick = String::from("ann");
+        let text = String::from("/me waves");
+        let to = AccountId::new(7);
+        let to_nick = String::from("bob");
         let direct = Direct { nick: nick.clone(), to, to_nick, text: text.clone() };
         let kick = EventId { log: Log::of(Origin::new(9)), seq: 300 };
         for (body, access) in

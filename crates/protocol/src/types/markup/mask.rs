@@ -66,7 +66,8 @@ pub(super) fn code_blocks(text: &str) -> impl Iterator<Item = (&str, &str)> {
 
 /// Where [`spans`] finds code, with its backticks, and URLs.
 fn code_and_urls(text: &str) -> Vec<Range<usize>> {
-    let (mut ranges, mut at) = (Vec::new(), 0);
+    let mut ranges = Vec::new();
+    let mut at = 0;
     for span in spans(text, &MentionMatcher::default()) {
         match &span {
             Span::Text(part) | Span::Name(part) | Span::Me(part) => at += part.len(),

@@ -46,7 +46,8 @@ fn table(columns: Vec<Alignment>, rows: &[Vec<&str>]) -> TextSpan {
 
 /// Splits a line at each `|` that is neither escaped nor in code. `None` if it can't be a row.
 fn cells<'a>(line: &Line<'a>) -> Option<Vec<&'a str>> {
-    let (mut cells, mut start) = (Vec::new(), 0);
+    let mut cells = Vec::new();
+    let mut start = 0;
     for (at, _) in line.mask.match_indices('|') {
         if !line.text.get(..at)?.ends_with('\\') {
             cells.push(line.text.get(start..at)?);

@@ -64,11 +64,13 @@ impl Tokens {
         let end = self.folded.len();
         match self.spans.last_mut().filter(|_| is_in_token) {
             Some(last) if is_mark || !(is_unspaced || last.is_unspaced) => {
-                (last.folded.end, last.source.end) = (end, source.end);
+                last.folded.end = end;
+                last.source.end = source.end;
             }
             last => {
                 let continues_run = is_unspaced && last.is_some_and(|last| last.is_unspaced);
-                let (folded, source) = (start..end, source.clone());
+                let folded = start..end;
+                let source = source.clone();
                 self.spans.push(Span { folded, source, is_unspaced, continues_run });
             }
         }

@@ -122,7 +122,8 @@ impl Why {
     /// The table of `docs/reference/errors.md`.
     pub fn table() -> String {
         let row = |reason: &Self| {
-            let (keyword, code) = (reason.word(), Code::from(*reason));
+            let keyword = reason.word();
+            let code = Code::from(*reason);
             format!("| `{keyword}` | {} | {} | `{code:?}` |", reason.meaning(), reason.number())
         };
         let head = ["| `why` | meaning | number | code |", "|---|---|---|---|"];

@@ -244,7 +244,8 @@ fn planned_mesh_pushes_each_log_once_per_feed() {
                     ..config(servers)
                 };
                 let peer = peer(me);
-                (config.me.slot, config.me.server) = (peer.slot, peer.server);
+                config.me.slot = peer.slot;
+                config.me.server = peer.server;
                 config.me.origin = peer.origin;
                 let mut world = World::new(&config, &crate::store::LoadedState::default());
                 (1..=servers).filter(|n| *n != me).for_each(|n| world.link(n));

@@ -14,7 +14,8 @@ fn forked_log_is_neither_accepted_nor_served() {
     world.frame(3, events(2, 1, 3, 1));
     world.settle();
     let other = |seq: u64, chain: u64| {
-        let (log, events) = (log(2), vec![event(9, seq)]);
+        let log = log(2);
+        let events = vec![event(9, seq)];
         Frame::Events(Events { log, base: seq, hops: 0, events, chain })
     };
     let mut early = world.fork_state();
@@ -29,7 +30,7 @@ fn forked_log_is_neither_accepted_nor_served() {
     assert_eq!(world.pass_ms(4000), NOTHING);
     assert_eq!(world.broadcast.held().upto(log(2)), 3);
     assert_eq!(world.broadcast.lag(), 0);
-    assert_eq!(world.broadcast.on_disk_of(&slot(3), log(2)), 0);
+    assert_eq!(world.broadcast.on_disk_of(&nth_name(3), log(2)), 0);
     assert!(!world.broadcast.is_own_log_forked());
 
     // A new event whose chain does not follow.
@@ -41,7 +42,8 @@ fn forked_log_is_neither_accepted_nor_served() {
 #[test]
 fn buffered_events_are_verified_against_their_chain() {
     let mut world = World::linked(&config(2));
-    let (log, events_) = (log(2), vec![event(2, 2)]);
+    let log = log(2);
+    let events_ = vec![event(2, 2)];
     world.frame(2, Frame::Events(Events { log, base: 2, hops: 0, events: events_, chain: 5 }));
     world.frame(2, events(2, 1, 1, 0));
     assert_eq!(world.flush()[0], "log Error: FORK");
@@ -164,7 +166,8 @@ fn announcement_with_different_chain_is_a_fork() {
 fn logged_by_both(chain_here: u64, chain_there: u64) -> [Vec<String>; 2] {
     let side = |me: u8, chain: u64| {
         let mut config = config(3);
-        (config.me.slot, config.me.server) = (slot(me), ServerId::new(me.into()));
+        config.me.slot = nth_name(me);
+        config.me.server = ServerId::new(me.into());
         config.me.origin = peer(me).origin;
         let mut loaded = loaded(&[(101, 3)]);
         loaded.logs[0].chain = chain;
@@ -194,7 +197,7 @@ fn logged_by_both(chain_here: u64, chain_there: u64) -> [Vec<String>; 2] {
     }
     for (side, other) in sides.iter().zip([2, 1]) {
         assert!(side.broadcast.has_announced(link(other)));
-        let counted = side.broadcast.on_disk_of(&slot(other), log(101));
+        let counted = side.broadcast.on_disk_of(&nth_name(other), log(101));
         assert_eq!(counted, if chain_here == chain_there { 3 } else { 0 });
     }
     logged

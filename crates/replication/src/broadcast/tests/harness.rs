@@ -19,7 +19,7 @@ use crate::io::Output;
 use crate::kit::{self, WALL_MS};
 use crate::store::{Batch, Entry, LoadedLog, LoadedState, Query};
 
-pub(super) use crate::kit::{peer, slot};
+pub(super) use crate::kit::{nth_name, peer};
 
 /// What an event of [`event`] costs.
 pub(super) const COST: usize = 100;
@@ -153,7 +153,8 @@ impl World {
 
     /// A copy of the server, to try another sequence of inputs.
     pub(super) fn fork_state(&self) -> Self {
-        let (writes, reads) = (self.writes.clone(), self.reads.clone());
+        let writes = self.writes.clone();
+        let reads = self.reads.clone();
         Self { broadcast: self.broadcast.clone(), now: self.now, writes, reads }
     }
 

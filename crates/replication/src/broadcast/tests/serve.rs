@@ -150,7 +150,8 @@ fn response_parts_fit_a_frame() {
 #[test]
 fn one_read_is_split_into_frames() {
     let max = (EVENTS_BYTES_MAX / COST) as u64;
-    let (next, last) = (max + 2, max + 4);
+    let next = max + 2;
+    let last = max + 4;
     let mut world = world(last, 2, 1000);
     request_range(&mut world, 1, last);
     let (token, _) = world.reads.pop_front().unwrap();

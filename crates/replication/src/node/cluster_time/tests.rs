@@ -66,7 +66,8 @@ fn without_a_saved_time_a_clock_is_behind_if_all_logs_end_in_its_future() {
 
 #[test]
 fn old_clocks_converge_on_the_newest_disk() {
-    let (mut old, mut wiped) = (boot(EPOCH, T - DAY, T - DAY), boot(EPOCH + 9000, 0, 0));
+    let mut old = boot(EPOCH, T - DAY, T - DAY);
+    let mut wiped = boot(EPOCH + 9000, 0, 0);
     assert_eq!(meet([&mut old, &mut wiped, &mut boot(EPOCH, T, T)], START), [T; 3]);
     // This one was restarted alone, with a right clock, and took messages.
     let mut isolated = boot(EPOCH, T - DAY, T);
@@ -84,14 +85,17 @@ fn wall_clocks_before_the_certificate_overrule_nothing() {
 
 #[test]
 fn a_wall_clock_that_is_ahead_is_not_adopted() {
-    let (mut a, mut b, mut ahead) = (boot(EPOCH, T, T), boot(EPOCH, T, T), boot(T + DAY, T, T));
+    let mut a = boot(EPOCH, T, T);
+    let mut b = boot(EPOCH, T, T);
+    let mut ahead = boot(T + DAY, T, T);
     assert_eq!(meet([&mut a, &mut ahead], START), [T, T + DAY]);
     assert_eq!(meet([&mut a, &mut ahead, &mut b], START), [T, T + DAY, T]);
 }
 
 #[test]
 fn timestamps_of_an_isolated_clock_that_was_ahead_are_not_adopted() {
-    let (mut right, mut corrected) = (boot(T, T, T), boot(T, T, T + DAY));
+    let mut right = boot(T, T, T);
+    let mut corrected = boot(T, T, T + DAY);
     assert_eq!(corrected.now(START).wall_ms, T + DAY, "alone it cannot tell");
     assert_eq!(meet([&mut right, &mut corrected], START), [T; 2]);
     let saved = corrected.to_save(START, Hlc::at_ms(T + DAY));
@@ -103,7 +107,9 @@ fn timestamps_of_an_isolated_clock_that_was_ahead_are_not_adopted() {
 
 #[test]
 fn a_majority_of_wall_clocks_overrules_an_agreed_time_that_is_ahead() {
-    let (mut a, mut b, mut ahead) = (boot(T, T, T), boot(T, T, T), boot(T, T + DAY, T + DAY));
+    let mut a = boot(T, T, T);
+    let mut b = boot(T, T, T);
+    let mut ahead = boot(T, T + DAY, T + DAY);
     meet([&mut a, &mut b], START);
     a.link_down(LinkId(1));
     assert_eq!(meet([&mut a, &mut ahead], START), [T, T + DAY]);
@@ -155,7 +161,8 @@ fn a_date_far_beyond_the_last_agreed_one_is_unconfirmed_until_a_majority_shares_
     renewed.certified(T + 1);
     assert!(!renewed.is_date_unconfirmed(START));
 
-    let (mut a, mut b) = (boot(limit + 1, T, T), boot(limit + 1, T, T));
+    let mut a = boot(limit + 1, T, T);
+    let mut b = boot(limit + 1, T, T);
     assert!(a.is_date_unconfirmed(START));
     meet([&mut a, &mut boot(T, T, T)], START);
     assert!(a.is_date_unconfirmed(START), "the other clock differs");

@@ -53,7 +53,8 @@ impl Node {
     /// if this server has no such file.
     #[doc(hidden)]
     pub fn file_state(&self, now: Time, message: &Identity) -> Option<(FileState, usize)> {
-        let (ledger, key) = (&self.broadcast.files, FileKey::of(message));
+        let ledger = &self.broadcast.files;
+        let key = FileKey::of(message);
         let event = ledger.event_of(key)?;
         let own = ledger.is_whole(key).then_some(&self.members().me);
         let holders: BTreeSet<&Slot> =

@@ -61,7 +61,8 @@ impl Membership {
         signed: &SignedRoster,
     ) -> Result<(), String> {
         let Some(state) = self.state.clone() else { return Ok(()) };
-        let (ours, theirs) = (&state.view.roster, &signed.view.roster);
+        let ours = &state.view.roster;
+        let theirs = &signed.view.roster;
         if !signed.is_signed(&state.key, peer.server) && !bug!(RosterUnverified) {
             return Err("a roster that this cluster's authority did not sign".into());
         }

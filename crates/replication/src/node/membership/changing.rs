@@ -80,7 +80,9 @@ impl Changing {
     /// Restarts all timers at `now`. Progress no longer postpones going back.
     #[cfg(feature = "models")]
     pub(super) fn forget_time(&mut self, now: Time) {
-        (self.since, self.voted_at, self.progress) = (now, now, (0, now));
+        self.since = now;
+        self.voted_at = now;
+        self.progress = (0, now);
         self.joiners.clear();
     }
 

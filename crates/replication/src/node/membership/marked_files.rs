@@ -51,7 +51,8 @@ impl MarkedFiles {
 /// Commands give up if their progress message stays the same, so it changes with every piece.
 impl fmt::Display for MarkedFiles {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (left, tenths) = (self.count(), self.fetched_bytes / 100_000);
+        let left = self.count();
+        let tenths = self.fetched_bytes / 100_000;
         write!(f, "copying files: {left} left, {}.{} MB copied", tenths / 10, tenths % 10)
     }
 }
@@ -116,7 +117,8 @@ mod tests {
             let mid = Mid::at(ms as u64, 0);
             FileKey::of(&Identity { room: RoomId::new(1), account: AccountId::new(2), mid })
         };
-        let (mut files, size) = (MarkedFiles::default(), CHECKED_FILES_MAX as u64);
+        let mut files = MarkedFiles::default();
+        let size = CHECKED_FILES_MAX as u64;
         files.add((0..3 * CHECKED_FILES_MAX).map(key));
         let mut check = |stays_below: usize| {
             files.retain_some(|file| file < key(stays_below));

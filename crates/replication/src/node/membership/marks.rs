@@ -105,10 +105,12 @@ impl Membership {
         if roster.next_voters.is_none() && !has_joiner || is_leaving && !is_done {
             return;
         }
-        let (is_healthy, forked) = (broadcast.is_healthy(), broadcast.forked_logs());
+        let is_healthy = broadcast.is_healthy();
+        let forked = broadcast.forked_logs();
         let is_current = |own: &ServerMark| own.is_healthy == is_healthy && own.forked == forked;
         if !self.marks.received.get(&None).is_some_and(is_current) {
-            let (disk, vector) = (self.me.server, Vector::clone(broadcast.durable()));
+            let disk = self.me.server;
+            let vector = Vector::clone(broadcast.durable());
             let own = ServerMark { disk, is_healthy, vector, forked: forked.clone() };
             self.marks.received.insert(None, own);
             self.marks.files.add(broadcast.files.whole_on(None));

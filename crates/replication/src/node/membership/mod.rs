@@ -314,7 +314,8 @@ impl Membership {
     /// Sends the saved roster to all peers if it or the disk's health has changed.
     fn announce(&mut self, broadcast: &mut Broadcast) {
         let Some(saved) = &self.saved else { return };
-        let (view, is_healthy) = (saved.view.clone(), broadcast.is_healthy());
+        let view = saved.view.clone();
+        let is_healthy = broadcast.is_healthy();
         let signed = SignedRoster::new(&saved.key, self.me.server, view, is_healthy);
         if self.announced.as_ref() != Some(&signed) {
             for link in self.peers.keys() {
@@ -342,7 +343,8 @@ impl Membership {
 
     /// Makes a new view take effect.
     fn apply(&mut self, broadcast: &mut Broadcast, now: Time, state: StoredRoster) {
-        let (old, new) = (self.roster().cloned(), state.view.roster.clone());
+        let old = self.roster().cloned();
+        let new = state.view.roster.clone();
         broadcast.set_view(&state.view);
         self.store(broadcast, state);
         if old.as_ref().is_some_and(|old| old.id == new.id) {
@@ -415,7 +417,9 @@ fn describe(roster: &Roster) -> String {
     });
     let members = members.collect::<Vec<_>>().join(", ");
     let next = roster.next_voters.as_ref().map(|next| format!(", changing to {}", list(next)));
-    let (voters, next) = (list(&roster.voters), next.unwrap_or_default());
-    let (era, number) = (roster.id.era.counter, roster.id.number);
+    let voters = list(&roster.voters);
+    let next = next.unwrap_or_default();
+    let era = roster.id.era.counter;
+    let number = roster.id.number;
     format!("roster {era}.{number}: servers {members}; voters {voters}{next}")
 }

@@ -69,7 +69,8 @@ impl Proposal {
                     && Some(ballot) > self.inherited_from
                     && !bug!(AcceptedIgnored)
                 {
-                    (self.inherited_from, self.value) = (Some(ballot), value);
+                    self.inherited_from = Some(ballot);
+                    self.value = value;
                 }
             }
             (VoteStep::Accepted, true) => {}

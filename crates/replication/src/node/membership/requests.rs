@@ -405,7 +405,8 @@ fn with_candidate(
     candidate: &Candidate,
     generation_min: Generation,
 ) -> Result<Roster, String> {
-    let (Candidate { name, disk, addr, ticket }, roster) = (candidate, &*view.roster);
+    let Candidate { name, disk, addr, ticket } = candidate;
+    let roster = &*view.roster;
     let mut next = roster.clone();
     next.link_uses.retain(|used| used.expires_ms.saturating_add(LINK_MEMORY_MS) > now.wall_ms);
     ticket.check(roster, now.wall_ms)?;

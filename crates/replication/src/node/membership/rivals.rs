@@ -42,7 +42,8 @@ impl<'a> Side<'a> {
 
     /// Whether the other's roster is newer, and lacks this server although it was never removed.
     fn is_left_out_by(self, other: Self) -> bool {
-        let (own, theirs) = (self.view.roster.id, &other.view.roster);
+        let own = self.view.roster.id;
+        let theirs = &other.view.roster;
         theirs.id.is_after(own)
             && theirs.member(self.member.disk).is_none()
             && (theirs.id.era != own.era || own.is_provisional())
@@ -57,8 +58,8 @@ impl<'a> Side<'a> {
 
     /// Of two sides, the lower joins the higher. A site that reaches its main site ranks as that does.
     fn rank(self) -> impl Ord {
-        let (is_main, roster) =
-            (self.has_quorum || !self.view.may_be_away(self.member.disk), &*self.view.roster);
+        let is_main = self.has_quorum || !self.view.may_be_away(self.member.disk);
+        let roster = &*self.view.roster;
         (is_main, self.has_quorum, roster.members.len(), roster.id.era.counter, to_bytes(roster))
     }
 }
@@ -90,8 +91,8 @@ impl Membership {
     }
 
     pub(super) fn add_rival(&mut self, ours: Side<'_>, theirs: Side<'_>) {
-        let (name, address) =
-            (theirs.member.name.clone(), theirs.view.address(theirs.member).into());
+        let name = theirs.member.name.clone();
+        let address = theirs.view.address(theirs.member).into();
         if self.rivals.len() < MEMBERS_MAX {
             let should_join = theirs.rank() < ours.rank();
             self.rivals.insert(name.clone(), Rival::new(name, address, should_join));

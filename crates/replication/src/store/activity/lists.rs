@@ -127,7 +127,8 @@ impl Merged {
                 message,
             }));
         }
-        let (key, mut newest) = (self.ahead.last().map(|next| next.key), Vec::new());
+        let key = self.ahead.last().map(|next| next.key);
+        let mut newest = Vec::new();
         while self.ahead.last().is_some_and(|next| Some(next.key) == key) {
             newest.extend(self.ahead.pop_last());
         }

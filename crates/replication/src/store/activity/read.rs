@@ -238,8 +238,10 @@ impl<V: View> Reading<'_, V> {
 
     /// The lists that have all items of a filter before a key.
     fn lists(&self, filter: ActivityFilter, before: Key) -> Merged {
-        let (account, mut lists) = (self.query.account, Merged::default());
-        let (mentions, threads) = (ActivityList::Mentions(account), ActivityList::Threads(account));
+        let account = self.query.account;
+        let mut lists = Merged::default();
+        let mentions = ActivityList::Mentions(account);
+        let threads = ActivityList::Threads(account);
         let wanted = match filter {
             ActivityFilter::Unread => {
                 vec![ActivityList::UnseenMentions(account), ActivityList::UnreadThreads(account)]
@@ -264,7 +266,8 @@ impl<V: View> Reading<'_, V> {
 
     /// The item for an entry of a list, if it concerns the user. A thread counts as unread here if it may be.
     fn candidate(&self, listed: Listed) -> Result<Option<FoundItem>, V::Error> {
-        let (query, Listed { key, is_thread, message }) = (self.query, listed);
+        let query = self.query;
+        let Listed { key, is_thread, message } = listed;
         let membership = query.memberships.get(&message.room);
         if !self.is_in_scope(&message) || is_thread && membership.is_none() {
             return Ok(None);

@@ -58,7 +58,8 @@ impl<V: View> Reading<'_, V> {
         root: &Identity,
         logs: &[(Log, Key)],
     ) -> Result<BTreeMap<Key, Identity>, V::Error> {
-        let (timeline, mut unread) = (Timeline::thread(root), BTreeMap::new());
+        let timeline = Timeline::thread(root);
+        let mut unread = BTreeMap::new();
         if let Some(from) = self.marks.get(&(root.room, Some((*root).into()))).copied() {
             for key in timeline.after(self.view, just_before(from), COUNT_MAX)? {
                 let reply = self.reply_at(key)?.and_then(|entry| entry.identity());
@@ -124,7 +125,8 @@ impl<V: View> Reading<'_, V> {
 
     pub(super) fn thread(&mut self, root: Identity) -> Result<FoundThread, V::Error> {
         let keys = Timeline::thread(&root).before(self.view, Key::MAX, KEYS_STEP)?;
-        let (mut latest, mut shown) = (Vec::<Line>::new(), 0);
+        let mut latest = Vec::<Line>::new();
+        let mut shown = 0;
         for key in keys {
             let Some(reply) = self.reply_at(key)? else { continue };
             shown += 1;
@@ -138,8 +140,8 @@ impl<V: View> Reading<'_, V> {
         record.is_party |= root.account == self.query.account;
         record.newest_replies =
             self.view.activity(super::THREADS, &root)?.unwrap_or_default().newest_replies;
-        let (is_following, newest_replies) =
-            (record.follows(), self.unread_logs(root.room, &record));
+        let is_following = record.follows();
+        let newest_replies = self.unread_logs(root.room, &record);
         let unread = if is_following {
             self.unread_replies(&root, &newest_replies)?
         } else {

@@ -176,8 +176,8 @@ impl<V: View> Plan<'_, V> {
         &mut self,
         committed: &mut Committed,
     ) -> Result<(), V::Error> {
-        let (threads, gone) =
-            (std::mem::take(&mut self.activity.threads), std::mem::take(&mut self.activity.gone));
+        let threads = std::mem::take(&mut self.activity.threads);
+        let gone = std::mem::take(&mut self.activity.gone);
         let mut messages =
             BTreeSet::from_iter(self.activity.records.keys().map(|(message, _)| *message));
         messages.extend(threads.keys().chain(&gone));
@@ -297,8 +297,8 @@ impl<V: View> Plan<'_, V> {
         let stored =
             Timeline::thread(&root).after(self.view, Key::MIN, changes.removed.len() + 1)?;
         let kept = stored.iter().find(|key| !changes.removed.contains(key));
-        let (before, first) =
-            (stored.first(), kept.into_iter().chain(changes.added.keys().next()).min());
+        let before = stored.first();
+        let first = kept.into_iter().chain(changes.added.keys().next()).min();
         if before != first {
             let listed = timeline::first_replies(root.room);
             let stays_in_thread = |key: &Key| match changes.added.get(key) {

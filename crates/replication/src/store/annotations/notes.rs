@@ -18,7 +18,8 @@ impl<V: View> AnnotationReader<'_, V> {
         let all =
             || stored.iter().filter_map(|reaction| Some((reaction, Note::parse(&reaction.emoji)?)));
         let closed = all().filter(|(_, note)| *note == Note::Close).map(|(by, _)| by.key).min();
-        let (mut notes, mut latest) = (Notes::default(), BTreeMap::new());
+        let mut notes = Notes::default();
+        let mut latest = BTreeMap::new();
         for (by, note) in all() {
             match note {
                 Note::Vote(..)
@@ -46,8 +47,8 @@ impl<V: View> AnnotationReader<'_, V> {
                 users.map(|(user, (.., nick))| (*user, *nick)),
             ));
         }
-        (notes.voters, notes.is_closed) =
-            (u32::try_from(votes.len()).unwrap_or(u32::MAX), closed.is_some());
+        notes.voters = u32::try_from(votes.len()).unwrap_or(u32::MAX);
+        notes.is_closed = closed.is_some();
         Ok(notes)
     }
 }

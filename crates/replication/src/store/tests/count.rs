@@ -11,19 +11,22 @@ use crate::store::{Query, RetentionCount, Rows};
 /// Runs a count to completion. Returns the id time from which messages are retained, in
 /// milliseconds after [`MS`], and the number of steps.
 fn stays_from(disk: &Disk, keep: u64) -> (Option<u64>, usize) {
-    let (mut count, mut pieces) = (RetentionCount::new(keep, 0), 0);
+    let mut count = RetentionCount::new(keep, 0);
+    let mut pieces = 0;
     while !count.is_finished {
         let Rows::Counted(next) = disk.read(&Query::Count { room: ROOM, count }) else {
             panic!("not counted")
         };
-        (count, pieces) = (next, pieces + 1);
+        count = next;
+        pieces = pieces + 1;
     }
     (count.retained_from().map(|ms| ms - MS), pieces)
 }
 
 /// Message `n`, with a timestamp at or after the time in its id.
 fn waited(n: u64, id: u64) -> (Log, Event) {
-    let (hlc, mid) = (Hlc::at_ms(MS + n), Mid::at(MS + id, n.into()));
+    let hlc = Hlc::at_ms(MS + n);
+    let mid = Mid::at(MS + id, n.into());
     (log(1), Event { hlc, mid, ..message(n, n, n) })
 }
 

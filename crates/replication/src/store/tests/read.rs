@@ -86,7 +86,8 @@ fn message_moving_to_undurable_key_is_shown_at_old_key() {
         (texts(&entries).concat(), more)
     };
     let result_of = |texts: &str, more| (texts.to_string(), more);
-    let (one, both) = ([(log(1), 3)], [(log(1), 3), (log(2), 1)]);
+    let one = [(log(1), 3)];
+    let both = [(log(1), 3), (log(2), 1)];
     assert_eq!(page(Key::MAX, 9, &one), result_of("123", false));
     assert_eq!(page(Key::MAX, 9, &both), result_of("213", false));
     // Its old key is after the end of this page, so a reader paging back already has it.
@@ -111,7 +112,8 @@ fn page_scan_is_bounded() {
 
 fn since(disk: &Disk, cursor: &[(u128, u64)], scan_max: usize, bytes_max: usize) -> Rows {
     let cursor = cursor.iter().map(|(n, upto)| (log(*n), *upto)).collect();
-    let (within, rooms) = (disk.within(), [ROOM].into());
+    let within = disk.within();
+    let rooms = [ROOM].into();
     disk.read(&Query::Since { cursor, within, rooms, scan_max, bytes_max })
 }
 
@@ -181,7 +183,8 @@ fn expired_messages_are_not_returned() {
 fn waiting(disk: &Disk, seen: u64, limit: usize, bytes_max: usize, scan_max: usize) -> Rows {
     let seen: Vector = [(log(1), seen)].into_iter().collect();
     let within = disk.within();
-    let (account, rooms) = (AccountId::new(9), vec![(ROOM, seen)]);
+    let account = AccountId::new(9);
+    let rooms = vec![(ROOM, seen)];
     disk.read(&Query::Waiting { account, rooms, within, limit, bytes_max, scan_max })
 }
 
@@ -232,7 +235,8 @@ fn one_conversation_leaves_the_next_its_share() {
     disk.append(&events);
     let of = |scan_max: usize, bytes_max: usize| {
         let rooms = rooms.iter().map(|room| (*room, Vector::new())).collect();
-        let (account, within) = (AccountId::new(9), disk.within());
+        let account = AccountId::new(9);
+        let within = disk.within();
         let query = Query::Waiting { account, rooms, within, limit: 100, bytes_max, scan_max };
         let Rows::Waiting(entries, cut) = disk.read(&query) else { panic!("no lines") };
         let counts: Vec<usize> = (1..=3)
@@ -249,7 +253,8 @@ fn one_conversation_leaves_the_next_its_share() {
 #[test]
 fn satisfied_conversation_passes_on_unused_scan_budget() {
     let mut disk = Disk::default();
-    let (one, two) = (RoomId::new(1), RoomId::new(2));
+    let one = RoomId::new(1);
+    let two = RoomId::new(2);
     disk.append(&(1..=300).map(|n| (log(1), message(n, n, n, one, 1))).collect::<Vec<_>>());
     // In the second conversation, only the oldest entry, far back, is unread.
     disk.append(&[(log(3), message(1, 1, 1000, two, 1))]);
@@ -258,9 +263,12 @@ fn satisfied_conversation_passes_on_unused_scan_budget() {
     );
     let seen: Vector = [(log(2), 943)].into_iter().collect();
     let rooms = vec![(one, Vector::new()), (two, seen)];
-    let (account, within) = (AccountId::new(9), disk.within());
+    let account = AccountId::new(9);
+    let within = disk.within();
     // The first uses 256 of its 600 keys in one step, which leaves 944.
-    let (limit, bytes_max, scan_max) = (256, 1 << 20, 1200);
+    let limit = 256;
+    let bytes_max = 1 << 20;
+    let scan_max = 1200;
     let query = Query::Waiting { account, rooms, within, limit, bytes_max, scan_max };
     let Rows::Waiting(entries, _) = disk.read(&query) else { panic!("no lines") };
     let of = |room| entries.iter().filter(|entry| entry.event.room == room).count();

@@ -43,7 +43,8 @@ fn a_scrub_reads_every_log_and_then_every_room() {
         at = piece.next;
     }
     let first = format!("room {}", rooms[0]);
-    let (second, last) = (format!("{first} after 0"), format!("room {} after 0", rooms[1]));
+    let second = format!("{first} after 0");
+    let last = format!("room {} after 0", rooms[1]);
     let more = [1024, 2048].map(|count| format!("{first} after {count}"));
     let pieces = ["1 of 1", "1 of 2", "1 of 3", &second, &more[0], &more[1], &last];
     assert_eq!(path, pieces);

@@ -106,7 +106,8 @@ fn sixteen_smallest_keys_are_kept_per_message() {
 fn change_is_indexed_unless_its_id_time_is_implausible() {
     let body = Body::from(Topic { nick: "ann".into(), text: "tea".into() });
     let named = |seq, n| {
-        let (kind, body) = (body.kind(), body.encode());
+        let kind = body.kind();
+        let body = body.encode();
         Event { hlc: Hlc::at_ms(MS + seq), kind, body, ..message(seq, 0, n) }
     };
     let mut disk = Disk::default();

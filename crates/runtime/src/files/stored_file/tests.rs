@@ -25,7 +25,8 @@ impl Fixture {
         attachment.thumbnail = Thumbnail::of(b"small");
         let bytes = [hashes.as_bytes(), b"small"].into_iter().chain(content.chunks(PIECE_BYTES));
         let parts = attachment.parts().zip(bytes.map(<[u8]>::to_vec)).collect();
-        let (data, is_whole) = (tempfile::tempdir().unwrap(), Arc::new(Mutex::new(false)));
+        let data = tempfile::tempdir().unwrap();
+        let is_whole = Arc::new(Mutex::new(false));
         let reported = is_whole.clone();
         let report = Box::new(move |_, is_whole| *lock(&reported) = is_whole);
         let context =
@@ -82,7 +83,8 @@ fn upload_resumes_after_a_restart() {
 #[test]
 fn wrong_bytes_are_not_stored() {
     let fixture = Fixture::new();
-    let (file, attachment) = (fixture.open(), &fixture.attachment);
+    let file = fixture.open();
+    let attachment = &fixture.attachment;
     assert!(matches!(file.write(attachment, Part::Thumbnail, b"small"), Err(WriteError::NoHashes)));
     assert!(matches!(file.write(attachment, Part::Hashes, &[0; 96]), Err(WriteError::Mismatch)));
     assert_eq!(fixture.context.folder.list().unwrap(), []);

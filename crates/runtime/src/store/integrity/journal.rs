@@ -177,7 +177,8 @@ fn scan(path: &Path) -> io::Result<(IntactRun, Vec<u8>)> {
     let whole = read_intact(&mut BufReader::new(File::open(path)?));
     let mut file = File::open(path)?;
     file.seek(SeekFrom::Start(whole.bytes))?;
-    let (mut behind, mut zeroes) = (Vec::new(), 0);
+    let mut behind = Vec::new();
+    let mut zeroes = 0;
     let mut piece = vec![0; 64 * 1024];
     loop {
         // Most of a journal is preallocated space: 64 MiB at each start.

@@ -41,7 +41,8 @@ fn checksum(path: &Path) -> io::Result<u128> {
     let mut file = File::open(path)?;
     // If this fails, the check reads the kernel's cache instead of the disk.
     let _ = fadvise(&file, 0, None, Advice::DontNeed);
-    let (mut hasher, mut buffer) = (Xxh3Default::new(), vec![0; BUFFER_BYTES]);
+    let mut hasher = Xxh3Default::new();
+    let mut buffer = vec![0; BUFFER_BYTES];
     loop {
         match file.read(&mut buffer)? {
             0 => return Ok(hasher.digest128()),

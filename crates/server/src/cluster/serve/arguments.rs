@@ -160,7 +160,8 @@ impl Serve {
 
     /// Checks the list, and reads the secret.
     pub(super) fn peers(&self) -> Outcome<Peers> {
-        let (address, list) = (self.address.to_string(), self.peers.list()?);
+        let address = self.address.to_string();
+        let list = self.peers.list()?;
         if self.create == Creation::AtOnce && !list.is_empty() && !list.contains(&address) {
             return Err(format!(
                 "CHATTY_PEERS lacks this server's CHATTY_ADDRESS, {address}; add it, or set CHATTY_CREATE=no to only join"
@@ -287,9 +288,11 @@ impl Variable {
 /// # Errors
 /// A variable is unknown, or is not yes or no as it must be.
 pub(crate) fn from_environment(command: &Command) -> Result<Vec<OsString>, String> {
-    let (known, mut flags) = (variables(), Vec::new());
+    let known = variables();
+    let mut flags = Vec::new();
     for (name, value) in std::env::vars_os() {
-        let (name, value) = (name.to_string_lossy(), value.to_string_lossy());
+        let name = name.to_string_lossy();
+        let value = value.to_string_lossy();
         let value = unquote(&value).trim_end_matches([',', ' ']);
         match known.iter().find(|variable| variable.name == name) {
             Some(variable) if value.is_empty() || variable.is_given_as_flag() => {}

@@ -37,7 +37,8 @@ impl Candidate<'_> {
                 other.address, through.address
             ));
         }
-        let (view, roster) = (&through.view, &through.view.roster);
+        let view = &through.view;
+        let roster = &through.view.roster;
         let old = roster.members.iter().find(|member| {
             view.address(member) == self.address && Some(member.disk) != self.pending
         });
@@ -47,7 +48,9 @@ impl Candidate<'_> {
                 members.iter().any(|member| member.disk == disk && counts(member))
             })
         };
-        let (name, address, seconds) = (&old.name, self.address, self.replace_after);
+        let name = &old.name;
+        let address = self.address;
+        let seconds = self.replace_after;
         Decision::Wait(
             if view.site(old.disk).is_none()
                 && members.iter().any(|member| {

@@ -45,8 +45,8 @@ impl EmptyListener {
     pub(super) fn start(listen: SocketAddr, name: Slot, peers: Peers) -> Outcome<Self> {
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
         let entered = runtime.enter();
-        let (cluster, server) =
-            (ClusterId::new(random::uuid_v4()?), ServerId::new(random::uuid_v4()?));
+        let cluster = ClusterId::new(random::uuid_v4()?);
+        let server = ServerId::new(random::uuid_v4()?);
         let authority = Authority::generate(cluster)?;
         let credentials = authority
             .issue_server(&Identity { cluster, slot: name, generation: 0, server }, NO_EXPIRY)?;

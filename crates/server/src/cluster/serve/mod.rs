@@ -64,7 +64,8 @@ enum Folder {
 
 impl Folder {
     fn of(home: &Home, address: &str) -> Outcome<Self> {
-        let (file, data) = (home.config_file(), home.data());
+        let file = home.config_file();
+        let data = home.data();
         if restore::marker(home).exists() {
             return Err(
                 "a restore was interrupted here; run `chatty-server recover --from` again".into()
@@ -197,7 +198,8 @@ fn record_instance(data: &Path, instance: &str) -> Result<(), FileError> {
 /// Applies the options for this machine if they have changed, and points out those that no longer apply.
 fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
     data_dir::check_free(&config.data)?;
-    let (options, address) = (&serve.options, &serve.address);
+    let options = &serve.options;
+    let address = &serve.address;
     if address.to_string() != config.address() {
         address.resolve().map_err(|error| format!("--address: {error}"))?;
         if address.port != config.listen.port() {

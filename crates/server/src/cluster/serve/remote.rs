@@ -51,7 +51,8 @@ impl Remote {
     fn repeat(&self, attempt: impl AsyncFn(&Peers) -> Attempt) -> Outcome {
         let peers = self.peers.for_command()?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let (began, mut logged) = (Instant::now(), String::new());
+        let began = Instant::now();
+        let mut logged = String::new();
         loop {
             match runtime.block_on(attempt(&peers)) {
                 Attempt::Done(what) => return Ok(print_out(what)?),

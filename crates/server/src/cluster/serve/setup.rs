@@ -58,7 +58,8 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
         folder == Folder::Empty && serve.create != Creation::Never && backups.is_none();
     let mut is_wanted = serve.create == Creation::AtOnce;
     let mut settings = Vec::new();
-    let (mut listener, mut logged) = (None, String::new());
+    let mut listener = None;
+    let mut logged = String::new();
     while !pause::is_requested(home) {
         if let Some(requested) = listener.as_ref().and_then(EmptyListener::requested_creation) {
             is_wanted = true;
@@ -132,7 +133,8 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
 
 /// Tells this folder from another one with the same address, also after a restart.
 fn folder_id(home: &Home) -> Outcome<String> {
-    let (file, new) = (home.data().join("founder-id"), random::hex_key()?);
+    let file = home.data().join("founder-id");
+    let new = random::hex_key()?;
     if !files::exists(&file)? {
         as_owner_of(&home.dir, || files::write(&file, &new, Readable::ByOwner))?;
     }

@@ -99,7 +99,8 @@ pub(super) struct Client<C> {
 
 impl<C: Connector> Client<C> {
     pub(super) fn new(connector: C, token: Option<Token>, first_retry_delay: Duration) -> Self {
-        let (paused_until, outages) = (Cell::new(Instant::now()), Cell::new(0));
+        let paused_until = Cell::new(Instant::now());
+        let outages = Cell::new(0);
         Self { connector, token, first_retry_delay, paused_until, outages }
     }
 
@@ -248,7 +249,9 @@ async fn receive(
         }
         status => return Err(DownloadError::Status(status)),
     }
-    let (mut file, mut start, mut size) = (File::create(path)?, Vec::<u8>::new(), 0_u64);
+    let mut file = File::create(path)?;
+    let mut start = Vec::<u8>::new();
+    let mut size = 0_u64;
     loop {
         if size.saturating_add(body.size_hint().lower()) > FILE_BYTES_MAX {
             return Err(DownloadError::TooLarge);

@@ -108,7 +108,8 @@ async fn download_all(
         (download, client.save(download, &folder.join(key)).await)
     });
     let mut results = results.buffer_unordered(CONCURRENT_MAX).enumerate();
-    let (mut failures, mut list) = (Tally::default(), String::new());
+    let mut failures = Tally::default();
+    let mut list = String::new();
     let list_path = folder.join(FAILURES_FILE);
     bar.set_message("Downloading files");
     while let Some((index, (download, result))) = results.next().await {

@@ -47,7 +47,8 @@ async fn download(urls: &[&str], responses: &[String]) -> Outcome {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let connector = Loopback(listener.local_addr().unwrap());
     let requests = Arc::new(Mutex::new(Vec::new()));
-    let (log, responses) = (requests.clone(), responses.to_vec());
+    let log = requests.clone();
+    let responses = responses.to_vec();
     let mock = tokio::spawn(async move {
         for response in responses.iter().chain(responses.last().into_iter().cycle()) {
             let mut stream = BufReader::new(listener.accept().await.unwrap().0);
@@ -58,11 +59,13 @@ async fn download(urls: &[&str], responses: &[String]) -> Outcome {
         }
     });
     let downloads = BTreeMap::from_iter(urls.iter().enumerate().map(|(index, url)| {
-        let (name, size) = (format!("plan-{index}"), Some(CONTENT.len() as u64));
+        let name = format!("plan-{index}");
+        let size = Some(CONTENT.len() as u64);
         (index.to_string(), Download { url: (*url).to_owned(), name, size })
     }));
     let client = Client::new(connector, Token::new("xoxp-own\n").ok(), Duration::ZERO);
-    let (folder, bar) = (tempfile::tempdir().unwrap(), ProgressBar::hidden());
+    let folder = tempfile::tempdir().unwrap();
+    let bar = ProgressBar::hidden();
     let tally = download_all(&client, &downloads, folder.path(), &bar).await.unwrap();
     mock.abort();
 

@@ -95,7 +95,9 @@ impl<'a> IrcHost<'a> {
 
     fn drop_session(&mut self) {
         if let Some(session) = self.session.take() {
-            (self.closed, self.deliveries, self.cost) = (Some(session), VecDeque::new(), 0);
+            self.closed = Some(session);
+            self.deliveries = VecDeque::new();
+            self.cost = 0;
         }
     }
 

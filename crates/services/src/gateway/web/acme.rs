@@ -73,10 +73,8 @@ impl AcmeOrder {
             let account = self.account(&mut file, stored).await?;
             let (info, wait) =
                 account.renewal_info(&CertificateIdentifier::try_from(&leaf)?).await?;
-            let (start, end) = (
-                SystemTime::from(info.suggested_window.start),
-                SystemTime::from(info.suggested_window.end),
-            );
+            let start = SystemTime::from(info.suggested_window.start);
+            let end = SystemTime::from(info.suggested_window.end);
             // The point in the window is arbitrary, but the same on all servers that share the certificate.
             let step = end.duration_since(start)? / 256;
             Ok::<_, Failure>((start + step * blake3::hash(&leaf).as_bytes()[0].into(), wait))

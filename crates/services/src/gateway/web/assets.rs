@@ -238,7 +238,8 @@ mod tests {
     /// Assets with these paths and contents.
     fn pages(files: &[File]) -> Assets {
         let contents = |&(name, bytes): &File| {
-            let (bytes, tag) = (Bytes::from_static(bytes), format!("\"{name}\""));
+            let bytes = Bytes::from_static(bytes);
+            let tag = format!("\"{name}\"");
             (name.to_owned(), Contents { bytes, tag })
         };
         Assets { files: files.iter().map(contents).collect() }

@@ -191,7 +191,8 @@ impl AutomaticHttps {
         let validity = self.credential.as_ref().and_then(Credential::validity);
         let is_advised = self.is_renewal_advised();
         if validity.is_some_and(|validity| !is_due(validity, SystemTime::now())) && !is_advised {
-            (self.backoff, self.error) = (Backoff::default(), None);
+            self.backoff = Backoff::default();
+            self.error = None;
         } else if self.is_own_turn(&peers) && has_waited {
             self.obtain();
         }
@@ -266,8 +267,11 @@ impl AutomaticHttps {
                 .into_iter()
                 .chain(stored)
                 .find(|candidate| candidate.subject == subject && candidate.is_intact());
-            (self.order, self.challenge) = (JoinSet::new(), None);
-            (self.backoff, self.error, self.subject) = (Backoff::default(), None, subject);
+            self.order = JoinSet::new();
+            self.challenge = None;
+            self.backoff = Backoff::default();
+            self.error = None;
+            self.subject = subject;
         }
     }
 

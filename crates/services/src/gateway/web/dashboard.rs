@@ -70,7 +70,8 @@ impl Dashboard {
         let mut requests = JoinSet::new();
         let members = self.cluster.borrow().members.all.clone();
         for (at, server) in members.into_iter().enumerate() {
-            let (endpoint, trust) = (endpoint.clone(), self.trust.clone());
+            let endpoint = endpoint.clone();
+            let trust = self.trust.clone();
             requests.spawn(async move { (at, query(&endpoint, &trust, server).await) });
         }
         let mut servers: Vec<(usize, ServerReport)> = requests.join_all().await;
@@ -93,7 +94,8 @@ async fn status(endpoint: &Endpoint, trust: &Trust, address: &str) -> Result<Sta
     let dialled = endpoint.dial_name(address, trust, STATUS_TIMEOUT).await;
     let (_, connection) = dialled.map_err(|error| error.to_string())?;
     let (to, from) = connection.open_bi().await.map_err(|error| error.to_string())?;
-    let (mut to, mut from) = (FrameWriter::new(to), FrameReader::new(from));
+    let mut to = FrameWriter::new(to);
+    let mut from = FrameReader::new(from);
     let request = Request::Status(Plain { request: RequestId(1) });
     let mut body = Vec::new();
     request.encode_body(&mut body);

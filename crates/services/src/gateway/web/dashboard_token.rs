@@ -46,7 +46,8 @@ mod tests {
 
     #[test]
     fn token_is_valid_for_an_hour_across_the_cluster() {
-        let (now, passes) = (SystemTime::now(), DashboardTokens::new([1; 32]));
+        let now = SystemTime::now();
+        let passes = DashboardTokens::new([1; 32]);
         let pass = passes.issue(now);
         assert!(passes.clone().verify(&pass, now + Duration::from_secs(3599)));
         assert!(!passes.verify(&pass, now + Duration::from_secs(3601)));

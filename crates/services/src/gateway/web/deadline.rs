@@ -36,7 +36,8 @@ impl Deadline {
     /// Runs a connection until it ends or the deadline passes. Once it transfers a file, it moves to
     /// the threads of `transfers`, so that its encryption doesn't delay messages.
     pub(super) async fn run(self, connection: impl Future + Send + 'static, transfers: &Handle) {
-        let (mut connection, mut extended) = (Box::pin(connection), self.0.subscribe());
+        let mut connection = Box::pin(connection);
+        let mut extended = self.0.subscribe();
         tokio::select! {
             _ = &mut connection => return,
             () = self.passed() => return,
@@ -73,7 +74,8 @@ mod tests {
 
     #[tokio::test]
     async fn passed_deadline_ends_a_connection_unless_it_was_renewed() {
-        let (deadline, (finish, finished)) = (Deadline::after(Duration::ZERO), oneshot::channel());
+        let deadline = Deadline::after(Duration::ZERO);
+        let (finish, finished) = oneshot::channel();
         deadline.clone().run(future::pending::<()>(), &Handle::current()).await;
         deadline.renew();
         let stream = async move {
@@ -88,8 +90,10 @@ mod tests {
     async fn transfer_extends_the_deadline_and_changes_threads() {
         let mut transfers = tokio::runtime::Builder::new_multi_thread();
         let transfers = transfers.worker_threads(1).enable_time().build().unwrap();
-        let (began, deadline) = (Instant::now(), Deadline::after(CONNECTION_LIMIT));
-        let (progress, first_thread) = (deadline.clone(), thread::current().id());
+        let began = Instant::now();
+        let deadline = Deadline::after(CONNECTION_LIMIT);
+        let progress = deadline.clone();
+        let first_thread = thread::current().id();
         let (finish, finished) = oneshot::channel();
         let transfer = async move {
             progress.extend();
@@ -111,7 +115,8 @@ mod tests {
             #[ignore = "long"]
             async fn renewed_connection_outlives_the_limit() {
                 let limit = Duration::from_millis(200);
-                let (deadline, (finish, finished)) = (Deadline::after(limit), oneshot::channel());
+                let deadline = Deadline::after(limit);
+                let (finish, finished) = oneshot::channel();
                 let progress = deadline.clone();
                 let stream = async move {
                     progress.renew();
@@ -130,7 +135,8 @@ mod tests {
 
                 let mut transfers = tokio::runtime::Builder::new_multi_thread();
                 let transfers = transfers.worker_threads(1).enable_time().build().unwrap();
-                let (deadline, (finish, finished)) = (Deadline::after(limit), oneshot::channel());
+                let deadline = Deadline::after(limit);
+                let (finish, finished) = oneshot::channel();
                 let progress = deadline.clone();
                 let transfer = async move {
                     progress.extend();

@@ -71,7 +71,8 @@ impl Backoff {
 
     fn delay(&mut self, failures: u32, now: Instant) {
         let delay = FIRST_RETRIES.get(failures as usize - 1).unwrap_or(&RETRY);
-        (self.failures, self.retry_at) = (failures, Some(now + *delay));
+        self.failures = failures;
+        self.retry_at = Some(now + *delay);
     }
 }
 
@@ -99,7 +100,8 @@ mod tests {
 
     /// Waits for the next attempt, and returns after how many seconds it may start.
     fn wait(backoff: &mut Backoff, failures: &[u32], now: &mut Instant) -> u64 {
-        let (from, candidates) = (*now, candidates(failures));
+        let from = *now;
+        let candidates = candidates(failures);
         while !backoff.allows(&candidates, *now) {
             *now += Duration::from_secs(1);
         }
@@ -108,7 +110,8 @@ mod tests {
 
     #[test]
     fn failures_anywhere_slow_the_attempts_to_hourly_until_a_server_joins() {
-        let (mut backoff, mut now) = (Backoff::default(), Instant::now());
+        let mut backoff = Backoff::default();
+        let mut now = Instant::now();
         let delays = [0, 1, 2, 3, 4, 5].map(|others| wait(&mut backoff, &[0, others], &mut now));
         assert_eq!(delays, [0, 10, 60, 300, 900, 3600]);
         backoff.fail(now);

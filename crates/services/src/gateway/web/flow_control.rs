@@ -164,8 +164,10 @@ mod tests {
     /// `answer` is the delay of pongs.
     fn minute(piece: impl Fn(Duration) -> Duration, answer: Duration) -> Minute {
         let start = Instant::now();
-        let (mut window, mut pongs) = (SendWindow::new(), VecDeque::new());
-        let (mut now, mut free_at) = (start, start);
+        let mut window = SendWindow::new();
+        let mut pongs = VecDeque::new();
+        let mut now = start;
+        let mut free_at = start;
         let mut seen = Minute { carried: 0, in_flight_max: 0, silence_max: Duration::ZERO };
         while now < start + Duration::from_secs(60) {
             loop {
@@ -197,7 +199,8 @@ mod tests {
 
     #[test]
     fn link_that_slows_down_answers_before_the_timeout() {
-        let (fast, slow) = (Duration::from_micros(100), Duration::from_secs(1));
+        let fast = Duration::from_micros(100);
+        let slow = Duration::from_secs(1);
         let piece = |since: Duration| if since < Duration::from_secs(10) { fast } else { slow };
         let seen = minute(piece, Duration::from_millis(100));
         assert!(seen.silence_max < Duration::from_secs(7), "{:?}", seen.silence_max);
@@ -214,7 +217,8 @@ mod tests {
 
     #[test]
     fn unsolicited_pong_does_not_open_the_window() {
-        let (now, mut window) = (Instant::now(), SendWindow::new());
+        let now = Instant::now();
+        let mut window = SendWindow::new();
         while window.has_room() {
             window.on_sent(CHUNK_BYTES);
         }

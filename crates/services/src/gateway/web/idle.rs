@@ -82,7 +82,8 @@ mod tests {
     #[test]
     fn vanished_client_times_out_despite_ongoing_output() {
         let given_up_after = |talk_every: u32| {
-            let (idle, start) = (IdleTimer::new(), Instant::now());
+            let idle = IdleTimer::new();
+            let start = Instant::now();
             idle.on_waiting(start);
             let is_gone = |second: &u32| {
                 let now = start + SECOND * *second;
@@ -98,7 +99,8 @@ mod tests {
 
     #[test]
     fn slow_client_may_be_silent_until_output_is_delivered() {
-        let (idle, now) = (IdleTimer::new(), Instant::now());
+        let idle = IdleTimer::new();
+        let now = Instant::now();
         (0..64).for_each(|_| idle.on_sent(now));
         idle.on_waiting(now);
         idle.on_received();

@@ -70,7 +70,8 @@ impl KnownOrigins {
             };
             known.member_on = known.member_on.max(record.member_on);
             if record.disk == peer.disk {
-                (known.origin, known.direct) = (record.origin, record.direct);
+                known.origin = record.origin;
+                known.direct = record.direct;
             }
         }
     }

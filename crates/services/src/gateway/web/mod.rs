@@ -191,8 +191,9 @@ impl WebGateway {
         let certificates = Certificates::new(config.web.certificate.clone(), credentials);
         for scope in [Scope::Main, Scope::Direct, Scope::Previous] {
             let https = authority.and_then(|authority| {
-                let (cluster, site, certificates) =
-                    (cluster.clone(), site.clone(), certificates.clone());
+                let cluster = cluster.clone();
+                let site = site.clone();
+                let certificates = certificates.clone();
                 AutomaticHttps::new(
                     config,
                     scope,
@@ -289,7 +290,8 @@ impl WebGateway {
 
     /// Serves a connection to its end.
     async fn serve(self, stream: TcpStream, from: SocketAddr) {
-        let (peer, from) = (from, from.ip().to_canonical());
+        let peer = from;
+        let from = from.ip().to_canonical();
         let is_proxy = self.0.web.trusted_proxies.contains(&from);
         if is_proxy {
             self.0.monitor.proxy.send_replace(ProxyState::Trusted);

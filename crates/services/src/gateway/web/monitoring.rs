@@ -98,7 +98,8 @@ pub(crate) async fn serve_monitoring(config: Monitoring, gateway: WebGateway) {
 }
 
 async fn serve(stream: TcpStream, gateway: WebGateway, audience: Audience) {
-    let (gateway, monitor) = (&gateway, &gateway.0.monitor);
+    let monitor = &gateway.0.monitor;
+    let gateway = &gateway;
     let service = service_fn(|request: Request<Incoming>| async move {
         Ok::<_, Infallible>(match (request.method(), request.uri().path()) {
             (&Method::GET | &Method::HEAD, "/health") => health(monitor, audience).await,

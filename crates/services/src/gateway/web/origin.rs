@@ -218,7 +218,8 @@ mod tests {
     #[test]
     fn forwarded_for_is_used_only_from_trusted_proxies() {
         let ip = |text: &str| text.parse::<IpAddr>().unwrap();
-        let (proxy, stranger) = (ip("10.0.0.9"), ip("10.0.0.8"));
+        let proxy = ip("10.0.0.9");
+        let stranger = ip("10.0.0.8");
         let mut trusted = Proxies::default();
         trusted.add("10.0.0.9").unwrap();
         trusted.add("127.0.0.0/8").unwrap();

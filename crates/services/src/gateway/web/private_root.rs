@@ -143,7 +143,8 @@ mod tests {
         roots.add(chain(&installed.chain).unwrap().remove(0)).unwrap();
         let verifier = WebPkiServerVerifier::builder(Arc::new(roots)).build().unwrap();
         let (leaf, _) = issue(signer, &[host.to_owned()], now).unwrap();
-        let (leaf, name) = (chain(&leaf).unwrap().remove(0), ServerName::try_from(host).unwrap());
+        let leaf = chain(&leaf).unwrap().remove(0);
+        let name = ServerName::try_from(host).unwrap();
         let now = UnixTime::since_unix_epoch(Duration::from_millis(unix_ms(now)));
         verifier.verify_server_cert(&leaf, &[], &name, &[], now).is_ok()
     }

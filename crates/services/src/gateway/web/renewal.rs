@@ -32,8 +32,8 @@ impl RenewalAdvice {
         }
         let now = Instant::now();
         if let Some(Ok(Some((renew_at, wait)))) = self.request.try_join_next() {
-            (self.renew_at, self.ask_at) =
-                (Some(renew_at), Some(now + wait.clamp(INTERVAL_MIN, INTERVAL_MAX)));
+            self.renew_at = Some(renew_at);
+            self.ask_at = Some(now + wait.clamp(INTERVAL_MIN, INTERVAL_MAX));
         }
         if self.ask_at.is_none_or(|at| at <= now) {
             self.ask_at = Some(now + INTERVAL_MIN);

@@ -335,14 +335,15 @@ mod tests {
     fn cluster_json_says_when_invitations_are_required() {
         let json_for =
             |guests| serde_json::to_string(&Cluster::of("s1", &[], guests, "localhost")).unwrap();
-        let (open, closed) =
-            (r#"{"name":"s1","pages":[]}"#, r#"{"name":"s1","pages":[],"guests":"no"}"#);
+        let open = r#"{"name":"s1","pages":[]}"#;
+        let closed = r#"{"name":"s1","pages":[],"guests":"no"}"#;
         assert_eq!([GuestPolicy::Allowed, GuestPolicy::Refused].map(json_for), [open, closed]);
     }
 
     #[test]
     fn loopback_origins_are_listed_only_for_local_requests() {
-        let (out, here) = ("https://chat.example.org", "http://127.0.0.1:7401");
+        let out = "https://chat.example.org";
+        let here = "http://127.0.0.1:7401";
         let pages = [out.to_owned(), here.to_owned()];
         let cluster_for = |host| Cluster::of("s1", &pages, GuestPolicy::Allowed, host).pages;
         assert_eq!(cluster_for("chat.example.org"), [out]);
@@ -352,7 +353,8 @@ mod tests {
     #[test]
     fn a_public_address_with_a_loopback_listener_implies_a_proxy() {
         let is_implied = |listen: &str, address: Option<&str>| {
-            let (listen, address) = (vec![listen.parse().unwrap()], address.map(str::to_owned));
+            let listen = vec![listen.parse().unwrap()];
+            let address = address.map(str::to_owned);
             may_be_proxy(&Web { listen, address, ..Web::default() }, [127, 0, 0, 1].into())
         };
         assert!(is_implied("127.0.0.1:7400", Some("https://chat.example.org")));

@@ -168,7 +168,8 @@ fn configured_origin(config: &Config, server: &Slot) -> Option<String> {
 /// The origin at which this server is opened. Where the operator provides the certificate or a
 /// proxy, a configured address always wins, because only they know which names it covers.
 pub(crate) fn own_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
-    let (web, public) = (&config.web, public_name(cluster));
+    let web = &config.web;
+    let public = public_name(cluster);
     if web.https.is_none() {
         let has_tls = (web.certificate.is_some() || !web.trusted_proxies.is_empty())
             && !web.listen.is_empty();
@@ -187,7 +188,8 @@ pub(crate) fn own_origin(config: &Config, cluster: &ClusterState) -> Option<Stri
 
 /// See [`Site::direct`]. There is none if browsers would not trust it.
 fn direct_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
-    let (web, host) = (&config.web, host_of(own_address(config, cluster)));
+    let web = &config.web;
+    let host = host_of(own_address(config, cluster));
     if let Some(direct) = &web.trusted_proxies.direct_address {
         return Some(direct.clone())
             .filter(|direct| Some(direct) != own_origin(config, cluster).as_ref());
@@ -203,7 +205,8 @@ fn direct_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
                 && host.trim_matches(['[', ']']).parse::<IpAddr>().is_err()
         }
     };
-    let (origin, direct) = (own_origin(config, cluster)?, https_origin(web, host));
+    let origin = own_origin(config, cluster)?;
+    let direct = https_origin(web, host);
     (can_be_certified && direct != origin).then_some(direct)
 }
 
@@ -422,7 +425,8 @@ pub(super) mod tests {
         let site = fixed_site("10.0.0.1:7400", web);
         assert_eq!(site.direct.unwrap(), "https://s1.chat.example.org");
         let host = (hyper::header::HOST, HeaderValue::from_static("s1.chat.example.org"));
-        let (headers, local) = (HeaderMap::from_iter([host]), "10.0.0.1:7400".parse().unwrap());
+        let headers = HeaderMap::from_iter([host]);
+        let local = "10.0.0.1:7400".parse().unwrap();
         assert!(site.allowed.host(&headers, local).is_ok());
     }
 }

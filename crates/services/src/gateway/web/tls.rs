@@ -193,7 +193,8 @@ impl Certificates {
             .map(|(_, other)| other.configs())
             .find(|configs| is_for_host(name, &configs.host))
         {
-            (shown.web, shown.challenge) = (other.web.or(shown.web), other.challenge);
+            shown.web = other.web.or(shown.web);
+            shown.challenge = other.challenge;
         }
         shown
     }

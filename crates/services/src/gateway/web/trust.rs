@@ -98,7 +98,8 @@ mod tests {
 
     /// Returns a certificate for this name, its authority's certificate, and its key.
     fn issued(name: &str) -> (String, String, String) {
-        let (authority_key, key) = (KeyPair::generate().unwrap(), KeyPair::generate().unwrap());
+        let authority_key = KeyPair::generate().unwrap();
+        let key = KeyPair::generate().unwrap();
         let mut authority = params("authority.example");
         authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let authority_pem = authority.self_signed(&authority_key).unwrap().pem();
@@ -116,7 +117,8 @@ mod tests {
 
         let own_key = KeyPair::generate().unwrap();
         let own = params("chat.example.org").self_signed(&own_key).unwrap().pem();
-        let (late, early) = (now + Duration::from_secs(7200), now - Duration::from_secs(7200));
+        let late = now + Duration::from_secs(7200);
+        let early = now - Duration::from_secs(7200);
         let bad = [
             (
                 check_certificate(&whole, &key, "https://other.example", now),

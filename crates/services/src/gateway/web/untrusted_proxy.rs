@@ -13,7 +13,8 @@ impl WebGateway {
     /// The explanation for a plain request, if it seems to come through a proxy.
     pub(super) fn refuse_proxy(&self, headers: &HeaderMap, from: IpAddr) -> Option<HttpResponse> {
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
-        let (web, site) = (&self.0.web, self.site());
+        let web = &self.0.web;
+        let site = self.site();
         let public_host = site.origin.as_deref().and_then(|origin| origin.strip_prefix("https://"));
         let is_proxied = text("x-forwarded-proto") == Some("https")
             || (web.https.is_none()

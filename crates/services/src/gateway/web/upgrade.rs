@@ -35,11 +35,13 @@ pub(super) fn upgrade(
         origin::client_address(caller.from, request.headers(), &gateway.0.web.trusted_proxies);
     let arrived_at = crate::calls::arrival(caller.local.ip(), from);
     let runtime = &gateway.0.runtime;
-    let (gateway, upgraded) = (gateway.clone(), hyper::upgrade::on(request));
+    let gateway = gateway.clone();
+    let upgraded = hyper::upgrade::on(request);
     runtime.spawn(async move {
         // The client may have disconnected meanwhile.
         let Ok(upgraded) = upgraded.await else { return };
-        let (stream, sessions) = (TokioIo::new(upgraded), &gateway.0.sessions);
+        let stream = TokioIo::new(upgraded);
+        let sessions = &gateway.0.sessions;
         match sessions.acquire(from) {
             Ok(_permit) => {
                 websocket::serve(stream, sessions, gateway.session_options(from), arrived_at).await

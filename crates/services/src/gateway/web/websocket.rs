@@ -194,7 +194,8 @@ where
     // One timer for all chunks, because setting one takes the runtime's lock.
     let mut ping_due = pin!(tokio::time::sleep_until(Instant::now()));
     loop {
-        let (now, next_ping) = (Instant::now(), state.window().next_ping());
+        let now = Instant::now();
+        let next_ping = state.window().next_ping();
         let Some(next_ping) = next_ping.filter(|at| *at > now) else {
             let payload = state.window().ping(now);
             to.send(Message::Ping(payload)).await?;

@@ -136,7 +136,8 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
     (
         |it, _| {
             it.away_limit = Duration::from_millis(1);
-            (it.peers[0].link, it.peers[0].away_since_ms) = (LinkState::Down, Some(0));
+            it.peers[0].link = LinkState::Down;
+            it.peers[0].away_since_ms = Some(0);
         },
         "site_away",
         "s2",

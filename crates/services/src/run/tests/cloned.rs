@@ -44,7 +44,8 @@ impl CapturedLog {
 
     /// Whether a `FORK` error with this text was logged for the run.
     fn fork(&self, origin: Origin, text: &str) -> bool {
-        let (bytes, log) = (self.0.lock().unwrap(), Log::of(origin).to_string());
+        let bytes = self.0.lock().unwrap();
+        let log = Log::of(origin).to_string();
         String::from_utf8_lossy(&bytes)
             .lines()
             .any(|line| line.contains("ERROR FORK: ") && line.contains(&log) && line.contains(text))
@@ -119,8 +120,11 @@ fn events(data: &Path, origin: Origin) -> Vec<Arc<LogEvent>> {
 
 /// Clones a running server. A client tries the clone at once, or after it has detected the fork.
 async fn check_clone_of_running_server(waits_for_detection: bool) {
-    let (log, cluster, origin) = (CapturedLog::gather(), create_cluster(3), origin());
-    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
+    let log = CapturedLog::gather();
+    let cluster = create_cluster(3);
+    let origin = origin();
+    let s1 = cluster.start("s1").await;
+    let s2 = cluster.start("s2").await;
     let (config, clone_config) = cluster.clones();
     let original = run(&config, origin);
     let mut ann = attach(&cluster, &config).await;
@@ -177,19 +181,24 @@ async fn detected_clone_accepts_no_writes_and_the_original_is_unaffected() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn diverged_clones_stop_writing_and_no_event_changes() {
-    let (captured, cluster, origin) = (CapturedLog::gather(), create_cluster(3), origin());
+    let captured = CapturedLog::gather();
+    let cluster = create_cluster(3);
+    let origin = origin();
     let (config, clone_config) = cluster.clones();
-    let (original, clone) = (run(&config, origin), run(&clone_config, origin));
+    let original = run(&config, origin);
+    let clone = run(&clone_config, origin);
     let mut ann = attach(&cluster, &config).await;
     let mut carl = attach(&cluster, &clone_config).await;
-    let (a, c) = (mid(), mid());
+    let a = mid();
+    let c = mid();
     ann.post_as("lobby", "of the original", a, 1).await;
     carl.post_as("lobby", "of the clone", c, 1).await;
     for client in [&mut ann, &mut carl] {
         client.find(|item| matches!(item, Item::Sent(_)).then_some(())).await;
     }
 
-    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
+    let s1 = cluster.start("s1").await;
+    let s2 = cluster.start("s2").await;
     for client in [&mut ann, &mut carl] {
         let refusal = refused(client).await;
         assert!(refusal.reason.contains("this server is running twice"), "{refusal:?}");
@@ -217,11 +226,14 @@ async fn diverged_clones_stop_writing_and_no_event_changes() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn forked_logs_of_equal_length_are_detected_when_servers_link() {
-    let (log, cluster, origin) = (CapturedLog::gather(), create_cluster(3), origin());
+    let log = CapturedLog::gather();
+    let cluster = create_cluster(3);
+    let origin = origin();
     let (config, clone_config) = cluster.clones();
     let mut held = Vec::new();
     for (name, config) in [("s1", &config), ("s2", &clone_config)] {
-        let (server, running) = (cluster.start(name).await, run(config, origin));
+        let server = cluster.start(name).await;
+        let running = run(config, origin);
         let mut client = attach(&cluster, config).await;
         client.post_as("lobby", name, mid(), 1).await;
         let on_both = |item: Item| match item {
@@ -238,7 +250,8 @@ async fn forked_logs_of_equal_length_are_detected_when_servers_link() {
     assert_ne!(held[0], held[1]);
     assert!(!log.fork(origin, ""), "nobody has seen both");
 
-    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
+    let s1 = cluster.start("s1").await;
+    let s2 = cluster.start("s2").await;
     for other in ["s1", "s2"] {
         log.wait_for_fork(origin, &format!("differs from the copy of {other}")).await;
     }

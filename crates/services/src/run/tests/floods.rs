@@ -28,9 +28,12 @@ fn start_with(
 
 /// The texts of a room as a server has it; none is there twice.
 async fn history(client: &mut Client, room: &str) -> BTreeSet<String> {
-    let (mut texts, mut before, mut count) = (BTreeSet::new(), None, 0);
+    let mut texts = BTreeSet::new();
+    let mut before = None;
+    let mut count = 0;
     loop {
-        let (request, of) = (RequestId(1_000_000), Target::Room(room.into()));
+        let request = RequestId(1_000_000);
+        let of = Target::Room(room.into());
         client.request(Request::from(History { request, of, before, limit: 100 })).await;
         let page = client
             .find(|item| match item {
@@ -61,12 +64,14 @@ async fn flood_is_refused_with_a_retry_delay() {
     let cluster = create_cluster(1);
     let server = start_with(&cluster, "s1", &Arc::default(), |limits| limits.session_rate = 5);
     let mut ann = cluster.attach("s1").await;
-    let (since, began) = (Instant::now(), Clock::start().now().wall_ms);
+    let since = Instant::now();
+    let began = Clock::start().now().wall_ms;
     let mid = |n: u64| Mid::at(began, u128::from(n));
     for n in 1..=400 {
         ann.post_as("lobby", &format!("text {n}"), mid(n), n).await;
     }
-    let (mut refused, mut answers) = (BTreeMap::new(), 0);
+    let mut refused = BTreeMap::new();
+    let mut answers = 0;
     while answers < 400 {
         answers += 1;
         let answer = ann.find(|item| match item {
@@ -81,7 +86,8 @@ async fn flood_is_refused_with_a_retry_delay() {
         }
     }
     // Five at once, and five a second: a slow machine only raises the bound.
-    let (taken, most) = (400 - refused.len(), 5 * (2 + since.elapsed().as_secs()));
+    let taken = 400 - refused.len();
+    let most = 5 * (2 + since.elapsed().as_secs());
     assert!(taken as u64 <= most, "{taken} of 400 were taken, {most} may be");
     let (first, wait) = refused.pop_first().unwrap();
     tokio::time::sleep(Duration::from_millis(wait.into())).await;
@@ -101,7 +107,8 @@ async fn stalled_client_gets_a_gap_and_finds_everything_in_the_history() {
     let server = start_with(&cluster, "s1", &Arc::default(), |limits| {
         limits.session_queue_bytes = QUEUE_BYTES
     });
-    let (mut ann, mut bob) = (cluster.attach("s1").await, cluster.attach("s1").await);
+    let mut ann = cluster.attach("s1").await;
+    let mut bob = cluster.attach("s1").await;
     bob.open("lobby").await;
     bob.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
     let began = Clock::start().now().wall_ms;
@@ -132,8 +139,8 @@ async fn server_with_a_hung_disk_refuses_writes_and_catches_up_later() {
         cluster.start("s2").await,
         start_with(&cluster, "s3", &disk, |limits| limits.unsaved_bytes = 256 * 1024),
     ];
-    let (mut ann, mut carl) =
-        (cluster.attach_linked("s1").await, cluster.attach_linked("s3").await);
+    let mut ann = cluster.attach_linked("s1").await;
+    let mut carl = cluster.attach_linked("s3").await;
     post_replicated(&mut ann, "before").await;
     post_replicated(&mut carl, "here").await;
 
@@ -177,9 +184,11 @@ async fn attach_once(cluster: &TestCluster) -> Option<Client> {
     let (endpoint, connection) = dial(cluster).await;
     let attached = async {
         let (to, from) = connection.open_bi().await.ok()?;
-        let (to, from) = (FrameWriter::new(to), FrameReader::new(from));
+        let to = FrameWriter::new(to);
+        let from = FrameReader::new(from);
         let mut client = Client { _endpoint: endpoint, connection, to, from };
-        let (attach, mut body) = (attach("ann"), Vec::new());
+        let attach = attach("ann");
+        let mut body = Vec::new();
         attach.encode_body(&mut body);
         client.to.push(attach.kind(), |to| to.extend_from_slice(&body)).unwrap();
         client.to.flush().await.ok()?;
@@ -217,8 +226,11 @@ async fn oversized_frames_are_refused_before_and_after_attach() {
     let mut ann = cluster.connect("s1").await;
     let run = |n| chatty_core::id::Log::of(Origin::new(u128::MAX - n));
     let cursor: Vector = (0..15_000).map(|n| (run(n), 1 << 40)).collect();
-    let (minor, token, nick) = (CLIENT_MINOR, Vec::new(), Some("ann".into()));
-    let (rooms, direct) = (Vec::new(), Direct::Ignore);
+    let minor = CLIENT_MINOR;
+    let token = Vec::new();
+    let nick = Some("ann".into());
+    let rooms = Vec::new();
+    let direct = Direct::Ignore;
     let attach = Attach { minor, token, nick, cursor, rooms, direct };
     let mut body = Vec::new();
     Request::Attach(attach.clone()).encode_body(&mut body);
@@ -242,7 +254,8 @@ async fn clients_per_address_are_limited() {
     let server = cluster.start("s1").await;
     let _ann = cluster.attach("s1").await;
     // Two silent connections compete for the last permit. The server may see either first.
-    let ((_here, one), (_there, other)) = (dial(&cluster).await, dial(&cluster).await);
+    let (_here, one) = dial(&cluster).await;
+    let (_there, other) = dial(&cluster).await;
     let rejected = async {
         tokio::select! {
             error = one.closed() => (error, &other),
@@ -277,7 +290,8 @@ mod long {
             cluster.attach("s1").await;
             // Only a limited number are allowed at once, from any clients and in any order. An
             // ordinary attach does not count.
-            let (mut held, mut closed) = (Vec::new(), JoinSet::new());
+            let mut held = Vec::new();
+            let mut closed = JoinSet::new();
             for _ in 0..257 {
                 let announced = cluster.connect("s1").await.announce(524_288).await;
                 let connection = announced.1.clone();

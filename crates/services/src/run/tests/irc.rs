@@ -37,7 +37,8 @@ impl TestCluster {
     }
 
     fn write_web_certificate(&self) -> SelfSigned {
-        let (certificate, config) = (self_signed(), self.config("s1"));
+        let certificate = self_signed();
+        let config = self.config("s1");
         fs::write(config.with_file_name("web.pem"), certificate.cert.pem()).unwrap();
         fs::write(config.with_file_name("web.key"), certificate.signing_key.serialize_pem())
             .unwrap();
@@ -109,7 +110,8 @@ async fn tls_presents_the_current_web_certificate_and_checks_only_a_clients_key(
     cluster.attach("s1").await;
     assert!(cluster.is_welcomed(&first, None).await);
 
-    let (own, other) = (self_signed(), self_signed());
+    let own = self_signed();
+    let other = self_signed();
     assert!(cluster.is_welcomed(&first, Some([&own, &own])).await);
     assert!(!cluster.is_welcomed(&first, Some([&other, &own])).await);
 
@@ -123,7 +125,9 @@ async fn tls_presents_the_current_web_certificate_and_checks_only_a_clients_key(
 async fn sasl_external_logs_in_with_a_certificate_that_the_account_added() {
     let cluster = create_cluster(1);
     cluster.serve_irc("certificate = 'web.pem'\nkey = 'web.key'");
-    let (web, own, other) = (cluster.write_web_certificate(), self_signed(), self_signed());
+    let web = cluster.write_web_certificate();
+    let own = self_signed();
+    let other = self_signed();
     let server = cluster.start("s1").await;
     cluster.attach("s1").await;
     let add =

@@ -84,7 +84,8 @@ impl NewerPeer {
             });
         }
         let chain = CHAIN_START;
-        let (identity, sent) = (credentials.identity, Vec::new());
+        let identity = credentials.identity;
+        let sent = Vec::new();
         Self { endpoint, connection, identity, origin, ours, frames, chain, sent }
     }
 
@@ -116,7 +117,8 @@ impl NewerPeer {
         });
         self.chain = event.chain(self.chain);
         self.sent.push(event.clone());
-        let (log, chain) = (Log::of(self.origin), self.chain);
+        let log = Log::of(self.origin);
+        let chain = self.chain;
         let events = Events { log, base: seq, hops: 0, events: vec![event], chain };
         self.send(Class::Live, &Frame::Events(events)).await;
     }
@@ -153,7 +155,8 @@ fn boot(identity: &Identity) -> Body {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_peer_of_a_newer_minor_version_is_linked_and_its_unknown_events_are_kept() {
     let cluster = create_cluster(3);
-    let (s1, s2) = (cluster.start("s1").await, cluster.start("s2").await);
+    let s1 = cluster.start("s1").await;
+    let s2 = cluster.start("s2").await;
     let mut bob = cluster.attach("s2").await;
     bob.open("lobby").await;
     bob.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
@@ -172,7 +175,8 @@ async fn a_peer_of_a_newer_minor_version_is_linked_and_its_unknown_events_are_ke
     newer.write(lobby, msg.kind(), msg.encode()).await;
 
     // s1 acknowledges that it stored the events, with a chain that covers the unknown ones.
-    let (log, chain) = (Log::of(newer.origin), newer.chain);
+    let log = Log::of(newer.origin);
+    let chain = newer.chain;
     let held = |frame| match frame {
         Frame::Have(haves) | Frame::Vector(haves) => {
             haves.haves.into_iter().find(|have| have.log == log && have.upto == 3)

@@ -58,7 +58,8 @@ impl Store for SlowStore {
             state = self.disk.changed.wait(state).unwrap();
         }
         state.waiting = false;
-        let (delay, dead) = (state.delay, state.dead);
+        let delay = state.delay;
+        let dead = state.dead;
         drop(state);
         if dead {
             return Err(StoreError::Unusable("no write is confirmed".into()));
@@ -101,13 +102,13 @@ pub(super) async fn post_replicated(client: &mut Client, text: &str) -> Sent {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn while_the_fsync_of_one_server_hangs_the_clients_of_the_others_are_served() {
-    let (cluster, disk) =
-        (create_cluster(3).with_long_timeouts(), Arc::new(DiskControl::default()));
+    let cluster = create_cluster(3).with_long_timeouts();
+    let disk = Arc::new(DiskControl::default());
     let servers = start(&cluster, &disk).await;
     let mut ann = cluster.attach_linked("s1").await;
     let mut bob = cluster.attach_linked("s2").await;
-    let (mut carl, mut dave) =
-        (cluster.attach_linked("s3").await, cluster.attach_linked("s3").await);
+    let mut carl = cluster.attach_linked("s3").await;
+    let mut dave = cluster.attach_linked("s3").await;
     for client in [&mut ann, &mut bob, &mut carl, &mut dave] {
         client.open("lobby").await;
         client.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
@@ -175,11 +176,11 @@ async fn while_the_fsync_of_one_server_hangs_the_clients_of_the_others_are_serve
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn server_with_a_failed_disk_exits_with_the_reason() {
-    let (cluster, disk) =
-        (create_cluster(3).with_long_timeouts(), Arc::new(DiskControl::default()));
+    let cluster = create_cluster(3).with_long_timeouts();
+    let disk = Arc::new(DiskControl::default());
     let mut servers = start(&cluster, &disk).await;
-    let (mut ann, mut carl) =
-        (cluster.attach_linked("s1").await, cluster.attach_linked("s3").await);
+    let mut ann = cluster.attach_linked("s1").await;
+    let mut carl = cluster.attach_linked("s3").await;
     post_replicated(&mut carl, "before").await;
 
     disk.set(|state| state.dead = true);
@@ -199,9 +200,11 @@ mod long {
         #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
         #[ignore = "long"]
         async fn an_fsync_of_500_ms_on_one_server_does_not_slow_the_clients_of_the_others() {
-            let (cluster, disk) = (create_cluster(3), Arc::new(DiskControl::default()));
+            let cluster = create_cluster(3);
+            let disk = Arc::new(DiskControl::default());
             let servers = start(&cluster, &disk).await;
-            let (mut ann, mut carl) = (cluster.attach("s1").await, cluster.attach("s3").await);
+            let mut ann = cluster.attach("s1").await;
+            let mut carl = cluster.attach("s3").await;
             post_replicated(&mut ann, "before").await;
 
             disk.set(|state| (state.delay, state.done) = (Duration::from_millis(500), 0));

@@ -49,7 +49,8 @@ impl TestCluster {
 
     /// Returns the whole response to a GET request with these headers.
     async fn get(&self, path: &str, headers: &str) -> String {
-        let (mut stream, host) = (self.tcp().await, self.address());
+        let mut stream = self.tcp().await;
+        let host = self.address();
         let host =
             if headers.contains("Host:") { String::new() } else { format!("Host: {host}\r\n") };
         let request = format!("GET {path} HTTP/1.1\r\nConnection: close\r\n{host}{headers}\r\n");
@@ -225,9 +226,11 @@ async fn websocket_violation_or_silence_closes_with_a_reason() {
 
 /// Pages through the lobby's history and returns all texts.
 async fn history(client: &mut WebClient) -> BTreeSet<String> {
-    let (mut texts, mut before) = (BTreeSet::new(), None);
+    let mut texts = BTreeSet::new();
+    let mut before = None;
     loop {
-        let (request, of) = (RequestId(9), Target::Room("lobby".into()));
+        let request = RequestId(9);
+        let of = Target::Room("lobby".into());
         client.request(Request::from(History { request, of, before, limit: 100 })).await;
         let found =
             client.find(|item| if let Item::Page(client) = item { Some(client) } else { None });

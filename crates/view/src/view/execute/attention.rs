@@ -60,7 +60,8 @@ impl View {
         ) {
             self.require_activity()?;
         }
-        let (now, conv) = (self.session.now(), self.conversations.active_id().unwrap_or_default());
+        let now = self.session.now();
+        let conv = self.conversations.active_id().unwrap_or_default();
         let panel = self.attention.panel.as_ref();
         match action {
             AttentionAction::Shown(shown) => self.attention.screen.set(shown),
@@ -208,7 +209,8 @@ impl View {
         if !self.session.can_use_activity() {
             return Err(offline_text());
         }
-        let (me, active) = (self.session.me(), self.conversations.active_id());
+        let me = self.session.me();
+        let active = self.conversations.active_id();
         for (conv, conversation) in self.conversations.iter_mut() {
             let room = room_of(*conv, me);
             if scope != MarkAllRead::Everything && scope != MarkAllRead::Conversation(room) {
@@ -322,7 +324,8 @@ impl View {
         command: AttentionCommand,
     ) -> Result<String, String> {
         use AttentionAction as Action;
-        let (me, now_ms) = (self.session.me(), self.session.clock_ms());
+        let me = self.session.me();
+        let now_ms = self.session.clock_ms();
         let chosen = |words: &str, fits: &dyn Fn(MessageRef, &RawEntry) -> bool| {
             choose(words, fits, &self.preferences, &self.conversations, &self.session)
         };

@@ -13,7 +13,8 @@ use crate::view::View;
 
 impl View {
     pub(in crate::view) fn render_activity(&self) -> Option<ActivityState> {
-        let (items, panel) = (&self.attention.items, self.attention.panel.as_ref());
+        let items = &self.attention.items;
+        let panel = self.attention.panel.as_ref();
         self.session.has_activity().then(|| ActivityState {
             unread: items.total()
                 + self.plans.count_due(&self.messages, &self.conversations, &self.session)
@@ -65,7 +66,8 @@ impl View {
         if !self.session.has_activity() {
             return;
         }
-        let (me, items) = (self.session.me(), &self.attention.items);
+        let me = self.session.me();
+        let items = &self.attention.items;
         let stored = entry.message().or(entry.stands_for);
         let room =
             stored.map_or_else(|| room_of(conv, me), |root| self.session.identity(conv, root).room);

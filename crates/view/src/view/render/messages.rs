@@ -28,8 +28,8 @@ impl View {
         shown.quote = entry.reply.map(|reply| self.quote(conv, reply.parent));
         let Some(message) = entry.message() else {
             let is_unsent = self.unsent(entry.id).is_some();
-            (shown.can_edit, shown.can_delete) =
-                (is_unsent && entry.message_kind == Kind::Text, is_unsent);
+            shown.can_edit = is_unsent && entry.message_kind == Kind::Text;
+            shown.can_delete = is_unsent;
             return;
         };
         let is_blocked = |user: &&(AccountId, String)| self.preferences.is_ignored(user.0);
@@ -60,7 +60,9 @@ impl View {
         shown.can_react = self.conversations.removal_reason(conv).is_none();
         shown.can_reply = self.conversations.read_only_reason(conv).is_none();
         if self.rooms.is_archived(conv) {
-            (shown.can_edit, shown.can_react, shown.can_reply) = (false, false, false);
+            shown.can_edit = false;
+            shown.can_react = false;
+            shown.can_reply = false;
         }
         shown.is_pinned = self
             .conversations
@@ -116,7 +118,8 @@ impl View {
         conversation: &Conversation,
         names: &MentionMatcher,
     ) -> Option<Thread> {
-        let (thread, timeline) = (conversation.thread.as_ref()?, &conversation.timeline);
+        let thread = conversation.thread.as_ref()?;
+        let timeline = &conversation.timeline;
         let wanted = |entry: &RawEntry| self.preferences.is_unblocked(entry);
         let window = thread.replies.window(usize::MAX, None, wanted);
         let first_unread =

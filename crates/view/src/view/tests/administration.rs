@@ -22,7 +22,8 @@ fn administrator() -> TestFrontEnd {
 
 impl TestFrontEnd {
     fn search_accounts(&mut self, query: &str) {
-        let (query, filter) = (query.to_owned(), AccountFilter::All);
+        let query = query.to_owned();
+        let filter = AccountFilter::All;
         self.act(Action::Account(AccountAction::LoadAccounts { query, filter }));
     }
 
@@ -39,8 +40,10 @@ impl TestFrontEnd {
 
     /// Answers the `nth` request for accounts with one user.
     fn answer_accounts(&mut self, nth: usize, nick: &str, has_more: bool) {
-        let (mut page, mut user) = (AccountPage::default(), AccountInfo::default());
-        (user.account, user.nick) = (AccountId::new(nth as u128), nick.into());
+        let mut page = AccountPage::default();
+        let mut user = AccountInfo::default();
+        user.account = AccountId::new(nth as u128);
+        user.nick = nick.into();
         page.request = self.requested::<ListAccounts>().remove(nth);
         page.next = has_more.then(|| DirectoryPosition::new(nick.into(), user.account));
         page.accounts.push(user);
@@ -109,7 +112,8 @@ fn older_server_is_searched_through_its_census_and_has_no_audit_log() {
 #[test]
 fn audit_log_skips_empty_pages_and_keeps_its_filter() {
     let mut front_end = administrator();
-    let (category, user) = (Some("data".to_owned()), Some(COOK));
+    let category = Some("data".to_owned());
+    let user = Some(COOK);
     front_end.act(Action::Account(AccountAction::LoadAudit { category, user }));
     let mut page = AuditPage::default();
     page.request = ReadAuditLog::new(Some(AuditCategory::Data), user, None);
@@ -117,7 +121,8 @@ fn audit_log_skips_empty_pages_and_keeps_its_filter() {
     front_end.answer_list(&page);
     assert_eq!(front_end.view.account().audit.status, RequestStatus::Pending);
 
-    (page.request.before, page.is_complete) = (page.next, true);
+    page.request.before = page.next;
+    page.is_complete = true;
     page.entries.push(AuditEntry::default());
     page.entries[0].action = "export-started".into();
     front_end.answer_list(&page);

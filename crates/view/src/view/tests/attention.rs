@@ -129,7 +129,8 @@ impl Team {
                 .with_offline_data(&OfflineData::new(Vec::new(), Some(vec![queue]))),
             None => view,
         };
-        let (connections, notifications) = (Vec::new(), Vec::new());
+        let connections = Vec::new();
+        let notifications = Vec::new();
         self.users.push(User {
             view,
             connections,
@@ -177,7 +178,8 @@ impl Team {
         for _ in 0..1000 {
             (0..self.users.len()).for_each(|user| self.send_requests(user));
             self.servers.settle();
-            let (delivered, now) = (std::mem::take(&mut self.servers.delivered), self.servers.now);
+            let delivered = std::mem::take(&mut self.servers.delivered);
+            let now = self.servers.now;
             if delivered.is_empty() {
                 return;
             }
@@ -204,7 +206,8 @@ impl Team {
     }
 
     fn send_requests(&mut self, user: usize) {
-        let (user, now) = (&mut self.users[user], self.servers.now.time);
+        let user = &mut self.users[user];
+        let now = self.servers.now.time;
         if user.view.changes_version() > 0 {
             user.view.on_changes_stored(now, Some(user.view.changes_version()));
         }
@@ -244,7 +247,8 @@ impl Team {
     }
 
     fn set_offline(&mut self, user: usize, is_offline: bool) {
-        let (user, now) = (&mut self.users[user], self.servers.now.time);
+        let user = &mut self.users[user];
+        let now = self.servers.now.time;
         user.is_offline = is_offline;
         for (conn, server, id) in std::mem::take(&mut user.connections) {
             self.servers.input(server, io::Input::SessionDown(id));

@@ -53,7 +53,8 @@ fn password_change_is_stepwise_and_never_shown() {
         assert_eq!(front_end.requested::<ChangePassword>(), []);
         front_end.types(&format!("/password {typed}"));
     }
-    let (old, new) = (Secret::new("old horse"), Secret::new("new horse"));
+    let old = Secret::new("old horse");
+    let new = Secret::new("new horse");
     assert_eq!(front_end.requested::<ChangePassword>(), [ChangePassword { old, new }]);
     assert_eq!(answer(&front_end), "Password changed. Your other devices must log in again.");
     assert!(front_end.entries().iter().all(|(text, _)| !text.contains("horse")));
@@ -273,7 +274,8 @@ fn invite_admits_to_named_room() {
     let mut front_end = connected();
     front_end.types("/invite cook #galley");
     front_end.types("/invite cook #hold");
-    let (room, target) = (RoomId::public("galley"), UserRef::Nick("cook".into()));
+    let room = RoomId::public("galley");
+    let target = UserRef::Nick("cook".into());
     assert_eq!(front_end.requested::<AdmitUser>(), [AdmitUser { room, whom: target }]);
     assert_eq!(answer(&front_end), "hold is not in your conversation list.");
 }
@@ -381,7 +383,8 @@ fn user_list_arrives_in_chunks_and_replaces_previous() {
         suspended: None,
     };
     for piece in [&[ME, COOK][..], &[MATE], &[ME], &[MATE]] {
-        let (people, rooms) = (piece.iter().map(user).collect(), vec![]);
+        let people = piece.iter().map(user).collect();
+        let rooms = vec![];
         front_end.item(Item::Fact(CensusPage { people, rooms }.to_fact()));
     }
     let known: Vec<_> = front_end.view.account().users.iter().map(|one| one.account).collect();
@@ -433,7 +436,8 @@ fn trailing_spaces_are_part_of_a_typed_password_and_a_line_break_is_not() {
     for typed in ["old horse ", "new horse  ", "new horse  "] {
         front_end.types(&format!("/password {typed}"));
     }
-    let (old, new) = (Secret::new("old horse "), Secret::new("new horse  "));
+    let old = Secret::new("old horse ");
+    let new = Secret::new("new horse  ");
     assert_eq!(front_end.requested::<ChangePassword>(), [ChangePassword { old, new }]);
     let login = crate::commands::grammar::ParsedInput::Login(
         "ann".into(),

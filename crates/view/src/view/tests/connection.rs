@@ -21,7 +21,8 @@ fn no_server_is_shown_as_up_before_one_has_answered() {
 fn when_the_last_server_shuts_down_none_is_shown_as_up() {
     let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![], vec![]);
     let seen = |name| ServerReachability { name: Slot::new(name).unwrap(), is_up: true };
-    let (conn, now) = (front_end.conn, Time::from_micros(1000));
+    let conn = front_end.conn;
+    let now = Time::from_micros(1000);
     let update = ServersUpdate { servers: vec![seen("s1"), seen("s2")] };
     front_end.item(Item::Fact(update.to_fact()));
     assert_eq!(servers_up(&front_end), [true, true]);

@@ -30,7 +30,9 @@ fn new_device_has_unread_counts_before_opening_rooms() {
 fn private_room_is_marked_and_forbidden_draft_is_kept() {
     let mut den = listed("den", 0, 0);
     let read_only_reason = "only the founder and ops write in den".to_owned();
-    let (name, join_policy, rank) = ("den".to_owned(), Door::Invited, Rank::Member);
+    let name = "den".to_owned();
+    let join_policy = Door::Invited;
+    let rank = Rank::Member;
     den.with =
         ConversationKind::Room { name, door: join_policy, rank, silence: read_only_reason.clone() };
     let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0), den], vec![]);
@@ -50,7 +52,9 @@ fn private_room_is_marked_and_forbidden_draft_is_kept() {
 #[test]
 fn only_permitted_commands_are_offered() {
     let mut list = listed("mine", 0, 0);
-    let (name, join_policy, read_only_reason) = ("mine".to_owned(), Door::Open, String::new());
+    let name = "mine".to_owned();
+    let join_policy = Door::Open;
+    let read_only_reason = String::new();
     list.with = ConversationKind::Room {
         name,
         door: join_policy,

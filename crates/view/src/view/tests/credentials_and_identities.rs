@@ -41,7 +41,8 @@ fn token_is_created_listed_and_forgotten_when_revoked() {
 
 #[test]
 fn loading_a_list_forgets_the_last_secret() {
-    let (mut front_end, room) = (connected(), RoomId::public("deck"));
+    let mut front_end = connected();
+    let room = RoomId::public("deck");
     front_end.item(Item::Fact(CreatedWebhook::default().to_fact()));
     assert!(front_end.view.account().new_credential.is_some());
     front_end.act(Action::Account(AccountAction::LoadCredentials(Some(room))));
@@ -55,13 +56,14 @@ fn identities_are_paged_and_updated_in_place() {
         let mut list = IdentityList::default();
         for id in ids {
             let mut identity = ImportedIdentity::default();
-            (identity.id, identity.holder) =
-                (AccountId::new(id), holder.map(|nick| (COOK, nick.into())));
+            identity.id = AccountId::new(id);
+            identity.holder = holder.map(|nick| (COOK, nick.into()));
             list.identities.push(identity);
         }
         Item::Fact(list.to_fact())
     };
-    let (mut front_end, page) = (connected(), LIST_ENTRIES_MAX as u128);
+    let mut front_end = connected();
+    let page = LIST_ENTRIES_MAX as u128;
     front_end.act(Action::Account(AccountAction::LoadIdentities));
     for ids in [1..=10, 11..=page, page + 1..=page + 2] {
         front_end.item(chunk(ids, None));
@@ -82,7 +84,8 @@ fn identities_are_paged_and_updated_in_place() {
 
 #[test]
 fn offered_identity_is_claimed_only_after_a_confirmation() {
-    let (mut front_end, secret) = (connected(), Secret::of(&[7; 16]));
+    let mut front_end = connected();
+    let secret = Secret::of(&[7; 16]);
     let accept = |text| Action::Request(crate::model::Request::AcceptInvitation(text));
     front_end.act(accept(Secret::new("yes")));
     front_end.item(Item::Fact(IdentityOffer::default().to_fact()));

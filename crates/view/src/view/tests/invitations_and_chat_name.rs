@@ -23,11 +23,14 @@ fn output(front_end: &mut TestFrontEnd, command: &str) -> String {
 
 fn receive_piece(front_end: &mut TestFrontEnd, id: &str, is_first: bool) {
     let mut info = InvitationInfo::default();
-    (info.id, info.creator, info.people) = (id.parse().unwrap(), "ann".into(), 5);
-    (info.expires_ms, info.admits_newcomers) =
-        (front_end.view.session.clock_ms() + 3 * 86_400_000, true);
+    info.id = id.parse().unwrap();
+    info.creator = "ann".into();
+    info.people = 5;
+    info.expires_ms = front_end.view.session.clock_ms() + 3 * 86_400_000;
+    info.admits_newcomers = true;
     let mut piece = InvitationList::default();
-    (piece.invitations, piece.is_first) = (vec![info], is_first);
+    piece.invitations = vec![info];
+    piece.is_first = is_first;
     front_end.item(Item::Fact(piece.to_fact()));
 }
 

@@ -86,7 +86,9 @@ fn return_on_other_device_is_not_undone_after_failover() {
         let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
         front_end.types("/away lunch");
         for state in states {
-            let (account, nick, rank) = (ME, "bosun".to_owned(), Rank::Member);
+            let account = ME;
+            let nick = "bosun".to_owned();
+            let rank = Rank::Member;
             let people = vec![Person { account, nick, rank, state }];
             let room = RoomId::public("deck");
             front_end.item(Item::Fact(MembersUpdate { room, count: 1, here: 1, people }.to_fact()));

@@ -103,7 +103,8 @@ impl TestFrontEnd {
     /// Answers the first pending read of messages, and returns what it asked for.
     fn reads_back(&mut self, entries: &[Sent], more: bool) -> Selection {
         let (request, selection) = self.selections.remove(0);
-        let (entries, unreachable) = (entries.to_vec(), vec![]);
+        let entries = entries.to_vec();
+        let unreachable = vec![];
         self.item(Item::Page(Page { request, lines: entries, more, complete: true, unreachable }));
         selection
     }

@@ -280,7 +280,8 @@ fn closed_room_is_unlisted_on_switch_unless_it_has_draft() {
         );
         front_end.act(Action::Open(room("deck")));
         front_end.act(Action::SetDraft(existing.into()));
-        let (deck, reason) = (RoomId::public("deck"), ClosedWhy::Left);
+        let deck = RoomId::public("deck");
+        let reason = ClosedWhy::Left;
         front_end.item(Item::RoomClosed(RoomClosed {
             room: deck,
             name: "deck".into(),
@@ -365,7 +366,8 @@ fn restored_active_room_left_elsewhere_can_be_rejoined() {
     front_end.pass(2000);
     let again =
         |saved| TestFrontEnd::before_any_server(ServerAge::Now, vec![listed("deck", 0, 0)], saved);
-    let (mut early, mut late) = (again(front_end.saved.clone()), again(front_end.saved));
+    let mut early = again(front_end.saved.clone());
+    let mut late = again(front_end.saved);
     late.pass(0);
     for again in [&mut early, &mut late] {
         again.types("/join galley");

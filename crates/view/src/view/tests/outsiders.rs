@@ -37,10 +37,12 @@ fn email_is_offered_only_while_the_server_has_it() {
 
 #[test]
 fn the_latest_invitation_is_mailed() {
-    let (mut front_end, secret) = (connected(), Secret::of(&[7; 16]));
+    let mut front_end = connected();
+    let secret = Secret::of(&[7; 16]);
     let created = InvitationIs { secret: secret.clone(), links: Vec::new() };
     front_end.item(Item::Fact(created.to_fact()));
-    let (addresses, language) = (vec!["bob@example.org".to_owned()], "de".to_owned());
+    let addresses = vec!["bob@example.org".to_owned()];
+    let language = "de".to_owned();
     let expected = EmailInvitation::new(secret, addresses.clone(), language.clone());
     front_end.act(email(EmailAction::SendInvitation { addresses, language }));
     assert_eq!(front_end.requested::<EmailInvitation>(), [expected]);
@@ -66,7 +68,8 @@ fn identities_are_invited_and_mailed_in_batches() {
 #[test]
 fn external_accounts_apply_only_to_the_list_that_follows() {
     let mut front_end = connected();
-    let (mut list, mut identity) = (IdentityList::default(), ImportedIdentity::default());
+    let mut list = IdentityList::default();
+    let mut identity = ImportedIdentity::default();
     identity.id = COOK;
     list.identities.push(identity);
     front_end.item(Item::Fact(ExternalAccounts::new(vec![(COOK, External::default())]).to_fact()));

@@ -17,7 +17,8 @@ fn new(front_end: &TestFrontEnd) -> (bool, Vec<String>) {
 fn unread_above_loaded_entries_is_reported_and_fetched() {
     let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
     let with = ConversationKind::Person { account: COOK, nick: "cook".into() };
-    let (room, first_unread) = (RoomId::direct(ME, COOK), Some(from_cook(2).key()));
+    let room = RoomId::direct(ME, COOK);
+    let first_unread = Some(from_cook(2).key());
     let cook = Listing { room, with, first_unread, ..listed("cook", 100, 100) };
     front_end.receive_listing(cook);
     let page = |entries: &[u64]| entries.iter().copied().map(from_cook).collect();
@@ -61,7 +62,8 @@ fn new_in(pages: Vec<Vec<Sent>>) -> (bool, Vec<String>) {
 
 #[test]
 fn saturated_unread_starts_after_last_read_entry() {
-    let (read, last) = (from_cook(1), || vec![from_cook(4), from_cook(5)]);
+    let read = from_cook(1);
+    let last = || vec![from_cook(4), from_cook(5)];
     let begins = |nth: &str| (false, vec![nth.to_owned()]);
     let all = vec![vec![read.clone(), from_cook(2)], vec![from_cook(3)], last()];
     assert_eq!(new_in(all), begins("2"));

@@ -34,7 +34,8 @@ fn refused_login_names_the_next_step_with_and_without_an_account() {
     for mut front_end in
         [connected(), TestFrontEnd::before_any_server(ServerAge::Now, vec![], vec![])]
     {
-        let (password, code) = (Secret::new("hardtack"), Secret::new("123456"));
+        let password = Secret::new("hardtack");
+        let code = Secret::new("123456");
         front_end.act_on_security(SecurityAction::LogIn {
             name: "cook".into(),
             password,
@@ -50,7 +51,8 @@ fn refused_login_names_the_next_step_with_and_without_an_account() {
 fn renewal_as_someone_else_keeps_the_account_and_its_outbox() {
     let mut front_end = connected();
     front_end.types("anchor is out");
-    let (proof, account) = (Secret::new("proof"), ProviderAccount::Current);
+    let proof = Secret::new("proof");
+    let account = ProviderAccount::Current;
     front_end.act_on_security(SecurityAction::ProviderLogIn { proof, account });
     front_end.pass(0);
     let status = &front_end.view.account().status;
@@ -67,7 +69,8 @@ fn renewal_is_due_after_half_of_the_time_and_urgent_after_three_quarters() {
     let urgency = [5, 3, 1].map(|days_left| {
         let mut status = LoginStatus::default();
         status.provider = Some("Acme".into());
-        (status.renew_by_ms, status.confirmation_ms) = (Some(MS + days_left * DAY_MS), 8 * DAY_MS);
+        status.renew_by_ms = Some(MS + days_left * DAY_MS);
+        status.confirmation_ms = 8 * DAY_MS;
         front_end.item(Item::Fact(status.to_fact()));
         front_end.view.snapshot(&Viewport::default()).renewal.map(|renewal| renewal.is_urgent)
     });

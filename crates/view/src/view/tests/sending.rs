@@ -57,7 +57,8 @@ fn own_message_keeps_position_through_acknowledgements() {
     let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
     front_end.types("anchor is out");
     let id = front_end.screen().active.unwrap().entries[0].id;
-    let (request, mid) = (front_end.sent[0].request, front_end.sent[0].mid);
+    let request = front_end.sent[0].request;
+    let mid = front_end.sent[0].mid;
     let key = Key { hlc: Hlc::at_ms(MS + 5), origin: Origin::new(9), seq: 3 };
     let sent = |level| {
         let room = RoomId::public("deck");
@@ -115,7 +116,8 @@ fn draft_and_active_conversation_survive_restart() {
 #[test]
 fn message_restored_after_crash_waits_in_its_group() {
     let group = RoomId::new(77);
-    let (to, text) = (Target::Room(by_id(group, "ann-bob")), "soup?".into());
+    let to = Target::Room(by_id(group, "ann-bob"));
+    let text = "soup?".into();
     let left = Note::Said { nth: 1, to, text, level: Level::Stored };
     let client = ClientConfig { journal: Some([left].into_iter().collect()), ..Default::default() };
     let view = View::new(Config { client, seed: 1, landing: "lobby".into(), kept: vec![] });
@@ -146,7 +148,8 @@ fn message_while_joining_new_room_does_not_target_deleted_namesake() {
     front_end.minor = IDS_SINCE;
     front_end.pass(0);
     let reason = ClosedWhy::Kicked { by: "cook".into(), reason: DELETED_REASON.into() };
-    let (room, name) = (RoomId::public("deck"), "deck".to_owned());
+    let room = RoomId::public("deck");
+    let name = "deck".to_owned();
     front_end.item(Item::RoomClosed(RoomClosed { room, name, why: reason }));
     for text in ["/join deck", "soup?"] {
         // No response is processed in between.
@@ -164,7 +167,8 @@ fn restored_message_has_sender_and_recipient_names() {
     front_end.types("/msg cook");
     front_end.act(Action::Open(room("deck")));
     front_end.pass(2000);
-    let (to, text) = (Target::Account(COOK), "soup?".into());
+    let to = Target::Account(COOK);
+    let text = "soup?".into();
     let left = Note::Said { nth: 1, to, text, level: Level::Stored };
     let client = ClientConfig { journal: Some([left].into_iter().collect()), ..Default::default() };
     let config = Config { client, seed: 1, landing: "lobby".into(), kept: front_end.saved };
@@ -283,8 +287,9 @@ fn a_reply_that_was_resent_first_moves_below_its_question_when_their_server_retu
         let mut front_end =
             TestFrontEnd::before_any_server(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
         // After a reload, the question is known only from the outbox.
-        let (to, text, mid) =
-            (Target::Room("deck".into()), "soup?".into(), resent[0].line.event.mid);
+        let to = Target::Room("deck".into());
+        let text = "soup?".into();
+        let mid = resent[0].line.event.mid;
         let notes =
             [Note::Said { nth: 1, to, text, level: Level::Stored }, Note::Named { nth: 1, mid }];
         let client = ClientConfig {
@@ -352,7 +357,8 @@ fn joining_is_suggested_only_where_it_would_work() {
         (Door::Invited, None, &ClosedWhy::Left, left),
         (Door::Invited, None, &deleted, "mate deleted the room. /new deck creates a new one."),
     ] {
-        let (name, room) = ("deck".to_owned(), RoomId::public("deck"));
+        let name = "deck".to_owned();
+        let room = RoomId::public("deck");
         let with = ConversationKind::Room {
             name: name.clone(),
             door: join_policy,

@@ -65,7 +65,8 @@ fn topic_set_during_outage_is_fetched() {
 #[test]
 fn topic_command_shows_author() {
     let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
-    (front_end.topic, front_end.last) = ("soup", vec![sets("deck", 0, "soup")]);
+    front_end.topic = "soup";
+    front_end.last = vec![sets("deck", 0, "soup")];
     front_end.types("/topic");
     let text = front_end.entries().pop().map(|(text, _)| text);
     let by = "Topic of deck, set by cook less than an hour ago: soup";

@@ -65,7 +65,8 @@ fn a_topic_stays_text_and_leaves_the_draft() {
 
 #[test]
 fn a_reason_is_not_taken_for_a_duration() {
-    let (mut front_end, reason) = (in_deck(), "2h of spam".to_owned());
+    let mut front_end = in_deck();
+    let reason = "2h of spam".to_owned();
     front_end.act(Action::Request(Request::Ban {
         nick: "cook".into(),
         duration_ms: 0,
@@ -78,7 +79,8 @@ fn a_reason_is_not_taken_for_a_duration() {
 fn a_restriction_takes_its_value_literally_or_fails() {
     let mut front_end = in_deck();
     for kind in [RestrictionKind::Key, RestrictionKind::Limit] {
-        let (room, value) = (RoomId::public("deck"), "no -k".to_owned());
+        let room = RoomId::public("deck");
+        let value = "no -k".to_owned();
         front_end.act(Action::Account(AccountAction::SetRestriction {
             room,
             kind,

@@ -40,7 +40,8 @@ impl LibraryUser {
         let (chat, events) = connected.map_err(|error| format!("{nick}: {error}"))?;
 
         for room in rooms {
-            let (chat, room) = (chat.clone(), room.clone());
+            let chat = chat.clone();
+            let room = room.clone();
             let joined = runtime.run(async move { chat.join(&room, 0).await })?;
             joined.map_err(|error| format!("{nick}: {error}"))?;
         }

@@ -79,7 +79,8 @@ fn commands() -> clap::Command {
 pub fn template() -> String {
     let commands = commands();
     let styles = commands.get_styles();
-    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let header = styles.get_header();
+    let literal = styles.get_literal();
     let width = commands.get_subcommands().map(|command| command.get_name().len()).max();
     let width = width.unwrap_or_default();
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();

@@ -76,7 +76,8 @@ impl Accounts {
     /// The credentials of the account with this number.
     pub fn login(&self, number: usize) -> Login {
         let Self { name, password, .. } = self;
-        let (name, password) = (format!("{name}-{number}"), format!("{password}-{number}"));
+        let name = format!("{name}-{number}");
+        let password = format!("{password}-{number}");
         Login { name, password: Secret::new(password), device: DEVICE.to_owned() }
     }
 
@@ -86,7 +87,8 @@ impl Accounts {
         out: Printer,
         plan: &Plan,
     ) -> Result<(), Trouble> {
-        let (began, accounts) = (Instant::now(), self.clone());
+        let began = Instant::now();
+        let accounts = self.clone();
         let live = move |begin, arrived| register(accounts.clone(), begin, arrived);
         printer::note(&format!("registering {} accounts: a slow hash for each", self.count));
         let plan = Plan { clients: self.count, ..plan.clone() };
@@ -101,7 +103,8 @@ impl Accounts {
                 }
             }
         }
-        let (accounts, seconds) = (self.count, began.elapsed().as_secs_f64());
+        let accounts = self.count;
+        let seconds = began.elapsed().as_secs_f64();
         let registered = Registered { kind: "registered", accounts, seconds };
         out.print(&registered, |_| {
             format!("{accounts} accounts are registered after {seconds:.0} s")
@@ -198,7 +201,8 @@ mod tests {
         let accounts =
             Accounts { authority: text("a"), count: 2, name: text("n"), password: text("p") };
         accounts.write(&file).unwrap();
-        let (stored, mode) = (read(&file).unwrap(), file.metadata().unwrap().permissions().mode());
+        let stored = read(&file).unwrap();
+        let mode = file.metadata().unwrap().permissions().mode();
         std::fs::remove_file(&file).unwrap();
         assert!(stored.unwrap().login(1) == accounts.login(1) && mode & 0o777 == 0o600);
     }

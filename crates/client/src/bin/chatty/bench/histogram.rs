@@ -78,8 +78,8 @@ fn top_of(bucket: usize) -> u64 {
     if bucket < EXACT {
         return bucket;
     }
-    let (doubling, step) =
-        ((bucket - EXACT) / u64::from(STEPS), (bucket - EXACT) % u64::from(STEPS));
+    let doubling = (bucket - EXACT) / u64::from(STEPS);
+    let step = (bucket - EXACT) % u64::from(STEPS);
     ((u64::from(STEPS) + step + 1) << (doubling + 1)) - 1
 }
 
@@ -138,7 +138,8 @@ mod tests {
 
         #[test]
         fn each_number_is_new_once(numbers in prop::collection::vec(0u64..20, 0..60)) {
-            let (mut seen, mut model) = (SeenNumbers::default(), BTreeSet::new());
+            let mut seen = SeenNumbers::default();
+            let mut model = BTreeSet::new();
             for number in numbers {
                 prop_assert_eq!(seen.insert(number), model.insert(number));
             }

@@ -79,7 +79,8 @@ pub async fn run(
 async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
     let ClientSetup { client, config, seed, way, attach_permit } = setup;
     let mut driver = way.drive(Client::new(config, seed));
-    let (room, mut attach_permit) = (format!("idle-{}", client / PER_ROOM), Some(attach_permit));
+    let room = format!("idle-{}", client / PER_ROOM);
+    let mut attach_permit = Some(attach_permit);
     let request = Ask::Open { room, last: 0, mode: Mode::Watch };
     driver.command(Command::Ask { ticket: Ticket(1), ask: request });
     let mut server = String::new();

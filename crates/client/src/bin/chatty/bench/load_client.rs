@@ -431,6 +431,8 @@ fn parse(text: &str, run: u32) -> Option<(usize, u64, u64, &[u8])> {
         })
     };
     let is_ours = number(16)? == u64::from(run);
-    let (sender, number, at) = (number(10)?.try_into().ok()?, number(10)?, number(10)?);
-    is_ours.then_some((sender, number, at, words.next()?))
+    let sender = number(10)?.try_into().ok()?;
+    let sequence = number(10)?;
+    let at = number(10)?;
+    is_ours.then_some((sender, sequence, at, words.next()?))
 }

@@ -173,7 +173,8 @@ impl Plan {
     /// first, then the second, so that the senders are spread over all rooms.
     fn rank(&self, client: usize) -> usize {
         let members = self.members();
-        let (group, member) = (client / members, client % members);
+        let group = client / members;
+        let member = client % members;
         let before = member * (self.clients / members) + member.min(self.clients % members);
         before + group
     }
@@ -181,7 +182,8 @@ impl Plan {
     /// The rooms of a client. Neighbours on a ring share rooms, so that every client has the same
     /// number.
     fn rooms_of(&self, client: usize) -> Vec<usize> {
-        let (clients, members) = (self.clients, self.members());
+        let clients = self.clients;
+        let members = self.members();
         let first = |room: usize| room * members % clients;
         let inside = |room: &usize| (client + clients - first(*room)) % clients < members;
         (0..self.rooms).filter(inside).collect()
@@ -268,7 +270,9 @@ pub async fn run(
     });
     let threads: Vec<_> = (0..plan.threads())
         .map(|thread| {
-            let (shared, cluster, addrs) = (shared.clone(), cluster.clone(), addrs.clone());
+            let shared = shared.clone();
+            let cluster = cluster.clone();
+            let addrs = addrs.clone();
             std::thread::spawn(move || run_thread(thread, &shared, &cluster, &addrs))
         })
         .collect();

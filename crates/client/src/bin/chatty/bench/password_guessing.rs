@@ -151,8 +151,10 @@ impl LoginClient {
         let (mut driver, _) = log_in(way, config.clone(), seed()?, login.clone()).await?;
         let mut took = Histogram::default();
         while Instant::now() < until {
-            let (ticket, to) = (Ticket(took.total() + 1), Target::Room("bench-owner".to_owned()));
-            let (text, level) = ("hello".to_owned(), Level::Replicated);
+            let ticket = Ticket(took.total() + 1);
+            let to = Target::Room("bench-owner".to_owned());
+            let text = "hello".to_owned();
+            let level = Level::Replicated;
             driver.command(Command::Send { ticket, to, text, level });
             loop {
                 match driver.next().await {
@@ -173,11 +175,13 @@ impl LoginClient {
 
     /// Logs in repeatedly, each time from a new address, and measures how long each login takes.
     async fn measure_logins(&self, until: Instant) -> Result<Histogram, String> {
-        let (mut took, mut address) = (Histogram::default(), OWNER_BASE_ADDRESS.to_bits());
+        let mut took = Histogram::default();
+        let mut address = OWNER_BASE_ADDRESS.to_bits();
         while Instant::now() < until {
             address += 1;
             let Self { way, config, login } = self.at(Ipv4Addr::from_bits(address));
-            let (began, seed) = (Instant::now(), seed()?);
+            let began = Instant::now();
+            let seed = seed()?;
             let (driver, _) = log_in(&way, config, seed, login).await?;
             took.add(micros(began.elapsed()));
             leave(driver).await;
@@ -215,7 +219,8 @@ impl Guesser {
     /// Starts the guesser on its own thread.
     fn start(owner: &LoginClient, rate: u32) -> Self {
         let (goes_on, over) = oneshot::channel();
-        let (guesser, answers) = (owner.at(GUESSER), Arc::new(GuessCounts::default()));
+        let guesser = owner.at(GUESSER);
+        let answers = Arc::new(GuessCounts::default());
         let answered = answers.clone();
         std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -234,7 +239,8 @@ impl Guesser {
 
 /// Makes `rate` guesses per second.
 async fn guess_forever(guesser: &LoginClient, rate: u32, answers: &Arc<GuessCounts>) {
-    let (mut ticks, mut unanswered) = (interval(Duration::from_secs(1) / rate), JoinSet::new());
+    let mut ticks = interval(Duration::from_secs(1) / rate);
+    let mut unanswered = JoinSet::new();
     for nth in 0.. {
         ticks.tick().await;
         while unanswered.try_join_next().is_some() {}

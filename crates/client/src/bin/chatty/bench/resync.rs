@@ -44,8 +44,8 @@ pub async fn run(
             format!("--crowd fills rooms of {ROOM_MEMBERS}: take a multiple of it for --clients");
         return Err(Trouble::Usage(reason));
     }
-    let (roam, process) =
-        (Roam::First(cluster.address_of(server)?), ServerProcess::find(cluster, server)?);
+    let roam = Roam::First(cluster.address_of(server)?);
+    let process = ServerProcess::find(cluster, server)?;
     // A random run ID keeps the members that earlier runs left behind out of the count.
     let run = chatty_client::chat::seed()?;
     let groups = plan.clients / ROOM_MEMBERS;
@@ -70,7 +70,8 @@ pub async fn run(
 /// The room numbers of a client. Each room has `ROOM_MEMBERS` members. The first holds exactly one
 /// group, and the others mix groups.
 fn rooms_of(client: usize, groups: usize) -> [usize; ROOMS] {
-    let (group, seat) = (client / ROOM_MEMBERS, client % ROOM_MEMBERS);
+    let group = client / ROOM_MEMBERS;
+    let seat = client % ROOM_MEMBERS;
     std::array::from_fn(|nth| nth * groups + (group + nth * seat) % groups)
 }
 
@@ -144,7 +145,8 @@ async fn run_client(run: u64, groups: usize, setup: ClientSetup, arrived: Arriva
     // Each client posts in one of its rooms, so that every room has unread messages.
     if let Some(room) = names.into_iter().nth(client % ROOMS) {
         home.command(|ticket| {
-            let (to, text) = (Target::Room(room), "hello".to_owned());
+            let to = Target::Room(room);
+            let text = "hello".to_owned();
             Command::Send { ticket, to, text, level: Level::Stored }
         });
     }
@@ -228,7 +230,8 @@ impl ResyncClient {
         self.list = Some(list);
         self.driver.with(|machine, now| machine.0.ask(now, list, &FollowAccount {}));
         for room in self.rooms.values_mut() {
-            (room.is_listed, room.is_full) = (false, false);
+            room.is_listed = false;
+            room.is_full = false;
         }
         let open = self.rooms.iter().filter(|(_, room)| room.is_open);
         let open: Vec<RoomId> = open.map(|(id, _)| *id).collect();

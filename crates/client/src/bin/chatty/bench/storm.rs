@@ -147,7 +147,8 @@ pub(super) async fn gather(
 ) -> Result<String, Trouble> {
     let began = Instant::now();
     let server = wait_for_attach(plan, arrivals, within).await?;
-    let (clients, seconds) = (plan.clients, began.elapsed().as_secs_f64());
+    let clients = plan.clients;
+    let seconds = began.elapsed().as_secs_f64();
     let attached = Attached { kind: "attached", clients, server: &server, seconds };
     out.print(&attached, |_| {
         format!("{clients} clients are attached to {server} after {seconds:.1} s; end it now")
@@ -197,8 +198,11 @@ where
 {
     let (arrived, arrivals) = mpsc::unbounded_channel();
     for thread in 0..plan.threads() {
-        let (plan, cluster, roam) = (plan.clone(), cluster.clone(), roam.clone());
-        let (arrived, live) = (arrived.clone(), live.clone());
+        let plan = plan.clone();
+        let cluster = cluster.clone();
+        let roam = roam.clone();
+        let arrived = arrived.clone();
+        let live = live.clone();
         std::thread::spawn(move || run_thread(thread, &plan, &cluster, &roam, &arrived, &live));
     }
     arrivals
@@ -279,7 +283,9 @@ async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
         let arrival = match driver.next().await {
             ClientEvent::Attached(attached) => {
                 location = attached.server.to_string();
-                let (server, at, outage) = (location.clone(), Instant::now(), attached.outage);
+                let server = location.clone();
+                let at = Instant::now();
+                let outage = attached.outage;
                 let arrival = Arrival { client, server, at, outage };
                 // The first arrival is reported only once the room is open.
                 if !opened {
@@ -290,7 +296,8 @@ async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
             ClientEvent::Answered { .. } => {
                 opened = true;
                 attach_permit.take();
-                let (server, at) = (location.clone(), Instant::now());
+                let server = location.clone();
+                let at = Instant::now();
                 Ok(Arrival { client, server, at, outage: None })
             }
             ClientEvent::Failed { failure, .. } => Err(failure.to_string()),

@@ -179,7 +179,8 @@ mod tests {
             socket.next().await.unwrap().unwrap()
         };
         let client = async {
-            let (mut streams, mut received) = (connect(addr, None).await.unwrap(), [0; 5]);
+            let mut streams = connect(addr, None).await.unwrap();
+            let mut received = [0; 5];
             streams.from.read_exact(&mut received).await.unwrap();
             streams.to.write_all(&received).await.unwrap();
             tokio::io::AsyncWriteExt::flush(&mut streams.to).await.unwrap();

@@ -103,7 +103,8 @@ pub async fn devices(context: &CommandContext, revoke: Option<DeviceId>) -> Resu
     }
     let resets = chat.password_resets().await?;
     let notice = |reset: &PasswordReset| {
-        let (at, maker) = (format_time(reset.at_ms), sanitize::one_line(reset.maker()));
+        let at = format_time(reset.at_ms);
+        let maker = sanitize::one_line(reset.maker());
         format!("\nYour password was reset at {at} with a link from {maker}.")
     };
     let notices: String = resets.iter().map(notice).collect();
@@ -137,7 +138,8 @@ pub async fn approve(
     }
     let chat = context.connect(Answers::Anywhere).await?;
     let device = chat.waiting_device(code).await?;
-    let (name, nick) = (sanitize::one_line(&device), sanitize::one_line(&chat.state().nick));
+    let name = sanitize::one_line(&device);
+    let nick = sanitize::one_line(&chat.state().nick);
     let warning = format!(
         "This gives \"{name}\" full access to the account {nick}.\nNever approve a code that someone sent you."
     );
@@ -152,7 +154,8 @@ pub async fn approve(
 
 pub async fn app_password(context: &CommandContext, name: &str) -> Result<(), Trouble> {
     let created = context.connect(Answers::Anywhere).await?.create_app_password(name).await?;
-    let (name, password) = (created.name.as_str(), created.password.reveal());
+    let name = created.name.as_str();
+    let password = created.password.reveal();
     context.out.print(&NewDeviceObject::AppPassword { name, password }, |_| {
         sanitize::one_line(password)
     })?;

@@ -194,8 +194,9 @@ fn print_app(context: &CommandContext, app: &AppInfo) -> Result<(), Trouble> {
             (false, true) => "connected",
             (false, false) => "not connected",
         };
-        (object["responsible"], object["state"], object["missed"]) =
-            (details.responsible.as_str().into(), state.into(), details.missed.into());
+        object["responsible"] = details.responsible.as_str().into();
+        object["state"] = state.into();
+        object["missed"] = details.missed.into();
         parts.extend([state.to_owned(), format!("created by {}", details.responsible)]);
         parts.extend((details.missed > 0).then(|| format!("missed {} events", details.missed)));
         let limitation = String::from(posting_only());

@@ -83,14 +83,16 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         None => None,
     };
     let category = arguments.category.as_deref().and_then(AuditCategory::from_code);
-    let (mut before, mut remaining, mut is_complete) =
-        (None, arguments.last.unwrap_or(usize::MAX), true);
+    let mut before = None;
+    let mut remaining = arguments.last.unwrap_or(usize::MAX);
+    let mut is_complete = true;
     loop {
         let page = chat.audit_log(ReadAuditLog::new(category, user, before)).await?;
         for entry in page.entries.iter().take(remaining) {
             context.out.print(&EntryObject::of(entry), |_| line(entry))?;
         }
-        (before, remaining) = (page.next, remaining.saturating_sub(page.entries.len()));
+        before = page.next;
+        remaining = remaining.saturating_sub(page.entries.len());
         is_complete &= page.is_complete;
         if before.is_none() || remaining == 0 {
             break;

@@ -38,7 +38,8 @@ struct ExportedObject<'a> {
 }
 
 pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
-    let (chat, folder) = (context.connect_for_transfer().await?, arguments.folder.as_path());
+    let chat = context.connect_for_transfer().await?;
+    let folder = arguments.folder.as_path();
     let mut step = chat.export_step(None).await?;
     let writer = Writer::create(folder, step.cluster).map_err(write_failed(folder))?;
     let spinner = ProgressBar::new_spinner().with_finish(ProgressFinish::AndClear);
@@ -129,7 +130,8 @@ impl Export<'_> {
     }
 
     async fn profiles_and_emoji(&mut self) -> Result<(), Trouble> {
-        let (chat, failed) = (self.chat, write_failed(self.folder));
+        let chat = self.chat;
+        let failed = write_failed(self.folder);
         let deactivated = match deactivated_users(chat).await {
             Ok(users) => users,
             Err(Failure::Refused(..)) => {

@@ -31,7 +31,8 @@ pub async fn run(args: &Args, cluster: &Cluster, out: Printer) -> Result<(), Tro
     let learned =
         cluster.learned_servers().into_iter().map(|server| (server.name.to_string(), server.addr));
     let queries: Vec<_> = named_addresses(cluster).chain(learned).map(check_server).collect();
-    let (mut reports, mut silent) = (Vec::new(), Vec::new());
+    let mut reports = Vec::new();
+    let mut silent = Vec::new();
     let mut warnings = Vec::new();
     for (name, query) in queries {
         match query.await? {

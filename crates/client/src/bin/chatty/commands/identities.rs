@@ -68,7 +68,8 @@ struct IdentityObject<'a> {
 
 impl<'a> IdentityObject<'a> {
     fn of(identity: &'a ImportedIdentity, kind: Option<&'static str>) -> Self {
-        let (profile, holder) = (&identity.profile, identity.holder.as_ref());
+        let profile = &identity.profile;
+        let holder = identity.holder.as_ref();
         let details = &identity.details;
         let expiry = details.invitations.iter().map(|(_, expires_ms)| *expires_ms).max();
         Self {
@@ -109,7 +110,8 @@ async fn list(context: &CommandContext) -> Result<(), Trouble> {
     identities.sort_by_cached_key(|identity| fold(&identity.profile.name));
     for identity in &identities {
         context.out.print(&IdentityObject::of(identity, None), |_| {
-            let (name, id) = (&identity.profile.name, &identity.profile.source_id);
+            let name = &identity.profile.name;
+            let id = &identity.profile.source_id;
             let holder = match &identity.holder {
                 Some((_, nick)) => format!("assigned to {nick}"),
                 None if identity.details.contact.is_deactivated => "unassigned, deactivated".into(),
@@ -139,7 +141,8 @@ async fn assign(
     }
     let chat = context.connect(Answers::Anywhere).await?;
     let mut identity = find(chat.imported_identities().await?, imported).map_err(Trouble::Say)?;
-    let (nick, users) = (nick.trim_start_matches('@'), chat.people_of_cluster().await?);
+    let nick = nick.trim_start_matches('@');
+    let users = chat.people_of_cluster().await?;
     let Some(user) = users.into_iter().find(|user| fold(&user.nick) == fold(nick)) else {
         return Err(Trouble::Say(format!("no user is named {nick:?}; they must join first")));
     };
@@ -147,7 +150,8 @@ async fn assign(
         return Err(Trouble::Say("nothing was assigned".into()));
     }
     chat.assign_identity(identity.id, Some(user.account)).await?;
-    let (name, rooms) = (&identity.profile.name, rooms_of(&identity));
+    let name = &identity.profile.name;
+    let rooms = rooms_of(&identity);
     let done = format!("assigned the imported {name} to {}, with {rooms}", user.nick);
     identity.holder = Some((user.account, user.nick));
     context
@@ -167,7 +171,8 @@ async fn unassign(context: &CommandContext, imported: &str) -> Result<(), Troubl
 
 /// The only identity with this name, email address or ID.
 pub fn find(mut all: Vec<ImportedIdentity>, typed: &str) -> Result<ImportedIdentity, String> {
-    let (id, name) = (typed.parse().ok(), fold(typed.trim_start_matches('@')));
+    let id = typed.parse().ok();
+    let name = fold(typed.trim_start_matches('@'));
     if all.iter().any(|identity| Some(identity.id) == id) {
         all.retain(|identity| Some(identity.id) == id);
     } else {
@@ -211,7 +216,9 @@ fn rooms_of(identity: &ImportedIdentity) -> String {
 
 /// What an assignment grants, and to whom.
 fn warning(identity: &ImportedIdentity, user: &Resident) -> String {
-    let (nick, name, id) = (&user.nick, &identity.profile.name, &identity.profile.source_id);
+    let nick = &user.nick;
+    let name = &identity.profile.name;
+    let id = &identity.profile.source_id;
     let mut text = format!(
         "{nick} will take the place of the imported {name} ({}{id}) in {}, including direct \
          conversations, and can read them and edit or delete {name}'s messages.",
@@ -236,7 +243,8 @@ mod tests {
     fn identity(source: &str, id: &str, name: &str) -> ImportedIdentity {
         let mut identity = ImportedIdentity::default();
         identity.id = AccountId::imported(source, id);
-        (identity.profile.source, identity.profile.source_id) = (source.into(), id.into());
+        identity.profile.source = source.into();
+        identity.profile.source_id = id.into();
         identity.profile.name = name.into();
         identity
     }

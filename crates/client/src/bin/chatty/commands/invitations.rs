@@ -143,7 +143,8 @@ struct RevokedObject {
 
 async fn revoke(context: &CommandContext, which: RevokeInvitations) -> Result<(), Trouble> {
     let id = if let RevokeInvitations::Id(id) = which { Some(id) } else { None };
-    let (all, confirmation) = (which == RevokeInvitations::All, which.confirmation());
+    let all = which == RevokeInvitations::All;
+    let confirmation = which.confirmation();
     context.connect(Answers::Anywhere).await?.revoke_invitations(which).await?;
     context.out.print(&RevokedObject { id, all }, |_| confirmation.into())
 }

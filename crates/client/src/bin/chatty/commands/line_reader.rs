@@ -61,7 +61,8 @@ async fn read_all_from<R: AsyncRead + Unpin>(mut from: R, max: usize) -> Result<
              sends each line as its own message"
         ))
     };
-    let (mut decoder, mut text) = (Decoder::default(), Vec::new());
+    let mut decoder = Decoder::default();
+    let mut text = Vec::new();
     let mut chunk = vec![0; CHUNK_BYTES];
     loop {
         let count = from.read(&mut chunk).await?;
@@ -93,7 +94,8 @@ async fn read_all_from<R: AsyncRead + Unpin>(mut from: R, max: usize) -> Result<
 /// # Errors
 /// The encoding is unsupported. The error says how to convert it.
 pub fn decode_text(bytes: &[u8]) -> Result<String, &'static str> {
-    let (mut decoder, mut text) = (Decoder::default(), Vec::new());
+    let mut decoder = Decoder::default();
+    let mut text = Vec::new();
     decoder.push(bytes, &mut text);
     decoder.finish(&mut text);
     String::from_utf8(text).map_err(|_| NOT_UTF8)
@@ -157,7 +159,8 @@ impl LineSplitter {
     }
 
     fn take(&mut self) -> InputLine {
-        let (mut line, length) = (std::mem::take(&mut self.line), std::mem::take(&mut self.length));
+        let mut line = std::mem::take(&mut self.line);
+        let length = std::mem::take(&mut self.length);
         if length > self.max + 1 {
             return Err(format!("the text is {length} bytes long; the limit is {}", self.max));
         }

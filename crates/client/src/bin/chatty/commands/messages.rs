@@ -161,7 +161,8 @@ pub async fn run(context: &CommandContext, command: &MessageCommand) -> Result<(
             (message, "reaction-removed", Some(emoji.as_str()), done)
         }
     };
-    let (mid, author) = (message.mid.to_string(), message.account.to_string());
+    let mid = message.mid.to_string();
+    let author = message.account.to_string();
     context.out.print(&ChangedObject { kind, room: &message.room, mid, author, emoji }, |_| {
         let author = chatty_view::author_label(message.account, &message.nick);
         sanitize::one_line(&format!("{done} {author}'s message in {}", message.room))

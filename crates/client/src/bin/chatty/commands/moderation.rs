@@ -61,10 +61,12 @@ pub(super) fn parse_duration(text: &str) -> Result<Duration, &'static str> {
 }
 
 pub async fn run(context: &CommandContext, command: &ModerationCommand) -> Result<(), Trouble> {
-    let (chat, out) = (context.connect(Answers::Anywhere).await?, context.out);
+    let chat = context.connect(Answers::Anywhere).await?;
+    let out = context.out;
     match command {
         ModerationCommand::Ban { room, whom: nick, reason, time } => {
-            let (room, reason) = (&require_room(chat, room).await?, reason.as_deref());
+            let room = &require_room(chat, room).await?;
+            let reason = reason.as_deref();
             super::paging::warn_before_removing(chat, nick, Some(room)).await;
             chat.ban(room, nick, *time, reason.unwrap_or_default()).await?;
             let seconds = Some(time.map_or(0, |time| time.as_secs()));

@@ -135,7 +135,8 @@ async fn invite(
         print(&format!("{mark}{}", csv::row(&COLUMNS)))?;
     }
     for identity in identities {
-        let (name, nickname) = (name_of(identity), &*identity.profile.name);
+        let name = name_of(identity);
+        let nickname = &*identity.profile.name;
         let Some(invitation) = by_identity.get(&identity.id) else {
             note(&one_line(&format!(
                 "{nickname} got no link: the identity has just changed, or has had too many links."
@@ -145,7 +146,8 @@ async fn invite(
         let links =
             [&web_url, &terminal_url].map(|url| link(url, LinkPurpose::Join, &invitation.secret));
         let [link, terminal_link] = links.each_ref().map(Secret::reveal);
-        let (email, expires) = (&*identity.details.contact.email, &*rfc3339(invitation.expires_ms));
+        let email = &*identity.details.contact.email;
+        let expires = &*rfc3339(invitation.expires_ms);
         let identity = identity.id.to_string();
         let object =
             InvitationObject { identity, name, email, link, nickname, expires, terminal_link };

@@ -22,7 +22,8 @@ pub async fn rename(context: &CommandContext, room: &str, new: &str) -> Result<(
     let chat = context.connect(Answers::Anywhere).await?;
     let before = &require_room(chat, room).await?;
     chat.rename_room(before, new).await?;
-    let (room, before) = (Some(new), Some(before.as_str()));
+    let room = Some(new);
+    let before = Some(before.as_str());
     let object = DoneObject { kind: "renamed", room, before, ..Default::default() };
     let before = sanitize::one_line(before.unwrap_or_default());
     context.out.print(&object, |_| format!("renamed {before} to {}", sanitize::one_line(new)))

@@ -17,7 +17,8 @@ const RELAYED_TIMEOUT: Duration = Duration::from_secs(45);
 /// The cluster with its current servers. With `skips_away`, it lacks those that are away from the first one that answers, whose
 /// names are returned too.
 pub async fn discover(cluster: &Cluster, skips_away: bool) -> (Cluster, Vec<String>) {
-    let (mut current, mut away) = (cluster.discover().await, Vec::new());
+    let mut current = cluster.discover().await;
+    let mut away = Vec::new();
     if !skips_away {
         return (current, away);
     }

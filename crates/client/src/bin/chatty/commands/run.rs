@@ -151,7 +151,8 @@ pub async fn join(
     context.out.messages(chat, &last_messages(chat, &opened, last).await?).await?;
     printer::note_complete(opened.complete, &opened.unreachable);
     crate::commands::pins::show_on_join(chat, context.out, room).await?;
-    let (room, topic) = (opened.room.name.as_str(), opened.room.topic.as_str());
+    let room = opened.room.name.as_str();
+    let topic = opened.room.topic.as_str();
     let object =
         DoneObject { kind: "joined", room: Some(room), topic: Some(topic), ..Default::default() };
     context.out.print(&object, |_| match topic {
@@ -271,7 +272,8 @@ pub async fn rooms(context: &CommandContext) -> Result<(), Trouble> {
                 topic if topic.is_empty() => topic,
                 topic => paint.dim(&format!("  {topic}")),
             };
-            let (people, messages) = (room.participants, room.messages);
+            let people = room.participants;
+            let messages = room.messages;
             let person = if people == 1 { "person" } else { "people" };
             let message = if messages == 1 { "message" } else { "messages" };
             format!("{name:<20} {people:>5} {person} {messages:>8} {message}{topic}")

@@ -44,7 +44,8 @@ pub async fn schedule(
     when: When,
     extras: &ExtrasArgs,
 ) -> Result<(), Trouble> {
-    let (text, chat) = (read_text(text).await?, context.connect(Answers::Anywhere).await?);
+    let text = read_text(text).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
     let extras = resolve_extras(chat, &to, extras).await?;
     let at_ms = match when {
         When::At(ms) => ms,
@@ -89,7 +90,9 @@ pub async fn run(context: &CommandContext, cancel: Option<Mid>) -> Result<(), Tr
         printer::note("You have no scheduled messages.");
     }
     all.iter().try_for_each(|scheduled| {
-        let (mid, at_ms, text) = (scheduled.message.mid.to_string(), scheduled.message.mid.unix_ms(), &scheduled.content.text);
+        let mid = scheduled.message.mid.to_string();
+        let at_ms = scheduled.message.mid.unix_ms();
+        let text = &scheduled.content.text;
         let room = format!("{}{}", if scheduled.content.to.is_some() { "@" } else { "" }, scheduled.name);
         let object = json!({ "mid": mid, "room": room, "at": rfc3339(at_ms), "text": text, "failed": scheduled.failure.map(NotSent::code) });
         let room = if room.is_empty() { "a room that you can no longer read" } else { &room };

@@ -74,7 +74,8 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
     search.from = options.from.as_deref().map(|nick| nick.strip_prefix('@').unwrap_or(nick).into());
     search.since_ms = options.since.map(|period| period.start_ms);
     search.until_ms = options.until.map(|period| period.end_ms);
-    (search.before, search.limit) = (options.before, options.limit);
+    search.before = options.before;
+    search.limit = options.limit;
     if search.since_ms.zip(search.until_ms).is_some_and(|(since, until)| since >= until) {
         return Err(Trouble::Usage("--since must be before --until".into()));
     }

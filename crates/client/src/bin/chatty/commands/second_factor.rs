@@ -155,7 +155,8 @@ pub async fn enrol(
 }
 
 fn show_key(context: &CommandContext, setup: &FactorSetup, name: &str) -> Result<(), Trouble> {
-    let (key, uri) = (&setup.key(), &setup.uri("chatty", name));
+    let key = &setup.key();
+    let uri = &setup.uri("chatty", name);
     match qr_code::render(uri).filter(|_| io::stderr().is_terminal()) {
         Some(image) => writeln!(
             io::stderr(),

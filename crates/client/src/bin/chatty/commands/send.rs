@@ -45,7 +45,8 @@ pub async fn resolve_extras(
     args: &ExtrasArgs,
 ) -> Result<Extras, Trouble> {
     let mut extras = Extras::new(find_parent(chat, to, args).await?, None).of_kind(Kind::Text);
-    (extras.is_thread_only, extras.is_urgent) = (args.thread_only, args.urgent);
+    extras.is_thread_only = args.thread_only;
+    extras.is_urgent = args.urgent;
     Ok(extras)
 }
 
@@ -135,7 +136,8 @@ impl RestoredMessages {
                 if let Some(left) = self.open.remove(ticket).or_else(|| self.stored.remove(ticket))
                 {
                     self.refused += 1;
-                    let (text, room) = (&left.text, target_name(&left.to));
+                    let text = &left.text;
+                    let room = target_name(&left.to);
                     printer::print_error(&format!(
                         "from last time, to {room}: {failure} ({text:?})"
                     ));
@@ -337,7 +339,8 @@ impl PendingLines {
         failure: &Failure,
     ) -> Result<(), Trouble> {
         let code = self.leftover.chat.why(ticket.unwrap_or_default(), failure);
-        let (reason, unsure) = (failure.to_string(), !failure.is_certain());
+        let reason = failure.to_string();
+        let unsure = !failure.is_certain();
         self.refuse(out, &RefusedObject::new(line, &reason, unsure, code))
     }
 
@@ -392,10 +395,12 @@ pub async fn stdin(
     level: Level,
     extras: &ExtrasArgs,
 ) -> Result<(), Trouble> {
-    let (to, out) = (target(room)?, context.out);
+    let to = target(room)?;
+    let out = context.out;
     let (chat, mut events) = start(context).await?;
     let extras = resolve_extras(&chat, &to, extras).await?;
-    let (asker, room) = (chat.clone(), to.clone());
+    let asker = chat.clone();
+    let room = to.clone();
     tokio::spawn(async move {
         crate::commands::rooms::new_room_warning(&asker, &room)
             .await
@@ -466,7 +471,8 @@ pub async fn stdin(
     let left = lines.leftover.open.len() + lines.leftover.refused;
     chat.leave_cluster().await;
     if missing > 0 || left > 0 {
-        let (read, errors) = (lines.read, chat.troubles());
+        let read = lines.read;
+        let errors = chat.troubles();
         let before = if left > 0 { format!(", nor were {left} of earlier") } else { String::new() };
         let waiting = lines.open.len() + lines.leftover.open.len();
         let next = if chat.keeps() && lines.outbox_error.is_none() && waiting > 0 {

@@ -11,7 +11,8 @@ pub struct StopSignals {
 impl StopSignals {
     /// Installs the handlers. From then on, these signals no longer terminate the process.
     pub fn listen() -> std::io::Result<Self> {
-        let (interrupt, terminate) = (SignalKind::interrupt(), SignalKind::terminate());
+        let interrupt = SignalKind::interrupt();
+        let terminate = SignalKind::terminate();
         Ok(Self { interrupt: signal(interrupt)?, terminate: signal(terminate)? })
     }
 

@@ -72,14 +72,17 @@ pub fn named_addresses(cluster: &Cluster) -> impl Iterator<Item = (String, Strin
 
 async fn query_all(cluster: &Cluster) -> Vec<ServerObject> {
     let queries = Vec::from_iter(named_addresses(cluster).map(|(name, address)| {
-        let (cluster, to) = (cluster.clone(), address.clone());
+        let cluster = cluster.clone();
+        let to = address.clone();
         (
             name,
             address,
             tokio::spawn(async move { full_status(&cluster, Route::Direct(&to), TIMEOUT).await }),
         )
     }));
-    let (mut routes, mut answers, mut objects) = (Routes::default(), Vec::new(), Vec::new());
+    let mut routes = Routes::default();
+    let mut answers = Vec::new();
+    let mut objects = Vec::new();
     for (name, address, query) in queries {
         let answer = query.await.unwrap_or_else(|error| Err(error.to_string()));
         answer.iter().for_each(|answer| routes.learn(&address, answer));
@@ -150,7 +153,9 @@ fn problems(all: &[ServerReport]) -> Vec<String> {
         let links = server.report.iter().flat_map(|report| &report.links);
         for link in links.filter(|link| link.state != UP) {
             if !unready.clone().any(|other| other.server == link.server) {
-                let (from, to, state) = (&server.server, &link.server, &link.state);
+                let from = &server.server;
+                let to = &link.server;
+                let state = &link.state;
                 missing.push(format!("the link from {from} to {to} is {state}"));
             }
         }
@@ -327,7 +332,8 @@ mod tests {
             rooms: ["lobby", "tea", DIRECT_MESSAGES].map(room).into(),
         };
         let report = (state != DOWN).then_some(report);
-        let (server, address) = (name.into(), "127.0.0.1:1".into());
+        let server = name.into();
+        let address = "127.0.0.1:1".into();
         ServerReport { server, address, state: state.into(), reason: None, report }
     }
 
@@ -344,9 +350,11 @@ mod tests {
     #[test]
     fn missing_files_are_counted_only_if_there_are_any() {
         let mut files = FileStatus::default();
-        (files.count, files.bytes) = (12, 34_000_000);
+        files.count = 12;
+        files.bytes = 34_000_000;
         assert_eq!(format_files(Paint::None, &files), "\n  12 files (34 MB)");
-        (files.to_fetch, files.incomplete) = (2, 1);
+        files.to_fetch = 2;
+        files.incomplete = 1;
         assert_eq!(
             format_files(Paint::None, &files),
             "\n  12 files (34 MB), 2 still to fetch, 1 not complete on any reachable server"

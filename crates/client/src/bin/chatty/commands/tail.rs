@@ -34,7 +34,8 @@ impl Marks {
     /// Reports them in the background. If that fails, they are delivered again on the next attach.
     pub fn report(&mut self, chat: &Chat) {
         if !self.0.is_empty() {
-            let (chat, shown) = (chat.clone(), std::mem::take(&mut self.0));
+            let chat = chat.clone();
+            let shown = std::mem::take(&mut self.0);
             tokio::spawn(async move { chat.mark(&shown).await });
         }
     }

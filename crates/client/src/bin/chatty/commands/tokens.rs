@@ -61,7 +61,8 @@ pub async fn run(context: &CommandContext, command: &TokenCommand) -> Result<(),
     match command {
         TokenCommand::Create { name } => {
             let created = chat.create_api_token(name).await?;
-            let (id, token) = (created.info.id, created.secret.reveal());
+            let id = created.info.id;
+            let token = created.secret.reveal();
             context
                 .out
                 .print(&TokenObject::new(&created.info, Some(token)), |_| token.to_owned())?;

@@ -66,7 +66,8 @@ struct UploadedObject<'a> {
 
 pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
     let started = Instant::now();
-    let (to, caption) = (target(&arguments.room)?, arguments.text.as_deref().unwrap_or_default());
+    let to = target(&arguments.room)?;
+    let caption = arguments.text.as_deref().unwrap_or_default();
     let input = Input::open(&arguments.file)?;
     let chat = context.connect_for_transfer().await?;
     let extras = resolve_extras(chat, &to, &arguments.extras).await?;
@@ -96,7 +97,8 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         file: FileObject::new(file, caption),
     };
     context.out.print(&object, |paint| {
-        let (name, size) = (one_line(&file.name), format_size(file.size));
+        let name = one_line(&file.name);
+        let size = format_size(file.size);
         let mid = paint.dim(&object.mid);
         format!("uploaded {name} ({size}), {} ({} on disk) {mid}", object.level, object.replicas)
     })?;

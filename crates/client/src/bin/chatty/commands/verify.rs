@@ -226,7 +226,8 @@ fn rooms_of(status: &Status) -> usize {
 }
 
 fn print_agreement(verdict: &Verdict, all: &[Status], to: Printer) -> Result<(), Trouble> {
-    let (servers, rooms) = (all.len(), all.first().map_or(0, rooms_of));
+    let servers = all.len();
+    let rooms = all.first().map_or(0, rooms_of);
     let silent = |(name, cause): (&String, &String)| format!("{name} does not answer: {cause}");
     let wrong: Vec<String> =
         verdict.difference.iter().cloned().chain(verdict.unreachable.iter().map(silent)).collect();
@@ -258,7 +259,8 @@ fn first_difference(all: &[Status]) -> Option<String> {
     for other in rest {
         let theirs = rooms(other);
         for room in ours.keys().chain(theirs.keys()) {
-            let (a, b) = (ours.get(room), theirs.get(room));
+            let a = ours.get(room);
+            let b = theirs.get(room);
             if a != b {
                 let describe = |held: Option<&(u64, u64)>| match held {
                     Some((count, digest)) => {

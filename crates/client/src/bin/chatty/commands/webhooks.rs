@@ -119,7 +119,8 @@ async fn create(
     if let Some(warning) = object.warning {
         printer::note(&format!("Warning: {}", sanitize::one_line(warning)));
     }
-    let (room, id) = (sanitize::one_line(&room), sanitize::one_line(object.id));
+    let room = sanitize::one_line(&room);
+    let id = sanitize::one_line(object.id);
     printer::note(&format!("Anyone who has the URL can post in {room}. It can't be shown again."));
     printer::note(&format!("To revoke it: chatty webhook revoke {room} {id}"));
     if let Some(group) = pages {

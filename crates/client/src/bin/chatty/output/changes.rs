@@ -51,7 +51,8 @@ enum ActionKeys<'a> {
 impl<'a> ChangeObject<'a> {
     /// `None` if the update has no action to report.
     pub fn of(room: &'a str, update: &'a MessageUpdate) -> Option<Self> {
-        let (cause, state) = (update.cause.as_ref()?, &update.annotations);
+        let cause = update.cause.as_ref()?;
+        let state = &update.annotations;
         let (kind, action) = match &cause.action {
             MessageAction::Edited => {
                 ("edit", ActionKeys::Edit { text: &state.edit.as_ref()?.text })

@@ -43,7 +43,8 @@ fn format_time_in(zone: &TimeZone, unix_ms: u64, now_ms: u64) -> String {
         let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         at.unwrap_or(Timestamp::MAX).to_zoned_datetime(zone.clone())
     };
-    let (then, now) = (at(unix_ms), at(now_ms));
+    let then = at(unix_ms);
+    let now = at(now_ms);
     let form = if then.date() == now.date() { "%H:%M:%S" } else { "%Y-%m-%d %H:%M:%S" };
     then.strftime(form).to_string()
 }
@@ -57,7 +58,9 @@ mod tests {
         let berlin = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
         // 23:30 UTC on 30 June 2026, then noon on the next two days, and noon in the next winter.
         let late = 1_782_862_200_000;
-        let (next, after, winter) = (1_782_907_200_000, 1_782_993_600_000, 1_797_854_400_000);
+        let next = 1_782_907_200_000;
+        let after = 1_782_993_600_000;
+        let winter = 1_797_854_400_000;
         assert_eq!(format_time_in(&berlin, late, next), "01:30:00");
         assert_eq!(format_time_in(&berlin, late, after), "2026-07-01 01:30:00");
         assert_eq!(format_time_in(&berlin, late, winter), "2026-07-01 01:30:00");

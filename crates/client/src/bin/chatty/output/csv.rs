@@ -13,7 +13,8 @@ pub fn row(cells: &[&str]) -> String {
 /// Puts an apostrophe before whatever could start a formula. That includes text after a semicolon or a comma, because a
 /// spreadsheet that expects another separator ignores the quotes.
 fn cell(text: &str) -> String {
-    let (mut safe, mut is_start) = (String::new(), true);
+    let mut safe = String::new();
+    let mut is_start = true;
     for c in one_line(&text.replace(char::is_whitespace, " ")).chars() {
         if is_start && FORMULA_STARTS.contains(&c) {
             safe.push('\'');

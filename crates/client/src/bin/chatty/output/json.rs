@@ -362,14 +362,17 @@ pub struct RestoredObject<'a> {
 
 impl<'a> RestoredObject<'a> {
     pub fn of(left: &'a Left, state: &MessageState) -> Self {
-        let (state, room, text) =
-            (Some(DeliveryState::of(state)), target_name(&left.to), &left.text);
+        let state = Some(DeliveryState::of(state));
+        let room = target_name(&left.to);
+        let text = &left.text;
         Self { kind: "resent", room, text, state, reason: None, unsure: false, why: None }
     }
 
     pub fn refused(left: &'a Left, failure: &Failure, code: Option<Why>) -> Self {
-        let (reason, unsure) = (Some(failure.to_string()), !failure.is_certain());
-        let (room, text) = (target_name(&left.to), &left.text);
+        let reason = Some(failure.to_string());
+        let unsure = !failure.is_certain();
+        let room = target_name(&left.to);
+        let text = &left.text;
         let code = code.map(Why::word);
         Self { kind: "refused", room, text, state: None, reason, unsure, why: code }
     }
@@ -476,8 +479,11 @@ mod tests {
 
     fn message() -> DetailedMessage {
         let body = Body::Msg(Msg { nick: "ann".into(), text: "hi\u{1b}".into() }).encode();
-        let (room, actor, mid) = (RoomId::public("lobby"), AccountId::new(4), Mid::new(1));
-        let (hlc, kind) = (Hlc::at_ms(1), Msg::KIND);
+        let room = RoomId::public("lobby");
+        let actor = AccountId::new(4);
+        let mid = Mid::new(1);
+        let hlc = Hlc::at_ms(1);
+        let kind = Msg::KIND;
         let event = Event { seq: 3, hlc, wall_ms: 1000, room, actor, mid, kind, body };
         let message = Line { origin: Origin::new(2), event: event.into() };
         DetailedMessage::of(&message, false, Some("lobby"), actor).unwrap()
@@ -519,7 +525,8 @@ mod tests {
     #[test]
     fn everything_but_room_messages_has_a_type() {
         let mut direct = message();
-        (direct.message.to, direct.message.room) = (Some("bob".into()), "@bob".into());
+        direct.message.to = Some("bob".into());
+        direct.message.room = "@bob".into();
         let written = chatty_client::sanitize::json(&MessageObject::followed(&direct)).unwrap();
         assert!(written.starts_with(r#"{"type":"dm","room":"@bob""#), "{written}");
         let account = AccountId::new(5);

@@ -77,7 +77,8 @@ impl Conversations {
 
     /// The open room known by this name. Of two, the more recently active wins: the other must have been renamed.
     fn find_open(&self, name: &str) -> Option<RoomId> {
-        let (released, folded) = (RoomId::public(name), fold(name));
+        let released = RoomId::public(name);
+        let folded = fold(name);
         let find = |is_it: &dyn Fn(&str) -> bool| {
             self.rooms.iter().rev().find(|(_, known)| is_it(known)).map(|(id, _)| *id)
         };
@@ -326,7 +327,8 @@ mod tests {
 
     #[test]
     fn a_renamed_room_is_active_under_its_current_name() {
-        let (mut conversations, id) = (Conversations::new(), RoomId::new(7));
+        let mut conversations = Conversations::new();
+        let id = RoomId::new(7);
         conversations.switch_to("tea");
         conversations.set_joined_name("tea", "soup");
         conversations.opened(id, "soup");
@@ -337,7 +339,8 @@ mod tests {
 
     #[test]
     fn an_open_room_is_qualified_with_its_id() {
-        let (mut conversations, id) = (Conversations::new(), RoomId::new(7));
+        let mut conversations = Conversations::new();
+        let id = RoomId::new(7);
         conversations.switch_to("tea");
         assert_eq!(conversations.qualified("tea"), "tea", "servers find it");
         conversations.opened(id, "tea");
@@ -422,7 +425,8 @@ mod tests {
 
     #[test]
     fn a_direct_conversation_follows_the_account_when_the_name_moves() {
-        let (bob, cyn) = (AccountId::new(1), AccountId::new(2));
+        let bob = AccountId::new(1);
+        let cyn = AccountId::new(2);
         let mut conversations = Conversations::new();
         conversations.open_direct("bob");
         conversations.set_account(Ok(bob));

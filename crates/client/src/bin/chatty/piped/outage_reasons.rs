@@ -66,7 +66,8 @@ mod tests {
 
     #[test]
     fn each_reason_is_reported_once_per_outage() {
-        let (mut outage, start) = (Outage::default(), Instant::now());
+        let mut outage = Outage::default();
+        let start = Instant::now();
         let mut poll =
             |after, state: &State| outage.poll(start + seconds(after), state, || "a:1, b:1".into());
         let reported = |reason: &str| Some(format!("no server answers, still trying: {reason}"));
@@ -89,7 +90,8 @@ mod tests {
 
     #[test]
     fn unresponsive_servers_are_named() {
-        let (mut outage, start) = (Outage::default(), Instant::now());
+        let mut outage = Outage::default();
+        let start = Instant::now();
         let mut poll =
             |after, state: &State| outage.poll(start + seconds(after), state, || "a:1, b:1".into());
         assert_eq!(poll(0, &failing(&[])), None);

@@ -294,7 +294,8 @@ impl Session {
                 self.line(message(&received, location));
             }
         }
-        let (chat, joined) = (self.chat.clone(), self.conversations.qualified(&room));
+        let chat = self.chat.clone();
+        let joined = self.conversations.qualified(&room);
         self.lines(async move { queries::pins_on_joining(&chat, &joined).await });
         let room = sanitize::one_line(&room);
         self.line(info(match opened.room.topic.as_str() {

@@ -141,12 +141,16 @@ mod tests {
 
     /// ann's message, with 👍 from `count` users.
     fn message(text: &str, count: u32, names: &[&str]) -> TimelineEntry {
-        let (mut entry, mut author) = (TimelineEntry::default(), Author::default());
+        let mut entry = TimelineEntry::default();
+        let mut author = Author::default();
         author.nick = "ann".into();
-        (entry.author, entry.link) = (Some(author), Some("message/a".into()));
-        (entry.text, entry.is_edited) = (vec![TextSpan::Text(text.into())], text != "tea");
+        entry.author = Some(author);
+        entry.link = Some("message/a".into());
+        entry.text = vec![TextSpan::Text(text.into())];
+        entry.is_edited = text != "tea";
         let mut reaction = ReactionSummary::default();
-        (reaction.emoji, reaction.count) = ("👍".into(), count);
+        reaction.emoji = "👍".into();
+        reaction.count = count;
         reaction.names = names.iter().map(ToString::to_string).collect();
         entry.reactions.extend((count > 0).then_some(reaction));
         entry

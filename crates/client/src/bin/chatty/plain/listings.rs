@@ -96,12 +96,14 @@ fn results(search: &SearchState, printed: usize, paint: Paint) -> Vec<String> {
         return vec![format!("! {last}")];
     }
     let numbered = (1..).zip(&search.hits).skip(printed).map(|(number, hit): (usize, _)| {
-        let (time, location) = (format_time(hit.time_ms), label(hit.conversation, &hit.name));
+        let time = format_time(hit.time_ms);
+        let location = label(hit.conversation, &hit.name);
         let text = hit.excerpt.iter().map(|span| {
             let bold = if matches!(span, TextSpan::Highlight(_)) { "1" } else { "" };
             paint.text(bold, &one_line(&span.to_plain()))
         });
-        let (nick, text) = (paint.nick(&hit.author.label()), text.collect::<String>());
+        let nick = paint.nick(&hit.author.label());
+        let text = text.collect::<String>();
         format!("{number}. {} {nick} in {location}: {text}", paint.dim(&time))
     });
     if !search.hits.is_empty() {

@@ -211,12 +211,14 @@ impl Transcript {
         printed.failed = failed;
         let jump = active.focus.map(|focus| focus.serial).filter(|_| self.is_jumping);
         if jump > self.last_jump {
-            (self.last_jump, self.is_jumping) = (jump, false);
+            self.last_jump = jump;
+            self.is_jumping = false;
         }
         let latest =
             active.entries.iter().filter(|entry| is_stored(entry)).map(|entry| entry.time_ms).max();
         if let Some(latest) = latest.filter(|_| !active.has_unloaded_newer) {
-            (printed.latest_ms, printed.is_reloading) = (printed.latest_ms.max(latest), false);
+            printed.latest_ms = printed.latest_ms.max(latest);
+            printed.is_reloading = false;
         }
         printed.newest = printed.newest.max(active.entries.iter().map(|entry| entry.id).max());
     }
@@ -231,7 +233,8 @@ impl Transcript {
         let active = snapshot.active.as_ref().map(|active| active.id);
         for Notification { conversation, name, author, text, .. } in notifications {
             if Some(*conversation) != active {
-                let (location, author) = (label(*conversation, name), self.paint.nick(author));
+                let location = label(*conversation, name);
+                let author = self.paint.nick(author);
                 lines.push(format!("In {location}, {author}: {}", one_line(text)));
                 self.conversations.entry(*conversation).or_default().is_unread_announced = true;
             }
@@ -319,7 +322,8 @@ mod tests {
         active.name = "tea".into();
         for (id, text, delivery) in messages {
             let mut entry = TimelineEntry::default();
-            (entry.id, entry.delivery) = (EntryId(*id), delivery.clone());
+            entry.id = EntryId(*id);
+            entry.delivery = delivery.clone();
             entry.text = vec![TextSpan::Text((*text).into())];
             active.entries.push(entry);
         }

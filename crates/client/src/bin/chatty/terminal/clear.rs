@@ -29,7 +29,8 @@ impl Cleared {
         let Some(active) = &mut screen.active else { return };
         if let Some(at) = active.entries.iter().position(|entry| entry.id == self.last) {
             active.entries.drain(..=at);
-            (active.history, active.has_unread_above) = (HistoryState::Loaded, false);
+            active.history = HistoryState::Loaded;
+            active.has_unread_above = false;
         }
     }
 }

@@ -73,7 +73,8 @@ impl ReadReporter {
 
     /// Lets the read marker follow the screen, because the user has chosen where to be.
     pub const fn resume(&mut self) {
-        (self.is_paused, self.is_interrupted) = (false, false);
+        self.is_paused = false;
+        self.is_interrupted = false;
     }
 }
 
@@ -100,7 +101,8 @@ mod tests {
 
     #[test]
     fn each_change_is_reported_once() {
-        let (mut reporter, screen) = (ReadReporter::default(), screen(None));
+        let mut reporter = ReadReporter::default();
+        let screen = screen(None);
         let both = [shown(&[LOWEST]), Action::MarkRead(LOWEST)];
         assert_eq!(reporter.report(&frame(), &screen), both);
         assert_eq!(reporter.report(&frame(), &screen), []);
@@ -111,7 +113,8 @@ mod tests {
 
     #[test]
     fn user_returns_to_the_last_entry_that_they_saw() {
-        let (mut reporter, screen) = (ReadReporter::default(), screen(None));
+        let mut reporter = ReadReporter::default();
+        let screen = screen(None);
         reporter.report(&frame(), &screen);
         assert_eq!(reporter.interrupted_at(), None);
         reporter.report(&FrameLayout::default(), &screen);

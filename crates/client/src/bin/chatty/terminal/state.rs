@@ -316,7 +316,8 @@ mod tests {
     fn offsets_follow_daylight_saving_time_for_two_years() {
         let zone = LocalZone(TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap());
         // 17 December 2026, and 01:00 UTC on 28 March 2027.
-        let (now, spring) = (1_797_550_200_000, 1_806_195_600_000);
+        let now = 1_797_550_200_000;
+        let spring = 1_806_195_600_000;
         let offsets = zone.offsets(now);
         assert_eq!(offsets[..2], [(0, 60), (spring, 120)]);
         assert_eq!(

@@ -29,7 +29,8 @@ impl ThreadView {
         // The root appears once all replies after it are loaded.
         let root = thread.root.take().filter(|_| thread.history == HistoryState::Complete);
         let root = root.map(|mut root| {
-            (root.reply_count, root.thread) = (0, None);
+            root.reply_count = 0;
+            root.thread = None;
             root
         });
         let mut entries: Vec<_> = root.into_iter().chain(thread.replies.drain(..)).collect();
@@ -50,7 +51,8 @@ impl ThreadView {
         active.first_unread = first_unread.map(|index| entries[index].id);
         active.has_unread_above = first_unread.is_some_and(|index| index < start);
         active.entries = entries.drain(start..end).collect();
-        (active.has_unloaded_newer, active.focus) = (thread.has_unloaded_newer, thread.focus);
+        active.has_unloaded_newer = thread.has_unloaded_newer;
+        active.focus = thread.focus;
         active.unread = 0;
     }
 }

@@ -88,7 +88,8 @@ pub fn row_width(row: &[StyledSpan<'_>]) -> u16 {
 
 /// Fits a text on one row of this width, ending with `…` if it is truncated.
 pub fn truncate(text: &str, room: u16) -> String {
-    let (mut shown, mut used) = (String::new(), 0u16);
+    let mut shown = String::new();
+    let mut used = 0u16;
     // The length in bytes that leaves one column for the ellipsis.
     let mut beside_sign = 0;
     for (cluster, width) in clusters(text) {
@@ -241,7 +242,8 @@ impl<'p, 'a> Wrapper<'p, 'a> {
 /// Wraps code at its line ends and at the available width, preserving all whitespace.
 pub fn wrap_code(code: &str, room: u16) -> Vec<String> {
     let mut rows = Vec::new();
-    let (mut row, mut used) = (String::new(), 0u16);
+    let mut row = String::new();
+    let mut used = 0u16;
     for (cluster, width) in clusters(code) {
         if cluster == BREAK || used.saturating_add(width) > room {
             rows.push(std::mem::take(&mut row));

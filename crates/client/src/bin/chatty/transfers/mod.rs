@@ -93,7 +93,8 @@ impl Transfers {
         let file = LocalFile::open(&path)?;
         let to = view.take_destination().map_err(|error| format!("Not sent: {error}"))?;
         view.act(Action::CheckUpload(file.size));
-        let (name, size) = (file.name.clone(), file.size);
+        let name = file.name.clone();
+        let size = file.size;
         let unchecked = Some((file, Metadata::keep_if(is_original)));
         self.queued.push_back(QueuedFile { name, size, to, caption, unchecked, preparing: None });
         Ok(())
@@ -107,7 +108,8 @@ impl Transfers {
     ) -> Result<(), String> {
         let file = selected.or_else(|| latest_file(view));
         let file = file.ok_or("No loaded message has a file. Scroll up to it first.")?;
-        let (name, size) = (file.name.clone(), file.size);
+        let name = file.name.clone();
+        let size = file.size;
         let destination =
             Destination::create(paths::whole(path).as_deref(), &name, Overwrite::Never)
                 .map_err(|error| format!("Not saved: {error}. Use /save with another path."))?;
@@ -233,7 +235,8 @@ impl Transfers {
             running.filter(|transfer| transfer.ticket == ticket).unwrap_or_else(|| {
                 // Like a message, it waits for the servers for as long as the session lasts.
                 let servers = view.file_servers().with_patience(Duration::MAX);
-                let (source, own) = (source.clone(), ticket.clone());
+                let source = source.clone();
+                let own = ticket.clone();
                 let task =
                     Task::spawn(
                         |progress| async move { servers.upload(&own, &source, progress).await },

@@ -65,7 +65,8 @@ pub fn whole(text: &str) -> Option<PathBuf> {
 /// The first word as a shell reads it, and what follows it. Unlike in a shell, an apostrophe inside a name is not a
 /// quote, and a quote needs no end.
 fn first_word(text: &str) -> (String, &str) {
-    let (mut word, mut quote) = (String::new(), None);
+    let mut word = String::new();
+    let mut quote = None;
     let is_quoted = text.starts_with(['\'', '"']);
     let mut chars = text.char_indices();
     while let Some((at, c)) = chars.next() {

@@ -145,7 +145,8 @@ impl FeatureHandler for CreateApiToken {
             max = ACTIVE_MAX
         );
         context.require_capacity(registers::api_token(account, id), ACTIVE_MAX, full)?;
-        let (name, created_ms) = (self.name.clone(), context.clock_ms());
+        let name = self.name.clone();
+        let created_ms = context.clock_ms();
         let stored = Some(StoredApiToken { name, created_ms, login: context.login() });
         context.change(registers::api_token(account, id), &stored)?;
         context.rerun_when_settled();

@@ -44,7 +44,8 @@ impl FeatureHandler for CreateAppPassword {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (login, account) = (context.require_login()?, context.account());
+        let login = context.require_login()?;
+        let account = context.account();
         check_device(self.name.trim())?;
         context.require_login_features()?;
         let name = format!("{APP_PASSWORD_PREFIX}{}", self.name.trim());

@@ -96,7 +96,8 @@ impl FeatureHandler for AwaitApproval {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_device(&self.device)?;
-        let (device, now_ms) = (self.id(), context.clock_ms());
+        let device = self.id();
+        let now_ms = context.clock_ms();
         let approval = context.chat.logins.approvals.approved.get(&device.bits()).copied();
         if let Some((_, account)) = approval.filter(|(expires_ms, _)| now_ms < *expires_ms)
             && let Some(claims) = context.rooms().claims_of(account, device)

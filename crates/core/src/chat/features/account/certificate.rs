@@ -35,7 +35,8 @@ impl FeatureHandler for AddCertificate {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (account, id) = (context.account(), self.0.device());
+        let account = context.account();
+        let id = self.0.device();
         let login = context.require_login()?;
         let before = context.rooms().device(account, id);
         if before.is_some_and(|(_, device)| device.access == DeviceAccess::TakenBack) {

@@ -83,7 +83,8 @@ fn authorize_revocation(
     request: &RevokeDevice,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
-    let (rooms, account) = (context.rooms(), context.account());
+    let rooms = context.rooms();
+    let account = context.account();
     let is_certificate = rooms.device_scope(account, request.device) == DeviceScope::App
         && rooms
             .device(account, request.device)
@@ -129,7 +130,8 @@ impl FeatureHandler for RevokeDevice {
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.review_sessions(context.event.actor);
     super::ntfy::on_login_changed(context);
-    let (account, device) = (context.event.actor, DeviceId::new(context.change.about));
+    let account = context.event.actor;
+    let device = DeviceId::new(context.change.about);
     if !context.rooms().device_origin(account, device).approvers.is_empty() {
         let at_ms = context.event.hlc.ms();
         context.approvals().on_approved(at_ms, device, account);

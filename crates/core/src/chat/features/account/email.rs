@@ -159,7 +159,8 @@ fn replace_address(
 
 /// Adopts the address that the sign-on provider has verified. The owner, who keeps a password, also keeps their address.
 pub(super) fn adopt_verified(context: &mut RequestContext<'_>, account: AccountId, claim: &str) {
-    let (rooms, requested_ms) = (context.rooms(), context.clock_ms());
+    let rooms = context.rooms();
+    let requested_ms = context.clock_ms();
     let Ok(address) = parse_address(claim) else { return };
     let is_kept = |old: StoredAddress| old.address == address || rooms.owner == Some(account);
     if is_enabled(rooms) && !confirmed_address(rooms, account).is_some_and(is_kept) {
@@ -200,7 +201,8 @@ impl FeatureHandler for SetEmail {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         require_email(context)?;
         context.require_own_password()?;
-        let (account, login) = (context.account(), context.require_login()?);
+        let account = context.account();
+        let login = context.require_login()?;
         let address = self.address.as_deref().map(parse_address).transpose()?;
         let hashes = Vec::from_iter(
             context.rooms().password(account).map(|password| password.hash.to_string()),
@@ -268,7 +270,8 @@ impl FeatureHandler for ConfirmEmail {
         if !context.has_caught_up() {
             return Ok(());
         }
-        let (rooms, account) = (context.rooms(), link.account);
+        let rooms = context.rooms();
+        let account = link.account;
         let is_its =
             |stored: &StoredAddress| link.is_for(context.token_key(), CONFIRMATIONS, stored);
         if confirmed_address(rooms, account).filter(is_its).is_none() {
@@ -295,7 +298,8 @@ impl FeatureHandler for UnsubscribeEmail {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         require_email(context)?;
         let link = Link::parse(&self.secret).ok_or_else(link_ended)?;
-        let (rooms, account) = (context.rooms(), link.account);
+        let rooms = context.rooms();
+        let account = link.account;
         let is_its =
             |stored: &StoredAddress| link.is_for(context.token_key(), UNSUBSCRIPTIONS, stored);
         confirmed_address(rooms, account).filter(is_its).ok_or_else(link_ended)?;

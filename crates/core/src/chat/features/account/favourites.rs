@@ -26,7 +26,8 @@ impl FeatureHandler for SetFavourite {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (Self { room, is_favourite, .. }, account) = (*self, context.account());
+        let Self { room, is_favourite, .. } = *self;
+        let account = context.account();
         let current = favourites_of(context.rooms(), account).unwrap_or_default().rooms;
         let is_change = current.contains(&room) != is_favourite;
         let full = text!(

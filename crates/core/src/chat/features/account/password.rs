@@ -42,7 +42,8 @@ impl FeatureHandler for ChangePassword {
             );
             return Err((Why::Forbidden, reason));
         };
-        let (given, new) = (self.old.clone(), self.new.clone());
+        let given = self.old.clone();
+        let new = self.new.clone();
         if let PasswordCheck::NewHash(hash) =
             context.check_password(PasswordWork::Change { given, hash, new })?
         {

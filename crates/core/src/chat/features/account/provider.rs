@@ -141,7 +141,8 @@ fn chosen_account(
         _ => return Ok(found.account),
     };
     let can_link = |opened: &Token| {
-        let (account, credential) = (opened.account, Credential::of_token(opened, token));
+        let account = opened.account;
+        let credential = Credential::of_token(opened, token);
         let admitted =
             context.chat.admit_credential(context.node, context.clock_ms(), account, credential);
         // Signing on is how an account with an expired sign-on resumes.

@@ -71,8 +71,8 @@ pub(crate) fn end_subscription(
         subscriptions(&chat.rooms, account).find(|(_, subscription)| subscription.id() == id);
     let Some((_, Subscription { endpoint, .. })) = found else { return };
     for subkey in subkeys_of(&chat.rooms, account, &endpoint) {
-        let (by, register) =
-            (Author::without_session(account), registers::push_subscription(account, subkey));
+        let by = Author::without_session(account);
+        let register = registers::push_subscription(account, subkey);
         // If this server can't write, the next one to try the subscription ends it.
         _ = chat.write_change(node, now, by, register, &None::<StoredSubscription>);
     }
@@ -152,7 +152,8 @@ impl FeatureHandler for SubscribePush {
             let reason = "p256dh must be an uncompressed P-256 point, and auth must have 16 bytes";
             return Err((Why::Invalid, reason.into()));
         }
-        let (rooms, account) = (context.rooms(), context.account());
+        let rooms = context.rooms();
+        let account = context.account();
         let new = Some(StoredSubscription {
             subscription: self.subscription.clone(),
             login: context.login(),
@@ -289,7 +290,8 @@ pub(crate) fn notify_all_by_default(
     account: AccountId,
     room: RoomId,
 ) -> Result<(), Refusal> {
-    let (rooms, own) = (context.rooms(), RoomId::own(account));
+    let rooms = context.rooms();
+    let own = RoomId::own(account);
     if rooms.is_visitor(account)
         || rooms.has(registers::notify_all(account, room))
         || rooms.features(NOTIFY_ALL, own).count() >= NOTIFY_ALL_MAX

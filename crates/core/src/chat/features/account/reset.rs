@@ -255,8 +255,9 @@ impl FeatureHandler for MakeResetLink {
             );
             return Err((Why::Forbidden, reason));
         }
-        let (key, by, random) =
-            (context.token_key(), Some(context.account()), random_part(context));
+        let key = context.token_key();
+        let by = Some(context.account());
+        let random = random_part(context);
         let link =
             StoredLink::new(context.rooms(), key, context.clock_ms(), self.account, by, &random)?;
         let value = (link, Trailing::of(context.login()));
@@ -311,7 +312,9 @@ fn valid_link(
 }
 
 fn emailed_link(context: &RequestContext<'_>, secret: &Secret) -> Option<StoredLink> {
-    let (rooms, key, target) = (context.rooms(), context.token_key(), ResetTarget::of(secret)?);
+    let rooms = context.rooms();
+    let key = context.token_key();
+    let target = ResetTarget::of(secret)?;
     let valid =
         forgot::reset_secret(rooms, key, context.clock_ms(), &target, forgot::minute_of(secret)?)?;
     (digest(key, &valid) == digest(key, secret)).then(|| StoredLink {
@@ -332,7 +335,8 @@ fn write_reset(
     link: &StoredLink,
     hash: &str,
 ) -> Result<(), Refusal> {
-    let (rooms, password) = (context.rooms(), attempt_id(request, context));
+    let rooms = context.rooms();
+    let password = attempt_id(request, context);
     let id = rooms.device_named(account, &request.device);
     let id = id.ok_or_else(|| (Why::Forbidden, device_name_exhausted()))?;
     // A guest's name is registered too, or it would be freed after a month away.
@@ -428,7 +432,8 @@ impl FeatureHandler for ResetPassword {
         if !context.has_caught_up() {
             return Ok(());
         }
-        let (link, attempt) = (valid_link(self, context, account)?, attempt_id(self, context));
+        let link = valid_link(self, context, account)?;
+        let attempt = attempt_id(self, context);
         let Some((claim, winner)) = claim(context.rooms(), account, &link) else {
             context.write_own_of(
                 account,

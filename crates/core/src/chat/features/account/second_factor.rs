@@ -111,7 +111,8 @@ impl Attempt {
     }
 
     fn record_wrong(self, context: &mut RequestContext<'_>, enrolment: Mid) {
-        let (register, at_ms) = (registers::code_use(self.account, WRONG), context.clock_ms());
+        let register = registers::code_use(self.account, WRONG);
+        let at_ms = context.clock_ms();
         let last = wrong_codes(context.rooms(), at_ms, self.account);
         if last.is_none_or(|last| at_ms.saturating_sub(last.at_ms) >= WRONG_INTERVAL_MS) {
             let record = CodeUse { enrolment, step: 0, attempt: self.id, at_ms };
@@ -158,7 +159,8 @@ impl Attempt {
         enrolment: Mid,
         step: u64,
     ) -> Result<(), Refusal> {
-        let (account, at_ms) = (self.account, context.clock_ms());
+        let account = self.account;
+        let at_ms = context.clock_ms();
         let stored = context.rooms().get(registers::code_use(account, subkey));
         let own = context.chat.logins.codes.used.get(&(account, subkey)).copied();
         let mut records = stored.into_iter().chain(own).filter(|_| !bug!(CodeReused));

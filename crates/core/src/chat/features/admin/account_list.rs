@@ -76,8 +76,8 @@ impl FeatureHandler for ListAccounts {
 }
 
 fn account_page(request: &ListAccounts, context: &RequestContext<'_>) -> AccountPage {
-    let (rooms, query) =
-        (context.rooms(), searchable(request.query.trim().trim_start_matches('@')));
+    let rooms = context.rooms();
+    let query = searchable(request.query.trim().trim_start_matches('@'));
     let is_selected = |account: AccountId| match request.filter {
         AccountFilter::Administrators => rooms.can_administer(account),
         AccountFilter::Suspended => active_term(rooms, context.clock_ms(), account).is_some(),

@@ -33,7 +33,8 @@ impl FeatureHandler for SetAdministrator {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (Self { account, is_administrator, .. }, rooms) = (*self, context.rooms());
+        let Self { account, is_administrator, .. } = *self;
+        let rooms = context.rooms();
         let Some(nick) = rooms.nick(account) else {
             return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
         };

@@ -85,7 +85,8 @@ pub(super) fn require_can_administer(
 /// Checks that the room has no active moderators. The appointee must already be a member, so
 /// this grants no new read access.
 fn check_unmoderated(request: &Appoint, context: &RequestContext<'_>) -> Result<(), Refusal> {
-    let (rooms, name) = (context.rooms(), context.name_of(request.room)?);
+    let rooms = context.rooms();
+    let name = context.name_of(request.room)?;
     let is_there = |account| !is_removed(rooms, context.clock_ms(), account);
     let mut moderators = rooms
         .members(request.room)

@@ -56,7 +56,8 @@ pub(crate) fn erasure_query(
 ) -> Option<Query> {
     let mut stored = node.settings.stored.clone();
     stored.set(setting, value);
-    let (old, new) = (node.default_retention(), stored.retention(node.configured_retention()));
+    let old = node.default_retention();
+    let new = stored.retention(node.configured_retention());
     let is_shorter = |new: u64, old: u64| new != 0 && (old == 0 || new < old);
     if !is_shorter(new.age_ms, old.age_ms) && !is_shorter(new.messages, old.messages) {
         return None;
@@ -144,8 +145,8 @@ impl FeatureHandler for SetClusterSetting {
         };
 
         let invalid = |value: &str| {
-            let (label, expected) =
-                (Setting::label_text(setting.key, label), setting.kind.expected());
+            let label = Setting::label_text(setting.key, label);
+            let expected = setting.kind.expected();
             (
                 Why::Invalid,
                 text!(

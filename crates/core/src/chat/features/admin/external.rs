@@ -141,7 +141,8 @@ impl FeatureHandler for SetExternal {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (Self { account, external, .. }, rooms) = (*self, context.rooms());
+        let Self { account, external, .. } = *self;
+        let rooms = context.rooms();
         context.require_authority_over(account, None)?;
         if rooms.wanted_nick(account).is_none() {
             return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));

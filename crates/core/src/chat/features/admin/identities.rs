@@ -39,7 +39,9 @@ pub(crate) fn own_identities(rooms: &Rooms, account: AccountId) -> Option<OwnIde
 pub(crate) fn imported_identity(rooms: &Rooms, id: AccountId) -> Option<ImportedIdentity> {
     let holder = rooms.identity_holder(id).map(|holder| (holder, rooms.display_name(holder)));
     let mut listed = ImportedIdentity::default();
-    (listed.id, listed.profile, listed.holder) = (id, rooms.identity(id)?, holder);
+    listed.id = id;
+    listed.profile = rooms.identity(id)?;
+    listed.holder = holder;
     listed.details.full_name = rooms.profile_field(id, ProfileField::Name);
     listed.details.contact = rooms.identity_contact(id);
     for room in rooms.identity_rooms(id) {
@@ -79,8 +81,8 @@ impl FeatureHandler for ListIdentities {
         let rooms = context.rooms();
         let all = rooms.identities_after(self.after);
         let page = all.filter_map(|id| imported_identity(rooms, id)).take(LIST_ENTRIES_MAX);
-        let (mut page, validator) =
-            (Vec::from_iter(page), Validator::new(rooms, context.clock_ms()));
+        let mut page = Vec::from_iter(page);
+        let validator = Validator::new(rooms, context.clock_ms());
         for identity in &mut page {
             identity.details.invitations = validator.pending_for(identity.id);
         }

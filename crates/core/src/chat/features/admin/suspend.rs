@@ -127,7 +127,8 @@ mod tests {
 
     #[test]
     fn owner_is_never_suspended() {
-        let (mut rooms, ann) = (Rooms::default(), AccountId::new(1));
+        let mut rooms = Rooms::default();
+        let ann = AccountId::new(1);
         let mut is_suspended_after = |feature, about, value: Vec<u8>| {
             let value = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: ann };
             rooms.write_for_tests(RegisterKey::Feature(feature, RoomId::cluster(), about), value);

@@ -112,7 +112,8 @@ pub(super) fn start(
     room: RoomId,
     input: InteractionInput,
 ) -> Result<(), Refusal> {
-    let (rooms, now_ms) = (context.rooms(), context.clock_ms());
+    let rooms = context.rooms();
+    let now_ms = context.clock_ms();
     let (_, setup) = require(rooms, app)?;
     check_active(rooms, now_ms, app, Scope::Bot).map_err(|_| not_connected(context, app))?;
     if rooms.can_only_post(app) {
@@ -129,8 +130,8 @@ pub(super) fn start(
         context.done();
         return Ok(());
     }
-    let (socket, deadline_ms) =
-        (socket(rooms, context.node, app), trigger.deadline_ms.min(now_ms + INTERACTION_MS));
+    let socket = socket(rooms, context.node, app);
+    let deadline_ms = trigger.deadline_ms.min(now_ms + INTERACTION_MS);
     let interaction =
         Interaction::new(trigger.id, deadline_ms, socket.id, context.account(), room, input);
     if socket.is_open {
@@ -143,7 +144,8 @@ pub(super) fn start(
         let token = api_tokens::active(rooms, app)
             .max_by_key(|token| token.created_ms)
             .filter(|_| can_send);
-        let (key, id) = (context.token_key(), token.ok_or_else(|| not_connected(context, app))?.id);
+        let key = context.token_key();
+        let id = token.ok_or_else(|| not_connected(context, app))?.id;
         let request = AppRequest {
             url: setup.url,
             private_hosts: rooms.cluster_setting(APPS_PRIVATE_HOSTS).unwrap_or_default(),
@@ -267,7 +269,8 @@ impl FeatureHandler for ClickButton {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let ((app, room), index) = (app_and_room(&self.source), usize::from(self.index));
+        let (app, room) = app_and_room(&self.source);
+        let index = usize::from(self.index);
         let input = match &self.source {
             ButtonSource::Message(message, seen) => {
                 let Some(details) = annotations::find(context, *message)? else { return Ok(()) };

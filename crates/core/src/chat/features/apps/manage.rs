@@ -84,7 +84,8 @@ fn new_token(context: &RequestContext<'_>) -> Option<StoredApiToken> {
 
 /// Responds with the token that this request has created.
 fn answer_credentials(context: &mut RequestContext<'_>, app: AccountId) -> Result<(), Refusal> {
-    let (key, id) = (context.token_key(), api_tokens::new_id(context));
+    let key = context.token_key();
+    let id = api_tokens::new_id(context);
     api_tokens::check(context.rooms(), app, id).map_err(|(_, reason)| (Why::Conflict, reason))?;
     let [bot_token, app_token] =
         [BOT_TOKEN_PREFIX, APP_TOKEN_PREFIX].map(|prefix| api_tokens::seal(key, prefix, app, id));
@@ -141,7 +142,8 @@ impl FeatureHandler for CreateApp {
                 ),
             ));
         }
-        let (user, app) = (context.account(), new_account(context));
+        let user = context.account();
+        let app = new_account(context);
         context.chat.require_free_nick(context.node, app, &self.name)?;
         context.audit(Draft::new(AuditAction::AppCreated, user).target(app));
         // The name and the token are of no use until the last write, and a retry writes the same ones.
@@ -205,7 +207,8 @@ impl FeatureHandler for ReplaceAppTokens {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (app, id) = (self.app, api_tokens::new_id(context));
+        let app = self.app;
+        let id = api_tokens::new_id(context);
         api_url(context)?;
         context.audit(Draft::new(AuditAction::AppTokensReplaced, context.account()).target(app));
         for old in
@@ -291,13 +294,16 @@ fn details(
     user: AccountId,
     setup: &AppSetup,
 ) -> AppDetails {
-    let (rooms, mut details) = (context.rooms(), AppDetails::default());
+    let rooms = context.rooms();
+    let mut details = AppDetails::default();
     let socket = socket(rooms, context.node, app);
-    (details.responsible, details.is_own) = (context.nick_of(user), user == context.account());
+    details.responsible = context.nick_of(user);
+    details.is_own = user == context.account();
     // A URL may contain a secret.
     details.url = if details.is_own { setup.url.clone() } else { String::new() };
     details.is_paused = check_active(rooms, context.clock_ms(), app, Scope::Bot).is_err();
-    (details.is_connected, details.missed) = (socket.is_open, socket.missed);
+    details.is_connected = socket.is_open;
+    details.missed = socket.missed;
     let refusal = registers::app_refusal(app);
     details.refusal = rooms.get(refusal).map(|text| (rooms.written_ms(refusal), text.to_owned()));
     if rooms.can_only_post(app) {

@@ -112,8 +112,10 @@ impl FeatureHandler for NoteAppRefusal {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (rooms, app) = (context.rooms(), context.account());
-        let (register, (same_ms, other_ms)) = (registers::app_refusal(app), REFUSAL_PAUSES_MS);
+        let rooms = context.rooms();
+        let app = context.account();
+        let register = registers::app_refusal(app);
+        let (same_ms, other_ms) = REFUSAL_PAUSES_MS;
         let pause_ms = if rooms.get(register) == Some(&self.text) { same_ms } else { other_ms };
         if context.clock_ms() >= rooms.written_ms(register) + pause_ms {
             context.write_own_of(app, registers::app_refusal(app), &self.text.as_str())?;

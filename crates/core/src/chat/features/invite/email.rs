@@ -42,7 +42,8 @@ fn check_count(count: usize, max: usize) -> Result<(), Refusal> {
 }
 
 fn queue(context: &mut RequestContext<'_>, to: String, secret: Secret, language: &str) {
-    let (language, request) = (language.to_owned(), context.change_id().unwrap_or_default());
+    let language = language.to_owned();
+    let request = context.change_id().unwrap_or_default();
     context.queue_email(Letter::Invitation {
         by: context.account(),
         to,
@@ -57,7 +58,8 @@ impl FeatureHandler for EmailInvitation {
         Scopes::FULL,
         Needs::Rule("The invitation's creator", |request, context| {
             require_email(context)?;
-            let (key, now_ms) = (context.token_key(), context.clock_ms());
+            let key = context.token_key();
+            let now_ms = context.clock_ms();
             if inviter(
                 &context.chat.rooms,
                 &context.chat.invitations,

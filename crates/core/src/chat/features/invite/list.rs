@@ -52,7 +52,8 @@ pub(super) fn invitation_info(
 
 /// Whether the requesting user can list and revoke an invitation.
 pub(super) fn can_manage(context: &RequestContext<'_>, stored: &StoredInvitation) -> bool {
-    let (rooms, user) = (context.rooms(), context.account());
+    let rooms = context.rooms();
+    let user = context.account();
     let rank = context.chat_rank();
     let moderates = |room| {
         context.authorize(room, Permission::LetIn).is_ok()

@@ -120,7 +120,9 @@ impl FeatureHandler for InviteIdentities {
             &Invite { room: None, until_ms: self.until_ms, people: 1 },
             context.clock_ms(),
         )?;
-        let (rooms, mut invitations, mut missing) = (context.rooms(), Vec::new(), Vec::new());
+        let rooms = context.rooms();
+        let mut invitations = Vec::new();
+        let mut missing = Vec::new();
         let validator = Validator::new(rooms, context.clock_ms());
         for identity in self
             .identities
@@ -130,8 +132,8 @@ impl FeatureHandler for InviteIdentities {
         {
             match validator.valid_for(identity).next() {
                 Some(StoredInvitation { invitee: Some(invitee), terms, .. }) => {
-                    let (secret, expires_ms) =
-                        (invitee.secret(context.token_key()), terms.until_ms);
+                    let secret = invitee.secret(context.token_key());
+                    let expires_ms = terms.until_ms;
                     invitations
                         .push(PersonalInvitationFields { identity, secret, expires_ms }.build());
                 }

@@ -71,7 +71,8 @@ impl LinkPreview {
     }
 
     pub(crate) fn of(chat: &Chat, config: &Config, now_ms: u64, secret: &Secret) -> Self {
-        let (rooms, key) = (&chat.rooms, &config.token_key);
+        let rooms = &chat.rooms;
+        let key = &config.token_key;
         let name = chat_name::name(rooms);
         if let Some(pass) = OwnerPass::open(secret, key, config.me.cluster) {
             return if owner::is_redeemed(rooms, pass) {
@@ -87,7 +88,8 @@ impl LinkPreview {
         else {
             return Self::Unknown;
         };
-        let (terms, validator) = (stored.terms, Validator::new(rooms, now_ms));
+        let terms = stored.terms;
+        let validator = Validator::new(rooms, now_ms);
         if stored.is_claimed(rooms) {
             return Self::UsedUp;
         }

@@ -85,7 +85,8 @@ impl FeatureHandler for RevokeInvitations {
 
 /// An invitation that the user cannot manage gets the same answer as one that does not exist.
 fn revoke_by_id(context: &mut RequestContext<'_>, id: InvitationId) -> Result<(), Refusal> {
-    let (rooms, kinds) = (context.rooms(), [INVITATION, PERSONAL_INVITATION]);
+    let rooms = context.rooms();
+    let kinds = [INVITATION, PERSONAL_INVITATION];
     let meant: Vec<StoredInvitation> = kinds
         .into_iter()
         .flat_map(|kind| rooms.features(kind, RoomId::cluster()))
@@ -130,7 +131,8 @@ fn revoke(context: &mut RequestContext<'_>, stored: &StoredInvitation) -> Result
 
 /// Whether an invitation is in the user's list only because they are an administrator.
 fn is_administered(context: &RequestContext<'_>, stored: &StoredInvitation) -> bool {
-    let (rooms, user) = (context.rooms(), context.account());
+    let rooms = context.rooms();
+    let user = context.account();
     stored.creator != user
         && context.chat_rank() < ChatRank::Owner
         && stored.terms.room.is_none_or(|room| rooms.rank(room, user) < Rank::Op)

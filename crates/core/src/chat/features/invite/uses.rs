@@ -46,7 +46,8 @@ mod tests {
 
     #[test]
     fn uses_are_rebuilt_after_restart() {
-        let (mut rooms, mut noted) = (Rooms::default(), InvitationUses::default());
+        let mut rooms = Rooms::default();
+        let mut noted = InvitationUses::default();
         for (invitation, account) in [(5, 16), (5, 32), (6, 16)] {
             let by = AccountId::new(account);
             let used = Register::Feature { key: Key::MIN, merge: Merge::First, value: vec![], by };

@@ -129,7 +129,9 @@ impl<'a> Validator<'a> {
 
     /// Whether the creator can invite such people now, and could at all times since creating the invitation.
     fn is_authorized(&self, stored: &StoredInvitation, whom: InvitationAudience) -> bool {
-        let (rooms, now_ms, creator) = (self.rooms, self.now_ms, stored.creator);
+        let rooms = self.rooms;
+        let now_ms = self.now_ms;
+        let creator = stored.creator;
         let needs_inviter = stored.terms.room.is_none() || whom == InvitationAudience::Anybody;
         let can_add_to =
             |room| access::authorize(rooms, now_ms, creator, room, Permission::LetIn).is_ok();

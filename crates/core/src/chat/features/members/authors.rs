@@ -65,7 +65,9 @@ pub(crate) fn find(
     if !context.pay_list(entries) || !webhooks::pay_scan(context) {
         return Ok(None);
     }
-    let (rooms, name, readable) = (context.rooms(), fold(typed), readable_conversations(context));
+    let rooms = context.rooms();
+    let name = fold(typed);
+    let readable = readable_conversations(context);
     let mut found = Vec::from_iter(rooms.nameless_authors().filter(|author| {
         fold(&rooms.display_name(*author)) == name && !rooms.hides_user(context.account(), *author)
     }));
@@ -150,7 +152,8 @@ impl FeatureHandler for FindAuthors {
             member: false,
             servers: Vec::new(),
         };
-        let (authors, request) = (accounts.into_iter().map(describe).collect(), context.request);
+        let authors = accounts.into_iter().map(describe).collect();
+        let request = context.request;
         context.answer_list(authors, |people, more| {
             Item::Participants(Participants {
                 request,

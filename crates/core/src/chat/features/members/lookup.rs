@@ -146,7 +146,9 @@ fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Re
 fn matching(context: &mut RequestContext<'_>, pattern: &str) -> Found {
     let entries = context.chat.gateways.users.online().len();
     context.pay_list(entries).then(|| {
-        let (rooms, users, me) = (context.rooms(), &context.chat.gateways.users, context.account());
+        let rooms = context.rooms();
+        let users = &context.chat.gateways.users;
+        let me = context.account();
         let is_visible = |account: &AccountId| {
             !users.is_invisible(*account)
                 || *account == me

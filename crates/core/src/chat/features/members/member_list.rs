@@ -80,7 +80,8 @@ pub(crate) fn members_update(
     let mut all: Vec<(SortKey, AccountId)> =
         accounts.into_iter().map(|account| (sort_key(account), account)).collect();
     let here = all.iter().filter(|((part, _), _)| *part == ListSection::Here).count();
-    let (count, here) = (bounded(all.len()), bounded(here));
+    let count = bounded(all.len());
+    let here = bounded(here);
     if all.len() > MEMBERS_SENT_MAX {
         // Name lookups are the slowest step, so do them only for users who may make the cut.
         let (_, (last, _), _) = all.select_nth_unstable(MEMBERS_SENT_MAX - 1);
@@ -155,8 +156,9 @@ mod tests {
 
     #[test]
     fn list_is_sorted_by_presence_rank_and_name() {
-        let (mut rooms, mut presence, mut away_statuses) =
-            (Rooms::default(), Presence::default(), AwayStatuses::default());
+        let mut rooms = Rooms::default();
+        let mut presence = Presence::default();
+        let mut away_statuses = AwayStatuses::default();
         let names = ["ann", "bob", "Cid", "dan", "eve", "abe"];
         for (nth, nick) in names.into_iter().enumerate() {
             let account = AccountId::new(nth as u128 + 1);
@@ -177,7 +179,8 @@ mod tests {
 
     #[test]
     fn large_room_is_truncated_but_fully_counted() {
-        let (mut rooms, mut presence) = (Rooms::default(), Presence::default());
+        let mut rooms = Rooms::default();
+        let mut presence = Presence::default();
         for n in 1..=300 {
             // Alphabetical order is the reverse of account order.
             let account = AccountId::new(n);

@@ -80,7 +80,8 @@ impl FeatureHandler for SetUserGroup {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (name, is_new) = (self.name.as_str(), context.rooms().user_group(&self.name).is_none());
+        let name = self.name.as_str();
+        let is_new = context.rooms().user_group(&self.name).is_none();
         context.node.check_feature(USER_GROUP).map_err(|error| (Why::Forbidden, error))?;
         if is_new {
             validate_nick(name).map_err(|error| (Why::Invalid, error))?;
@@ -107,8 +108,8 @@ impl FeatureHandler for SetUserGroup {
             Some(users) => resolve(context, users, max).map(Some),
             None => Ok(is_new.then(Vec::new)),
         };
-        let (members, editors) =
-            (list(&self.members, MEMBERS_MAX)?, list(&self.editors, EDITORS_MAX)?);
+        let members = list(&self.members, MEMBERS_MAX)?;
+        let editors = list(&self.editors, EDITORS_MAX)?;
         for editor in
             editors.iter().flatten().filter(|editor| context.rooms().is_external(**editor))
         {
@@ -118,8 +119,8 @@ impl FeatureHandler for SetUserGroup {
             context
                 .audit(Draft::new(AuditAction::UserGroupChanged, context.account()).detail(name));
         }
-        let (register, by) =
-            (registers::user_group_members(name), Author::without_session(context.account()));
+        let register = registers::user_group_members(name);
+        let by = Author::without_session(context.account());
         // A retry is recognised by the last write.
         match members {
             Some(members) if editors.is_none() => context.change(register, &members)?,
@@ -150,7 +151,8 @@ impl FeatureHandler for RemoveUserGroup {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (name, account) = (self.name.as_str(), context.account());
+        let name = self.name.as_str();
+        let account = context.account();
         if context.rooms().user_group(name).is_none() {
             return Err((
                 Why::Unknown,

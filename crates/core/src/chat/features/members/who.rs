@@ -85,7 +85,8 @@ fn who_is(who: &Who, context: &mut RequestContext<'_>, typed: &str) -> Result<()
         member: false,
         servers: context.servers_of(account, None),
     };
-    let (request, room) = (who.request, who.room.clone());
+    let request = who.request;
+    let room = who.room.clone();
     let answer = Participants { request, room, people: vec![user], more: false };
     context.answer(Item::Participants(answer));
     Ok(())

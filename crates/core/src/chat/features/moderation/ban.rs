@@ -147,7 +147,8 @@ fn lift(
             text!("syncing-changes", "this server is still syncing recent changes; try again");
         return Err((Why::Busy, reason));
     }
-    let (nick, name) = (context.nick_of(account), context.name_of(request.room)?);
+    let nick = context.nick_of(account);
+    let name = context.name_of(request.room)?;
     Err((Why::Unknown, text!("user-not-banned", "{nick} is not banned from {name}", nick, name)))
 }
 
@@ -164,9 +165,10 @@ pub(crate) fn lift_ban(
 
 /// Removes the user, unless the ban has been lifted or has expired.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    let (room, account) = (context.event.room, context.subject());
+    let room = context.event.room;
+    let account = context.subject();
     let removal = removal_of(context.rooms(), context.clock_ms(), account, room);
-    let (by, reason) =
-        (context.change.nick.clone(), removal.map_or_else(String::new, |removal| removal.reason));
+    let by = context.change.nick.clone();
+    let reason = removal.map_or_else(String::new, |removal| removal.reason);
     context.evict(account, &ClosedWhy::Kicked { by, reason });
 }

@@ -58,7 +58,8 @@ impl FeatureHandler for Kick {
             Permission::Find,
         );
         if membership.is_none() && finds.is_err() && context.is_caught_up() {
-            let (nick, name) = (context.nick_of(account), context.name_of(room)?);
+            let nick = context.nick_of(account);
+            let name = context.name_of(room)?;
             return Err((
                 Why::PersonNotIn,
                 text!("user-not-in-room", "{nick} is not in {name}", nick, name),
@@ -135,7 +136,8 @@ pub(crate) fn kick_event(
     account: AccountId,
     reason: &str,
 ) -> event::Kick {
-    let (nick, account_nick) = (context.nick(), context.nick_of(account));
+    let nick = context.nick();
+    let account_nick = context.nick_of(account);
     event::Kick { nick, account, account_nick, reason: reason.to_string() }
 }
 

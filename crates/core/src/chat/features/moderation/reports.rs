@@ -62,7 +62,8 @@ impl FeatureHandler for GetReportRecipients {
 
 /// The subkey of the register for the requester's next report, if the limits allow one.
 fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
-    let (rooms, reporter) = (context.rooms(), context.account());
+    let rooms = context.rooms();
+    let reporter = context.account();
     if rooms.open_reports().count() >= REPORTS_MAX {
         return Err((
             Why::Full,
@@ -105,7 +106,8 @@ impl FeatureHandler for ReportMessage {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (Identity { room, account: author, mid }, reason) = (self.message, self.reason.trim());
+        let Identity { room, account: author, mid } = self.message;
+        let reason = self.reason.trim();
         if reason.is_empty() {
             return Err((
                 Why::Invalid,
@@ -160,7 +162,9 @@ fn can_pass_on(context: &RequestContext<'_>, message: Identity) -> bool {
 
 /// The requester's queue, oldest first.
 fn received(context: &RequestContext<'_>) -> Vec<OpenReport> {
-    let (rooms, now_ms, user) = (context.rooms(), context.clock_ms(), context.account());
+    let rooms = context.rooms();
+    let now_ms = context.clock_ms();
+    let user = context.account();
     let administers = context.chat_rank() >= ChatRank::Administrator;
     let mut reports = Vec::from_iter(rooms.open_reports().filter(|report| {
         !report.is_expired(now_ms)
@@ -172,14 +176,15 @@ fn received(context: &RequestContext<'_>) -> Vec<OpenReport> {
 }
 
 fn describe(context: &RequestContext<'_>, report: &OpenReport) -> Option<Report> {
-    let (rooms, message) = (context.rooms(), message_of(report));
+    let rooms = context.rooms();
+    let message = message_of(report);
     let Evidence { reason, text, access } = rooms.evidence(report)?;
     // The message may be from after a removal of the requester that this server lacks.
     if !context.chat.withheld.has_all(context.node, &access) {
         return None;
     }
-    let (room, author) =
-        (message.room, rooms.identity_holder(message.account).unwrap_or(message.account));
+    let room = message.room;
+    let author = rooms.identity_holder(message.account).unwrap_or(message.account);
     let mut powers = ReportContext::default();
     powers.can_read = context.authorize_conversation(room, Permission::Read).is_ok();
     powers.room_name =
@@ -216,7 +221,8 @@ impl FeatureHandler for ListReports {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (queue, mut bytes) = (received(context), 0);
+        let queue = received(context);
+        let mut bytes = 0;
         let page =
             queue.iter().filter_map(|report| describe(context, report)).take_while(|report| {
                 bytes += to_bytes(report).len();

@@ -62,7 +62,8 @@ pub(crate) fn set_rank(
     if role > Rank::Member {
         context.require_able(account, Ability::HoldRole)?;
     }
-    let (nick, account_nick) = (context.nick(), context.nick_of(account));
+    let nick = context.nick();
+    let account_nick = context.nick_of(account);
     let body = Body::Role(event::Role { nick, account, account_nick, role });
     context.write(RegisterKey::Role(room, account), room, &body)
 }
@@ -70,7 +71,8 @@ pub(crate) fn set_rank(
 /// Updates the user's permissions and the member list. Only a moderator can watch a room with a
 /// key that they have left.
 pub(crate) fn changed(context: &mut CommitContext<'_, event::Role>) {
-    let (account, by) = (context.change.account, context.change.nick.clone());
+    let account = context.change.account;
+    let by = context.change.nick.clone();
     let reason = fixed_texts::CLOSED_NOT_MODERATOR.into();
     context.evict(account, &ClosedWhy::Kicked { by, reason });
     context.changed_for(account);

@@ -41,7 +41,8 @@ impl FeatureHandler for TransferRoom {
         // The cluster's owner can transfer a room to themselves.
         if context.rooms().founder(self.room) != Some(account) || !context.is_caught_up() {
             if !context.rooms().is_member(self.room, account) {
-                let (nick, name) = (context.nick_of(account), context.name_of(self.room)?);
+                let nick = context.nick_of(account);
+                let name = context.name_of(self.room)?;
                 let reason = text!(
                     "transfer-non-member",
                     "{nick} is not a member of {name}; they must join it first",

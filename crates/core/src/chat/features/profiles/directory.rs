@@ -52,7 +52,9 @@ impl FeatureHandler for SearchPeople {
 }
 
 fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePage {
-    let (rooms, now_ms, mut viewer) = (context.rooms(), context.clock_ms(), Viewer::of(context));
+    let rooms = context.rooms();
+    let now_ms = context.clock_ms();
+    let mut viewer = Viewer::of(context);
     let typed = request.query.trim().trim_start_matches('@');
     let query = searchable(typed);
     let words = Vec::from_iter(query.split_whitespace().take(WORDS_MAX));

@@ -110,7 +110,8 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
             limit = limit
         )
     };
-    let (account, all) = (context.account(), emoji_list(context.rooms()).emoji);
+    let account = context.account();
+    let all = emoji_list(context.rooms()).emoji;
     let own = all.iter().filter(|emoji| emoji.creator == account).count();
     if own >= EMOJI_PER_USER_MAX && owner(context.rooms()) != Some(account) {
         return Err((Why::Full, full(EMOJI_PER_USER_MAX)));
@@ -181,8 +182,8 @@ impl FeatureHandler for RemoveEmoji {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (creator, account) =
-            (emoji_named(context.rooms(), &self.name)?.creator, context.account());
+        let creator = emoji_named(context.rooms(), &self.name)?.creator;
+        let account = context.account();
         if creator != account {
             context.audit(Draft::new(AuditAction::EmojiRemoved, account).target(creator));
         }

@@ -45,7 +45,8 @@ pub(crate) fn user_profile(
             && account.is_imported()
             && is_like_another(&rooms.display_name(account)));
     let mut profile = bare_profile(rooms, account);
-    (profile.name, profile.is_name_ambiguous) = (name, is_name_ambiguous);
+    profile.name = name;
+    profile.is_name_ambiguous = is_name_ambiguous;
     profile.is_external = rooms.is_external(user) || (user.is_imported() && rooms.was_guest(user));
     if suspension(rooms, now_ms, account).is_some() {
         return profile;

@@ -40,7 +40,8 @@ impl FeatureHandler for ReadImage {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (now_ms, account) = (context.clock_ms(), context.account());
+        let now_ms = context.clock_ms();
+        let account = context.account();
         match locate_for(context.chat, context.node, now_ms, account, self.id) {
             Some(EventId { log, seq }) => {
                 let query = Query::Events { log, from: seq, to: seq, bytes_max: IMAGE_BYTES_MAX };

@@ -113,12 +113,14 @@ impl PeopleWatchers {
         node: &Node,
         now_ms: u64,
     ) -> Vec<(SessionId, Vec<UserProfile>)> {
-        let (mut changed, lagging) = (take(&mut self.changed), take(&mut self.lagging));
+        let mut changed = take(&mut self.changed);
+        let lagging = take(&mut self.lagging);
         changed.extend(Vec::from_iter(
             changed.iter().flat_map(|account| chat.rooms.namesakes(*account)),
         ));
         let with_fingerprint = |profile| (fingerprint(&profile), profile);
-        let (mut current, mut updates) = (BTreeMap::new(), Vec::new());
+        let mut current = BTreeMap::new();
+        let mut updates = Vec::new();
         for (id, watcher) in &mut self.sessions {
             let due = if lagging.contains(id) {
                 watcher.profiles.keys().copied().collect()

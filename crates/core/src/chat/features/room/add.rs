@@ -83,7 +83,9 @@ fn check_addable(
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    let (rooms, now_ms, nick) = (context.rooms(), context.clock_ms(), context.nick_of(account));
+    let rooms = context.rooms();
+    let now_ms = context.clock_ms();
+    let nick = context.nick_of(account);
     let is_moderator = context.authorize(room, Permission::LetIn).is_ok();
     if is_moderator || rooms.is_member(room, account) {
         check_admissible(context, room, account)?;
@@ -124,7 +126,8 @@ fn check_addable(
 
 pub(crate) fn added_by(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<AddedBy> {
     let by = rooms.author(registers::added(room, account))?;
-    let (added, (joined, _)) = (added_at(rooms, room, account)?, rooms.membership(room, account)?);
+    let added = added_at(rooms, room, account)?;
+    let (joined, _) = rooms.membership(room, account)?;
     let is_current = joined.origin == added.origin && joined.seq.checked_sub(1) == Some(added.seq);
     Some(AddedBy::new(room, rooms.nick(by).filter(|_| is_current).map(|nick| (by, nick))))
 }

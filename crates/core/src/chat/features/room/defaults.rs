@@ -31,7 +31,8 @@ impl FeatureHandler for SetDefaultRoom {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (Self { room, is_default, .. }, rooms) = (*self, context.rooms());
+        let Self { room, is_default, .. } = *self;
+        let rooms = context.rooms();
         if is_default && !can_be_default(rooms, room) {
             let reason = text!(
                 "rooms-default-not-public",
@@ -86,7 +87,8 @@ fn in_effect(rooms: &Rooms) -> Vec<RoomId> {
 /// Joins the requester to the default rooms that they are new to, and returns whether there were any. If this server
 /// can't, it is left to their next connection.
 pub(crate) fn join_as_newcomer(context: &mut RequestContext<'_>) -> bool {
-    let (rooms, account) = (context.rooms(), context.account());
+    let rooms = context.rooms();
+    let account = context.account();
     let mut due = in_effect(rooms);
     due.retain(|room| {
         rooms.written_ms(registers::default_room(*room)) <= rooms.account_created_ms(account)

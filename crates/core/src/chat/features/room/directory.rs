@@ -50,7 +50,8 @@ impl FeatureHandler for ListAllRooms {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(list) = visible_rooms(context) else { return Ok(()) };
         for part in list.chunks(MARKED_MAX) {
-            let (rooms, ids) = (context.rooms(), part.iter().map(|room| room.id));
+            let rooms = context.rooms();
+            let ids = part.iter().map(|room| room.id);
             let marks = DirectoryMarks::new(
                 ids.clone().filter(|room| is_archived(rooms, *room)).collect(),
                 ids.filter(|room| !is_public(rooms, *room)).collect(),
@@ -68,7 +69,8 @@ fn visible_rooms(context: &mut RequestContext<'_>) -> Option<Vec<RoomInfo>> {
     if !context.pay_list(entries) {
         return None;
     }
-    let (rooms, by) = (context.rooms(), context.account());
+    let rooms = context.rooms();
+    let by = context.account();
     let watching = context.presence().room_counts(|room, account| rooms.is_member(room, account));
     let seen =
         rooms.rooms().filter(|(room, _)| !is_group_direct(rooms, *room)).filter_map(|(room, _)| {

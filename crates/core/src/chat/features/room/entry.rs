@@ -32,7 +32,8 @@ pub(crate) const INVITATION_EVENT: u16 = 25;
 const INVITED_ROOMS_MAX: usize = 200;
 
 fn as_open(join: &JoinRoom, context: &RequestContext<'_>) -> Open {
-    let (request, room) = (context.request, join.room.clone());
+    let request = context.request;
+    let room = join.room.clone();
     Open { request, room, last: join.last, mode: Mode::Join }
 }
 
@@ -110,21 +111,24 @@ impl FeatureHandler for InviteUser {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let invited = context.account_named(&self.nick)?;
-        let (room, by) = (context.room(&self.room)?, context.account());
+        let room = context.room(&self.room)?;
+        let by = context.account();
         admit::check_admissible(context, room, invited)?;
         if context.authorize(room, Permission::LetIn).is_ok() {
             admit::require_addable(context, invited)?;
             // Written even if they are already admitted, so that they are notified again.
             admit::write_admission(context, room, invited)?;
         } else {
-            let (number, payload) = (INVITATION_EVENT, crate::types::to_bytes(&invited));
+            let number = INVITATION_EVENT;
+            let payload = crate::types::to_bytes(&invited);
             context.chat.ephemeral_outbox.push(RawEphemeral {
                 account: by,
                 room,
                 number,
                 what: payload,
             });
-            let (now_ms, by) = (context.clock_ms(), (by, context.nick()));
+            let now_ms = context.clock_ms();
+            let by = (by, context.nick());
             announce(context.chat, context.node, now_ms, room, by, invited);
         }
         context.done();
@@ -201,7 +205,8 @@ impl FeatureHandler for ListInvitedRooms {
         if !context.pay_list(context.rooms().count()) {
             return Ok(());
         }
-        let (rooms, account) = (context.rooms(), context.account());
+        let rooms = context.rooms();
+        let account = context.account();
         let invited = rooms.rooms().filter(|(room, _)| {
             admit::is_admitted(rooms, *room, account)
                 && !rooms.is_member(*room, account)

@@ -57,7 +57,9 @@ impl FeatureHandler for NextExportStep {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (rooms, account, now_ms) = (context.rooms(), context.account(), context.clock_ms());
+        let rooms = context.rooms();
+        let account = context.account();
+        let now_ms = context.clock_ms();
         let is_next = |room: &RoomId| Some(*room) > self.after;
         let is_readable = |room: &RoomId| {
             access::directory_visibility(rooms, account, *room) == DirectoryVisibility::All

@@ -67,7 +67,8 @@ impl FeatureHandler for GetExportDetails {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.pay_list(context.rooms().features(PINS, self.room).count()) {
-            let (rooms, account) = (context.rooms(), context.account());
+            let rooms = context.rooms();
+            let account = context.account();
             let member = rooms.is_member(self.room, account).then_some(account);
             let details = export_details(rooms, self.room, member.into_iter());
             context.answer(Item::Fact(details.to_fact()));
@@ -78,8 +79,8 @@ impl FeatureHandler for GetExportDetails {
 }
 
 pub(crate) fn exported_user(chat: &Chat, now_ms: u64, account: AccountId) -> ExportedUser {
-    let (rooms, profile) =
-        (&chat.rooms, user_profile(&chat.rooms, &chat.presence, now_ms, account));
+    let rooms = &chat.rooms;
+    let profile = user_profile(&chat.rooms, &chat.presence, now_ms, account);
     let holder = rooms.identity_holder(account).unwrap_or(account);
     if rooms.is_account_deleted(holder) {
         return ExportedUserFields {

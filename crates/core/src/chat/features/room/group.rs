@@ -52,7 +52,8 @@ impl FeatureHandler for CreateGroup {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (own, me) = (context.new_group_id(), context.account());
+        let own = context.new_group_id();
+        let me = context.account();
         let begun = context.rooms().name(own).map(str::to_owned);
         if let Some(name) = &begun
             && context.rooms().membership(own, me).is_some()

@@ -83,7 +83,8 @@ impl FeatureHandler for GetRoomModes {
 
 /// The values of the modes that are not about single users or masks.
 fn settings(rooms: &Rooms, room: RoomId) -> [RoomMode; 7] {
-    let (rules, posting) = (RoomRules::of(rooms, room), Posting::of(rooms, room));
+    let rules = RoomRules::of(rooms, room);
+    let posting = Posting::of(rooms, room);
     [
         RoomMode::Private(rules.door == Door::Invited),
         RoomMode::Hidden(rules.listing == Listing::Hidden),
@@ -106,7 +107,8 @@ fn entries(rooms: &Rooms, now_ms: u64, room: RoomId) -> Vec<MaskEntry> {
         let mask = account_mask(rooms, account)?;
         let is_listed = is_banned(rooms, now_ms, room, account)
             && !masks::contains(rooms, room, MaskList::Bans, &mask);
-        let (by, at_ms) = (rooms.display_name(by), rooms.written_ms(registers::ban(room, account)));
+        let by = rooms.display_name(by);
+        let at_ms = rooms.written_ms(registers::ban(room, account));
         is_listed.then_some(MaskEntry { list: MaskList::Bans, mask, by, at_ms })
     });
     let mut entries = Vec::from_iter(listed.chain(banned.take(LISTED_USERS_MAX)));

@@ -237,7 +237,8 @@ pub(crate) fn created(context: &mut CommitContext<'_, RoomCreate>) {
 
 /// Closes the room for everyone if it is deleted. The deletion may arrive before the creation.
 fn close_if_deleted<What>(context: &mut CommitContext<'_, What>, by: String) {
-    let (rooms, room) = (context.rooms(), context.event.room);
+    let rooms = context.rooms();
+    let room = context.event.room;
     if rooms.written_by(&RegisterKey::Room(room)).is_some() && rooms.is_deleted(room) {
         context.close(by, DELETED_REASON);
     }

@@ -101,7 +101,8 @@ pub(crate) fn joined(context: &mut CommitContext<'_, Join>) {
 
 /// Closes the room on all of the user's devices.
 pub(crate) fn left(context: &mut CommitContext<'_, Leave>) {
-    let (room, account) = (context.event.room, context.event.actor);
+    let room = context.event.room;
+    let account = context.event.actor;
     context.close_older(&ClosedWhy::Left);
     // In a public room, the user may have reopened it just to watch.
     if is_restricted(context.rooms(), room) {

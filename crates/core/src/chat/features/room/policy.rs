@@ -122,7 +122,8 @@ pub(super) fn require_lasting_role(
     context: &RequestContext<'_>,
     room: RoomId,
 ) -> Result<(), Refusal> {
-    let (rooms, account) = (context.rooms(), context.account());
+    let rooms = context.rooms();
+    let account = context.account();
     if rooms.rank(room, account) >= Rank::Op || is_founder(rooms, room, account) {
         return Ok(());
     }
@@ -138,7 +139,8 @@ pub(super) fn keep_requester_in(
     context: &mut RequestContext<'_>,
     room: RoomId,
 ) -> Result<(), Refusal> {
-    let (rooms, account) = (context.rooms(), context.account());
+    let rooms = context.rooms();
+    let account = context.account();
     require_lasting_role(context, room)?;
     let is_left_out = bug!(OwnerLockedOut) && rooms.rank(room, account) < Rank::Op;
     if rooms.is_member(room, account) || is_left_out {
@@ -187,9 +189,11 @@ mod tests {
 
     #[test]
     fn each_changed_setting_is_charged() {
-        let (room, join_policy) = (RoomId::new(1), Some(Door::Open));
+        let room = RoomId::new(1);
+        let join_policy = Some(Door::Open);
         let nothing = SetRoom { room, door: None, listing: None, writers: None };
-        let (listing, writers) = (Some(Listing::Listed), Some(Writers::All));
+        let listing = Some(Listing::Listed);
+        let writers = Some(Writers::All);
         let sets = [
             nothing,
             SetRoom { door: join_policy, ..nothing },

@@ -237,7 +237,8 @@ pub(crate) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
 
 /// Checks that the limits allow another webhook in a room.
 fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
-    let (rooms, user) = (context.rooms(), context.account());
+    let rooms = context.rooms();
+    let user = context.account();
     let counts = |webhook: &StoredWebhook| {
         (!webhook.is_revoked(rooms) && !rooms.is_deleted(webhook.room))
             || context.clock_ms().saturating_sub(webhook.created_ms(rooms)) < RECENT_MS

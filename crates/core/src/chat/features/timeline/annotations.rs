@@ -105,7 +105,8 @@ pub(crate) fn authorize_deletion(
     message: Identity,
     context: &RequestContext<'_>,
 ) -> Result<(), Refusal> {
-    let (Identity { room, account: author, .. }, account) = (message, context.account());
+    let Identity { room, account: author, .. } = message;
+    let account = context.account();
     if context.rooms().is_author(account, author) {
         return context.authorize_conversation(room, Permission::Read);
     }
@@ -137,7 +138,8 @@ impl FeatureHandler for DeleteMessage {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (room, account) = (self.message.room, context.account());
+        let room = self.message.room;
+        let account = context.account();
         let is_own = context.rooms().is_author(account, self.message.account);
 
         if context.lookup == MessageLookup::Deleted {
@@ -189,7 +191,8 @@ impl FeatureHandler for React {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_reaction(&self.emoji).map_err(|error| (Why::Invalid, error.into()))?;
-        let (room, account) = (self.message.room, context.account());
+        let room = self.message.room;
+        let account = context.account();
         let is_check_mark = bare(&self.emoji) == ACKNOWLEDGEMENT;
         let permitted = context.authorize_conversation(room, Permission::React);
 
@@ -214,7 +217,8 @@ impl FeatureHandler for React {
                 context.done();
                 return Ok(());
             }
-            let (emoji, added) = (ACKNOWLEDGEMENT.into(), self.add);
+            let emoji = ACKNOWLEDGEMENT.into();
+            let added = self.add;
             return context.annotate(self.message, AnnotationKind::Reaction { emoji, added });
         }
         permitted?;
@@ -259,7 +263,8 @@ impl FeatureHandler for React {
             withdraw_imported_reaction(context, self.message, reaction)?;
         }
         // It is written even if it changes nothing, because an earlier request may still arrive.
-        let (emoji, added) = (same.map_or(&self.emoji, |same| &same.emoji).clone(), self.add);
+        let emoji = same.map_or(&self.emoji, |same| &same.emoji).clone();
+        let added = self.add;
         context.annotate(self.message, AnnotationKind::Reaction { emoji, added })
     }
 }

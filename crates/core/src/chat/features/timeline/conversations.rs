@@ -28,7 +28,8 @@ impl FeatureHandler for FollowAccount {
             context.rerun_when_durable();
             return Ok(());
         }
-        let (rooms, account) = (context.rooms(), context.account());
+        let rooms = context.rooms();
+        let account = context.account();
         let entries = rooms.memberships(account).count() + rooms.directs(account).count();
         if context.pay_list(entries) {
             context.follow();
@@ -48,9 +49,12 @@ mod tests {
 
     #[test]
     fn update_is_compatible_with_older_versions() {
-        let (room, since) = (RoomId::new(1), Key::MIN);
+        let room = RoomId::new(1);
+        let since = Key::MIN;
         let read_upto = vec![ReadUpto { room, since, seen: Vector::new() }];
-        let (conversations, gone, later) = (vec![], vec![room], vec![room]);
+        let conversations = vec![];
+        let gone = vec![room];
+        let later = vec![room];
         let mine = ConversationsUpdate { conversations, gone, read_upto, later };
         let update = mine.to_fact();
         assert_eq!(ConversationsUpdate::read(&update), Some(mine));

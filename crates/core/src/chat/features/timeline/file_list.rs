@@ -50,7 +50,8 @@ impl FeatureHandler for ListFiles {
             let heads = lists.iter_mut().filter_map(|list| Some((list.peek()?.0, list)));
             heads.max_by_key(|(message, _)| *message)?.1.next()
         });
-        let (mut messages, mut last) = (Vec::new(), None);
+        let mut messages = Vec::new();
+        let mut last = None;
         for (message, event) in files.by_ref().take(SCANNED_MAX) {
             if !shown.covers(event) && !bug!(WithheldFileListed) {
                 continue;

@@ -102,9 +102,11 @@ pub(crate) fn check_limits(
     size: u64,
     bytes: u64,
 ) -> Result<(), Refusal> {
-    let (limits, ledger) = (&node.config.limits, &node.broadcast.files);
+    let limits = &node.config.limits;
+    let ledger = &node.broadcast.files;
     let left = |limit: u64, of| limit.saturating_sub(ledger.used_bytes(of));
-    let (own, all) = (limits.account_file_bytes, limits.cluster_file_bytes);
+    let own = limits.account_file_bytes;
+    let all = limits.cluster_file_bytes;
     // Stranded files have a quota of their own. Without one, leaving rooms would let one account fill the cluster.
     let own_left = left(own.saturating_add(stranded.bytes.min(own)), Some(account));
     let all_left = left(all, None);
@@ -193,7 +195,8 @@ impl FeatureHandler for GetFileTickets {
                 format!("request at most {SELECTED_MAX} tickets at once").into(),
             ));
         }
-        let (bearer, now_ms) = (context.bearer(), context.clock_ms());
+        let bearer = context.bearer();
+        let now_ms = context.clock_ms();
         let access = |message: &MessageRef| {
             let identity = message.in_room(self.room);
             let state = context.node.file_state(context.now.time, &identity);

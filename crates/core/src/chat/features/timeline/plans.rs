@@ -70,7 +70,8 @@ fn announce_access_end(context: &mut RequestContext<'_>) {
 
 /// Writes a flag as the request's change, and responds once the linked servers have it.
 fn write(context: &mut RequestContext<'_>, room: RoomId, change: &Change) -> Result<(), Refusal> {
-    let (account, mid) = (context.account(), context.mid.unwrap_or_default());
+    let account = context.account();
+    let mid = context.mid.unwrap_or_default();
     let RequestContext { chat, node, now, id, request, .. } = context;
     Chat::check_writable(node, *request)?;
     if mid.unix_ms() > node.latest_id_ms(*now) {
@@ -140,8 +141,8 @@ impl FeatureHandler for ScheduleMessage {
             ));
         }
         let members = context.node.members();
-        let (site, is_thread_only) =
-            (members.site(&members.me).cloned(), self.is_thread_only && self.reply.is_some());
+        let site = members.site(&members.me).cloned();
+        let is_thread_only = self.is_thread_only && self.reply.is_some();
         let login = context.chat.sessions.credential(context.id).unwrap_or_default().to_ticket();
         let mut content =
             ScheduledMessage::new(self.text.clone(), to, self.reply, is_thread_only, site);
@@ -181,7 +182,8 @@ impl FeatureHandler for ScheduleMessage {
 }
 
 fn confirm(request: &CancelScheduled, context: &mut RequestContext<'_>, tombstone: EventId) {
-    let (members, broadcast) = (context.node.members(), &context.node.broadcast);
+    let members = context.node.members();
+    let broadcast = &context.node.broadcast;
     let mut senders =
         members.all.iter().filter(|server| members.site(&server.name) == request.site.as_ref());
     let is_confirmed =
@@ -288,8 +290,11 @@ impl FeatureHandler for ListPlans {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(found) = own_plans(context, None) else { return Ok(()) };
-        let (account, now_ms) = (context.account(), context.clock_ms());
-        let (mut plans, mut lost, mut bytes) = (Plans::default(), Vec::new(), 0);
+        let account = context.account();
+        let now_ms = context.clock_ms();
+        let mut plans = Plans::default();
+        let mut lost = Vec::new();
+        let mut bytes = 0;
         let mut fits = |more: usize| {
             bytes += more;
             bytes <= PAGE_BYTES_MAX

@@ -89,7 +89,8 @@ pub(super) fn on_edit(
     before: &str,
     text: &str,
 ) -> Result<(), Refusal> {
-    let (link, mid) = (first_link(before), context.mid.unwrap_or_default());
+    let link = first_link(before);
+    let mid = context.mid.unwrap_or_default();
     if !context.rooms().was_ever_set(LINK_PREVIEWS) || link == first_link(text) {
         return Ok(());
     }

@@ -39,7 +39,9 @@ impl FeatureHandler for SendSignal {
         let room = permit.room();
         let to = permit.recipient();
         let Request::Feature(feature_request) = context.raw_request else { return Ok(()) };
-        let (nick, time_ms, signal) = (context.nick(), context.clock_ms(), self.signal.clone());
+        let nick = context.nick();
+        let time_ms = context.clock_ms();
+        let signal = self.signal.clone();
         let received =
             SignalReceived { room, from, nick, to, mid: feature_request.mid, time_ms, signal };
         let RequestContext { chat, node, .. } = context;

@@ -27,7 +27,8 @@ impl FeatureHandler for SendTagged {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { to, text, is_literal, reply, tags } = self.clone();
         let mut extras = Extras::new(reply, None).of_kind(Kind::Text);
-        (extras.tags, extras.is_literal) = (tags, is_literal);
+        extras.tags = tags;
+        extras.is_literal = is_literal;
         context.send_message(to, text, Level::Stored, extras);
         Ok(())
     }

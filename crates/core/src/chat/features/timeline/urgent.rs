@@ -56,7 +56,8 @@ impl FeatureHandler for GetMissingSites {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (node, event) = (&*context.node, self.key.event());
+        let node = &*context.node;
+        let event = self.key.event();
         let mut has_it: BTreeMap<Option<&Slot>, bool> = BTreeMap::new();
         for server in &node.members().all {
             *has_it.entry(node.members().site(&server.name)).or_default() |=

@@ -111,7 +111,9 @@ pub(super) fn summarize(
     let end = text.floor_char_boundary(PREVIEW_BYTES_MAX);
     text.truncate(end);
     text.shrink_to_fit();
-    let (key, by, mid) = (entry.key(), event.actor, event.mid);
+    let key = entry.key();
+    let by = event.actor;
+    let mid = event.mid;
     let summary =
         MessageSummary { key, by, mid, mentions: besides.mentions, words, aliases: Vec::new() };
     Some((summary, LastMessage { key, account: by, nick, text, time_ms: event.wall_ms }))

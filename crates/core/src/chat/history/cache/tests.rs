@@ -46,7 +46,8 @@ fn tail(times: impl IntoIterator<Item = u64>, has_older: bool) -> RoomHistory {
 fn start_loading(cache: &mut HistoryCache) {
     assert!(!cache.want(ROOM, 1));
     let room = cache.dequeue().unwrap();
-    let (token, words) = (ReadToken(3), cache.words.last());
+    let token = ReadToken(3);
+    let words = cache.words.last();
     let reading = RoomLoad { token, changes: Vec::new(), is_stale: false, words };
     cache.reading.insert(room, reading);
 }
@@ -174,7 +175,8 @@ fn ignored_users_messages_are_not_unread() {
     let cache = held([2, 4], true);
     let tail = cache.get(ROOM).unwrap();
     let reader = |settings| cache.reader(BOB, &Settings { settings });
-    let (all, fewer) = (reader(vec![]), reader(vec![Setting::Ignored(ANN)]));
+    let all = reader(vec![]);
+    let fewer = reader(vec![Setting::Ignored(ANN)]);
     let unread = |reader| tail.unread(reader, ROOM, Key::MIN, &Vector::new());
     assert_eq!([&all, &fewer].map(|reader| unread(reader).messages), [2, 0]);
     let other = reader(vec![Setting::Ignored(AccountId::new(9))]);
@@ -195,7 +197,8 @@ fn highlight_skips_muted_rooms_and_messages_cached_earlier() {
     cache.learn_highlight(&four);
     cache.apply(&entry(1, 4), Outcome::New);
     let reader = |settings| cache.reader(BOB, &Settings { settings });
-    let (mentioned, muted) = (reader(vec![four.clone()]), reader(vec![four, Setting::Muted(ROOM)]));
+    let mentioned = reader(vec![four.clone()]);
+    let muted = reader(vec![four, Setting::Muted(ROOM)]);
     let tail = cache.get(ROOM).unwrap();
     let mentions = |reader| tail.unread(reader, ROOM, Key::MIN, &Vector::new()).mentions;
     assert_eq!([&mentioned, &muted, &reader(vec![])].map(mentions), [1, 0, 0]);
@@ -210,7 +213,9 @@ fn more_may_be_unread_unless_a_cached_message_is_read() {
         unread(&held([2, 4, 6], has_older), BOB, since, &seen).has_more
     };
     assert!(has_more(true, Key::MIN, 1));
-    let (all, joined, read) = (Key::MIN, key(1, 3), 2);
+    let all = Key::MIN;
+    let joined = key(1, 3);
+    let read = 2;
     let others = [has_more(false, all, 1), has_more(true, joined, 1), has_more(true, all, read)];
     assert_eq!(others, [false; 3]);
 }

@@ -96,7 +96,8 @@ fn alone() -> (Chat, Node) {
 fn overflowing_marker_is_written_immediately_if_writable() {
     let (mut chat, mut node) = alone();
     chat.marks = of(HELD_MAX);
-    let (somebody, key) = ((AccountId::new(0), ANN.1), Key { seq: 1, ..Key::MIN });
+    let somebody = (AccountId::new(0), ANN.1);
+    let key = Key { seq: 1, ..Key::MIN };
     let mut written = |room| {
         node.set_disk_space(room);
         chat.mark_room(&mut node, NOW, somebody, &[key]);
@@ -147,7 +148,8 @@ fn persisted_part_is_dropped_and_rest_waits_again() {
     let mut rooms = Rooms::default();
     let on_disk = Register::Mark { seen: read(1).to_vector() };
     rooms.write_for_tests(RegisterKey::Mark(ANN.1, ANN.0), on_disk);
-    let (mut rest, mut all) = (ReadState::default(), read(1));
+    let mut rest = ReadState::default();
+    let mut all = read(1);
     rest.add(Key { hlc: Hlc::at_ms(2), origin: Origin::new(2), seq: 2 });
     all.merge(&rest);
     let waits_until = |state, until| {

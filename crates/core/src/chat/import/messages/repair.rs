@@ -109,9 +109,11 @@ impl Repair {
 
 /// The ID of the edit that corrects a stored text.
 fn edit_id(message: &ImportedMessage, stored: &StoredImport) -> Result<Mid, Unrepaired> {
-    let (edited_ms, held) = (message.edit_time_ms(), stored.edit.as_ref());
+    let edited_ms = message.edit_time_ms();
+    let held = stored.edit.as_ref();
     let time_ms = edited_ms.unwrap_or_else(|| message.identity.mid.unix_ms()) + CONVERTER_VERSION;
-    let (has_file, had_file) = (message.extras.file.is_some(), stored.details.file.is_some());
+    let has_file = message.extras.file.is_some();
+    let had_file = stored.details.file.is_some();
     if stored.is_edited_by_user {
         Err(Unrepaired::EditedByUser)
     } else if held.and_then(Edit::edited_ms) != edited_ms {

@@ -139,12 +139,14 @@ impl MessageWriter<'_> {
         }
         self.check(message)?;
         let message = &*self.in_cluster_format(message).0;
-        let (access, salt) = (self.access(message.identity.room), self.chat.salts.next());
+        let access = self.access(message.identity.room);
+        let salt = self.chat.salts.next();
         self.append(message, repair.events(message, &access, salt, self.now.wall_ms))
     }
 
     fn check(&mut self, message: &ImportedMessage) -> Result<(), ImportOutcome> {
-        let (Identity { room, mid, .. }, now) = (message.identity, self.now);
+        let Identity { room, mid, .. } = message.identity;
+        let now = self.now;
         let now_ms = self.node.clock.client_time_ms(now);
         if mid.unix_ms().max(message.edited_ms.unwrap_or(0)) > now_ms && !bug!(FutureImported) {
             return Err(ImportOutcome::Future);

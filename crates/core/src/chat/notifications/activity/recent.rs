@@ -46,7 +46,8 @@ impl RecentFlags {
     /// Whether a user has seen a message, or has read its thread that far.
     pub(super) fn has_seen(&self, account: AccountId, entry: &Line) -> bool {
         let Some(message) = entry.identity() else { return false };
-        let (key, log) = (entry.key(), entry.key().event().log);
+        let key = entry.key();
+        let log = entry.key().event().log;
         let is_read_in = |root: Identity| {
             let position = |key| (account, root, Flag::ThreadRead(log, key));
             self.all.range(position(key)..=position(Key::MAX)).next().is_some()

@@ -56,8 +56,8 @@ enum Step {
 
 fn read(context: &mut RequestContext<'_>, room: Option<Readable>, detail: Detail, step: Step) {
     let room = room.map(Readable::room);
-    let (account, RequestContext { chat, node, id, request, mid, raw_request, .. }) =
-        (context.account(), context);
+    let account = context.account();
+    let RequestContext { chat, node, id, request, mid, raw_request, .. } = context;
     let within = chat.withheld.shown(node.broadcast.durable());
     let query = query(&chat.rooms, &chat.marks, account, room, Arc::clone(&within), detail);
     let pending = PendingActivity {
@@ -76,8 +76,8 @@ pub(crate) fn list(context: &mut RequestContext<'_>, list: &ListActivity) {
         context.chat.sessions.await_own(context.id, marker);
         return context.rerun_when_durable();
     }
-    let (before, limit) =
-        (list.before.unwrap_or(Key::MAX), (list.limit as usize).clamp(1, ITEMS_MAX));
+    let before = list.before.unwrap_or(Key::MAX);
+    let limit = (list.limit as usize).clamp(1, ITEMS_MAX);
     let step = Step::List {
         id: list.id,
         was_complete: context.chat.has_all_replicated(context.node, context.now),
@@ -170,7 +170,8 @@ impl PendingActivity {
 
 /// Whether the requester can be shown a message that was read from the disk.
 pub(crate) fn can_show(context: &mut RequestContext<'_>, entry: Line) -> Option<Line> {
-    let (room, rooms) = (entry.event.room, context.rooms());
+    let room = entry.event.room;
+    let rooms = context.rooms();
     let is_shown = !entry.event.is_update()
         && !rooms.is_account_erased(entry.event.actor)
         && is_retained(&entry.event, rooms.cutoff_ms(room))
@@ -201,7 +202,8 @@ fn respond_with_page(
         roots: Vec::new(),
     }
     .build();
-    let (mut bytes, mut last_key) = (0, None);
+    let mut bytes = 0;
+    let mut last_key = None;
     for (item, entry) in found.items.into_iter().zip(found.lines) {
         let Some(entry) = can_show(context, entry) else { continue };
         bytes += entry.event.cost();
@@ -272,7 +274,8 @@ fn apply_changes(
     found: &FoundActivity,
     within: &Vector,
 ) -> Result<(), Refusal> {
-    let (room, mut flags) = (set.room, Vec::new());
+    let room = set.room;
+    let mut flags = Vec::new();
     for change in &set.changes {
         let thread = |root: MessageRef| {
             found.threads.iter().find(move |thread| thread.root == root.in_room(room))

@@ -182,7 +182,8 @@ impl Activity {
 
 /// Subscribes the requester's session.
 pub(crate) fn watch(context: &mut RequestContext<'_>) {
-    let (account, RequestContext { chat, node, now, id, .. }) = (context.account(), &mut *context);
+    let account = context.account();
+    let RequestContext { chat, node, now, id, .. } = &mut *context;
     // Until it succeeds, items follow the read markers.
     _ = begin_using(chat, node, *now);
     let watcher = chat.activity.watchers.entry(account).or_default();
@@ -199,7 +200,8 @@ pub(crate) fn watch(context: &mut RequestContext<'_>) {
 
 /// Clears the items up to these entries, which a client that knows nothing of Activity has displayed.
 pub(crate) fn clear_upto(context: &mut RequestContext<'_>, shown: &[(RoomId, Key)]) {
-    let (account, RequestContext { chat, node, .. }) = (context.account(), context);
+    let account = context.account();
+    let RequestContext { chat, node, .. } = context;
     if !has_begun(chat) {
         return;
     }
@@ -229,7 +231,8 @@ pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: 
         chat.activity.mark_stale(*account, Some(*room));
     }
     for entry in &batch.entries {
-        let (event, activity) = (&entry.event, &mut chat.activity);
+        let event = &entry.event;
+        let activity = &mut chat.activity;
         match (
             event.kind,
             if event.kind == Change::KIND { Change::feature_of(&event.body) } else { 0 },
@@ -322,8 +325,8 @@ fn by_room(found: &FoundActivity) -> BTreeMap<RoomId, RoomActivity> {
     ) -> &'a mut RoomActivity {
         rooms.entry(message.room).or_insert_with(|| RoomActivity::empty(message.room))
     }
-    let (mut rooms, count) =
-        (BTreeMap::new(), |count: usize| u8::try_from(count).unwrap_or(u8::MAX));
+    let mut rooms = BTreeMap::new();
+    let count = |count: usize| u8::try_from(count).unwrap_or(u8::MAX);
     for item in &found.items {
         let unread =
             UnreadItem::new(item.kind, item.message.into(), item.key, count(item.new_replies));
@@ -350,7 +353,8 @@ fn send_updates(
     room: Option<RoomId>,
     found: &FoundActivity,
 ) {
-    let (now_ms, mut rooms) = (node.clock.client_time_ms(now), by_room(found));
+    let now_ms = node.clock.client_time_ms(now);
+    let mut rooms = by_room(found);
     if !has_begun(chat) {
         rooms
             .values_mut()

@@ -71,8 +71,8 @@ impl Letter {
         let (to, language, content) = match &self {
             Self::Confirmation { account, pending } => {
                 pending_address(rooms, now_ms, *account).filter(|current| current == pending)?;
-                let (name, secret) =
-                    (name_of(account)?, pending.secret(key, CONFIRMATIONS, *account));
+                let name = name_of(account)?;
+                let secret = pending.secret(key, CONFIRMATIONS, *account);
                 let content = EmailContent::Confirmation { name, secret };
                 (pending.address.clone(), language_of(account), content)
             }

@@ -49,7 +49,8 @@ impl Limit {
 impl RequestContext<'_> {
     /// Counts emails against all of these limits, or against none.
     pub(crate) fn pay_emails(&mut self, limits: &[Limit], count: usize) -> Result<(), Refusal> {
-        let (emails, now) = (&mut self.chat.emails, self.now.time);
+        let emails = &mut self.chat.emails;
+        let now = self.now.time;
         if emails.buckets.len() >= BUCKETS_MAX {
             emails.buckets.retain(|_, bucket| !bucket.is_full(now));
         }

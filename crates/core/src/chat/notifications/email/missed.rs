@@ -218,10 +218,8 @@ impl Emails {
         let within = context.withheld.shown(node.broadcast.durable());
         let page =
             Detail::Page { filter: ActivityFilter::Unread, before: Key::MAX, limit: READ_MAX };
-        let (query, token) = (
-            activity::query(context.rooms, context.marks, account, None, within, page),
-            context.reads.next_token(),
-        );
+        let query = activity::query(context.rooms, context.marks, account, None, within, page);
+        let token = context.reads.next_token();
         self.missed.reading =
             Some(Reading { token, account, failures: check.failures, mentions: Vec::new() });
         node.emit(Output::Read(token, query));
@@ -273,7 +271,8 @@ impl Emails {
         account: AccountId,
         mut lines: Vec<Line>,
     ) -> Option<(Job, Draft)> {
-        let (rooms, now_ms) = (context.rooms, node.clock.client_time_ms(now));
+        let rooms = context.rooms;
+        let now_ms = node.clock.client_time_ms(now);
         let stored = subscriber(rooms, account)?;
         let sent = rooms.get(registers::sent_emails(account)).unwrap_or_default();
         let since_ms = rooms.written_ms(registers::email_address(account));
@@ -287,7 +286,8 @@ impl Emails {
         lines.retain(|line| push::is_missed(context, interests, now_ms, account, line));
         lines.sort_by_key(Line::key);
         lines.dedup_by_key(|line| line.key());
-        let (found, durable) = (lines.len(), node.broadcast.durable());
+        let found = lines.len();
+        let durable = node.broadcast.durable();
         let lines = context.withheld.filter_visible(node, lines);
         if lines.len() < found || !Arc::ptr_eq(&context.withheld.shown(durable), durable) {
             self.missed.plan_in(account, now, TURN_MS);
@@ -333,7 +333,8 @@ impl Emails {
         account: AccountId,
         keys: &[Key],
     ) -> Effect {
-        let (register, at_ms) = (registers::sent_emails(account), node.clock.client_time_ms(now));
+        let register = registers::sent_emails(account);
+        let at_ms = node.clock.client_time_ms(now);
         let mut newest = [&rooms.get(register).unwrap_or_default().newest, keys].concat();
         newest.sort_unstable_by(|one, other| other.cmp(one));
         let mut logs = BTreeSet::new();

@@ -106,7 +106,8 @@ impl Pushes {
 
     fn alert(&self, context: &Context<'_>, node: &Node, now: Now, waiting: &Waiting) -> Effect {
         let Waiting { line, followers, round } = waiting;
-        let (message, room) = (Message::new(line), line.event.room);
+        let message = Message::new(line);
+        let room = line.event.room;
         let mut accounts = BTreeSet::from_iter(message.urgent_for());
         if *round == 0 {
             accounts.extend(followers.iter().chain(&message.mentions));

@@ -62,7 +62,8 @@ impl Pushes {
         id: PushId,
     ) -> Option<Push> {
         let PendingMessage { entry, keys, .. } = self.messages.get(&task.message)?;
-        let (event, recipient) = (&*entry.event, task.recipient);
+        let event = &*entry.event;
+        let recipient = task.recipient;
         let reason = Message::new(entry).notifies(
             context,
             &self.interests,

@@ -237,9 +237,10 @@ impl Pushes {
             return false;
         }
         self.last_id += 1;
-        let (id, message) =
-            (PushId(self.last_id), Identity::of_change(AccountId::new(0), Mid::default()));
-        let (author, text) = ("chatty".into(), "This is a test notification.".into());
+        let id = PushId(self.last_id);
+        let message = Identity::of_change(AccountId::new(0), Mid::default());
+        let author = "chatty".into();
+        let text = "This is a test notification.".into();
         self.outbox.push_back(
             PushFields {
                 id,
@@ -365,7 +366,8 @@ impl Pushes {
         line: &Line,
         committed: &Committed,
     ) {
-        let (message, now_ms) = (Message::new(line), node.clock.client_time_ms(now));
+        let message = Message::new(line);
+        let now_ms = node.clock.client_time_ms(now);
         // An alert pages instead. It notifies others only as any message does.
         let is_alert = line.event.is_alert();
         let is_urgent = message.details.attention.is_urgent() && !is_alert;
@@ -420,9 +422,11 @@ impl Pushes {
         decoded: &Message<'_>,
         recipients: impl Iterator<Item = Recipient>,
     ) {
-        let (entry, key) = (decoded.line, decoded.line.key());
+        let entry = decoded.line;
+        let key = decoded.line.key();
         let Some(message) = entry.identity().filter(|_| self.settings.is_some()) else { return };
-        let (mut tasks, mut paced) = (Vec::new(), Vec::new());
+        let mut tasks = Vec::new();
+        let mut paced = Vec::new();
         for recipient in recipients {
             let Recipient { account, round, .. } = recipient;
             let delay = rank_delay(node, account);

@@ -40,7 +40,8 @@ impl Pushes {
         else {
             return false;
         };
-        let (account, room) = (task.recipient.account, task.message.room);
+        let account = task.recipient.account;
+        let room = task.message.room;
         let subject = (account, task.subscription, room, reason.urgency() == Urgency::High);
         let (last, count) = self.pacing.0.get(&subject).copied().unwrap_or((Key::MIN, 0));
         let elapsed_ms = task.key.hlc.ms().saturating_sub(last.hlc.ms());

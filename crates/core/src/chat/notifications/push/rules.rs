@@ -110,7 +110,8 @@ impl<'a> Message<'a> {
         recipient: Recipient,
         keys: &[Key],
     ) -> Option<Reason> {
-        let (event, Recipient { account, round, .. }) = (&*self.line.event, recipient);
+        let event = &*self.line.event;
+        let Recipient { account, round, .. } = recipient;
         if let Some((occasion, due_ms)) = recipient.plan {
             let is_wanted = match occasion {
                 Occasion::NotSent => {
@@ -151,7 +152,8 @@ impl<'a> Message<'a> {
         medium: Medium,
         recipient: Recipient,
     ) -> Option<Reason> {
-        let (event, account) = (&*self.line.event, recipient.account);
+        let event = &*self.line.event;
+        let account = recipient.account;
         let Settings { settings } = settings_of(context.rooms, account);
         let is_own = event.actor == account && !bug!(PushOwn);
         let is_blocked = settings.contains(&Setting::Ignored(event.actor)) && !bug!(PushBlocked);

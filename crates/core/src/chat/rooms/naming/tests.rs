@@ -102,7 +102,8 @@ fn existing_rooms_with_equivalent_spellings_stay_distinct() {
 
 #[test]
 fn old_name_resolves_until_another_room_takes_it() {
-    let (tea, next) = (RoomId::public("tea"), RoomId::public("tea").successor());
+    let tea = RoomId::public("tea");
+    let next = tea.successor();
     let mut writes = vec![founds(tea, 1, "tea"), renames(tea, 2, "soup"), renames(tea, 3, "stew")];
     let renamed = rooms(writes.clone());
     assert_eq!((renamed.name(tea), renamed.next_id_for("Tea")), (Some("stew"), next));

@@ -141,7 +141,8 @@ fn any_distribution_converges_without_overshoot() {
         let servers = 2 + rng.below(8) as usize;
         let counts: Vec<u32> = (0..servers).map(|_| rng.below(200) as u32).collect();
         let mut world = Servers::with(&counts);
-        let (all, n) = (u64::from(counts.iter().sum::<u32>()), servers as u64);
+        let all = u64::from(counts.iter().sum::<u32>());
+        let n = servers as u64;
         let mean = all.div_ceil(n);
         let excess: u64 = counts.iter().map(|c| u64::from(*c).saturating_sub(mean)).sum();
         world.pass(120);

@@ -178,7 +178,9 @@ mod tests {
 
     #[test]
     fn index_tracks_banned_addresses_until_lifted() {
-        let (mut rooms, room, pat) = (Rooms::default(), RoomId::new(7), AccountId::new(5));
+        let mut rooms = Rooms::default();
+        let room = RoomId::new(7);
+        let pat = AccountId::new(5);
         let address_ban = AddressBan { address: address("10.0.0.1"), since_ms: NOW_MS };
         let mut write = |seq, until: Option<(u64, &str)>| {
             let value = postcard::to_allocvec(&(until, until.map(|_| address_ban))).unwrap();
@@ -203,7 +205,8 @@ mod tests {
     #[test]
     fn last_address_converges_in_any_order() {
         let [mut one, mut two, mut three] = [(); 3].map(|()| Addresses::default());
-        let (pat, [home, work]) = (AccountId::new(7), ["10.0.0.1", "10.0.0.2"].map(address));
+        let pat = AccountId::new(7);
+        let [home, work] = ["10.0.0.1", "10.0.0.2"].map(address);
         // The first two are partitioned from each other, and the third receives from both.
         let reported = [
             one.record_local(NOW_MS, pat, home),
@@ -219,7 +222,8 @@ mod tests {
     #[test]
     fn address_is_relayed_after_its_server_is_gone() {
         let [mut one, mut two, mut three] = [(); 3].map(|()| Addresses::default());
-        let (pat, there) = (AccountId::new(7), address("10.0.0.1"));
+        let pat = AccountId::new(7);
+        let there = address("10.0.0.1");
         receive(&mut two, &[one.record_local(NOW_MS, pat, there)]);
         receive(&mut three, &two.events_for_new_link().collect::<Vec<_>>());
         assert_eq!(three.of(pat), Some(there));
@@ -231,7 +235,9 @@ mod tests {
         let ban =
             |ban: Option<(u64, &str)>| postcard::to_allocvec(&(ban, Some(address_ban))).unwrap();
         let read = |bytes: &[u8]| {
-            let (mut rooms, room, by) = (Rooms::default(), RoomId::new(1), AccountId::new(7));
+            let mut rooms = Rooms::default();
+            let room = RoomId::new(1);
+            let by = AccountId::new(7);
             let value =
                 Register::Feature { key: Key::MIN, merge: Merge::Last, value: bytes.to_vec(), by };
             rooms.write_for_tests(RegisterKey::Feature(BANS, room, by.bits()), value);

@@ -48,7 +48,8 @@ impl Credentials {
     /// take effect.
     fn written(&mut self, event: Mid) {
         if let Some((_, renewed)) = self.pending.take_if(|(password, _)| *password == event) {
-            (self.current, self.awaits_review) = (renewed, true);
+            self.current = renewed;
+            self.awaits_review = true;
         }
     }
 }
@@ -78,7 +79,8 @@ impl RequestContext<'_> {
         let Some(session) = self.chat.sessions.all.get_mut(&self.id) else {
             return Ok(PasswordCheck::Pending);
         };
-        let (from, proved) = (session.client.admission.from, session.credentials.proved.take());
+        let from = session.client.admission.from;
+        let proved = session.credentials.proved.take();
         // If another session changed the password in the meantime, check again.
         if let Some((_, done)) = proved.filter(|(under, _)| *under == event) {
             let throttle = &mut self.chat.sessions.rates.login_throttle;
@@ -131,7 +133,8 @@ impl RequestContext<'_> {
         changes.password.since =
             self.change_as(by, registers::password(account), &(event, &hash))?.hlc;
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
-            let (login, now_ms) = (changes.generation().claims(id), changes.password.since.ms());
+            let login = changes.generation().claims(id);
+            let now_ms = changes.password.since.ms();
             session.credentials.pending =
                 Some((event, Credential::new(login, DeviceScope::Full, now_ms)));
         }
@@ -141,7 +144,8 @@ impl RequestContext<'_> {
 
     /// Checks that the requester can set a password, and that their login is enough for that.
     pub(crate) fn require_own_password(&self) -> Result<(), Refusal> {
-        let (rooms, account) = (self.rooms(), self.account());
+        let rooms = self.rooms();
+        let account = self.account();
         if rooms.is_provider_managed(account) {
             return Err(provider::password_refused());
         }
@@ -192,7 +196,8 @@ impl RequestContext<'_> {
         register: TypedKey<V>,
         value: &V,
     ) -> Result<(), Refusal> {
-        let (account, seen) = (self.account(), self.chat.sessions.seen(self.id));
+        let account = self.account();
+        let seen = self.chat.sessions.seen(self.id);
         self.change_as(Author { account, mid: None, seen }, register, value).map(drop)
     }
 
@@ -322,7 +327,8 @@ mod tests {
 
     #[test]
     fn new_password_takes_effect_once_persisted() {
-        let (password, device) = (Mid::new(2), DeviceId::new(3));
+        let password = Mid::new(2);
+        let device = DeviceId::new(3);
         let login = LoginClaims { password, set_at: Hlc::default(), device };
         let new = Credential::new(login, DeviceScope::Full, 0);
         let mut credentials =

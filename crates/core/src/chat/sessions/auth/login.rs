@@ -104,7 +104,8 @@ impl Chat {
             event,
             proof: PasswordProof::of(key, account, event, &login.password),
         };
-        let (mut found, mut hashes) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut hashes = Vec::new();
         for account in self.rooms.login_candidates(&login.name) {
             let claims = self.rooms.claims_of(account, app_passwords::device_of(&login.password));
             if let Some(claims) = claims.filter(|_| with_code.change.is_none()) {

@@ -143,7 +143,8 @@ mod tests {
 
     #[test]
     fn login_is_cached_on_all_servers_until_password_changes() {
-        let (mut one, mut two) = (LoginCache::default(), LoginCache::default());
+        let mut one = LoginCache::default();
+        let mut two = LoginCache::default();
         let event = one.record_local(5, ANN, Some(proof(1, "tea")), home(1)).unwrap();
         two.record_remote(9, &event);
         assert!(two.has_proof(ANN, proof(1, "tea")) && two.has_address(ANN, home(1)));

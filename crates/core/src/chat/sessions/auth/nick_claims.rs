@@ -236,7 +236,8 @@ impl Chat {
         id: SessionId,
         claim: NickClaim,
     ) -> Result<(), Refusal> {
-        let (account, name) = (self.sessions.account(id), &claim.name);
+        let account = self.sessions.account(id);
+        let name = &claim.name;
         // The user may have changed their name on another device since.
         let is_current = self.rooms.wanted_nick(account) == Some(name.as_str());
         if !is_current || self.rooms.is_free_for(account, name) || bug!(ClaimedTwice) {

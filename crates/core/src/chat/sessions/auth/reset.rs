@@ -23,7 +23,9 @@ const OPERATOR_LINKS: &str = "chatty 1 password reset links of operators";
 impl RequestContext<'_> {
     /// Whether this session could attach without an account: guests are welcome, or it has shown a valid link.
     pub(crate) fn admits_newcomer(&mut self) -> bool {
-        let (token, cursor, rooms) = (Vec::new(), Vector::new(), Vec::new());
+        let token = Vec::new();
+        let cursor = Vector::new();
+        let rooms = Vec::new();
         let direct = Direct::Ignore;
         let attach = Attach { minor: CLIENT_MINOR, token, nick: None, cursor, rooms, direct };
         self.chat.check_admission(self.node, self.now, self.id, &attach).is_ok()
@@ -104,7 +106,8 @@ pub(crate) fn operator_link(
     let unknown = || (Why::NoSuchPerson, format!("No account is named {nick:?}.").into());
     let account = chat.rooms.account(nick).ok_or_else(unknown)?;
     let seed = node.rng.bits128().to_be_bytes();
-    let (key, now_ms) = (&node.config.token_key, node.clock.client_time_ms(now));
+    let key = &node.config.token_key;
+    let now_ms = node.clock.client_time_ms(now);
     let random = key.sign(OPERATOR_LINKS, &seed).to_be_bytes();
     let stored = StoredLink::new(&chat.rooms, key, now_ms, account, None, &random)?;
     let value = (stored, Trailing::ABSENT);

@@ -262,7 +262,9 @@ mod tests {
 
     #[test]
     fn waiting_list_is_bounded() {
-        let (mut throttle, from, password) = (LoginThrottle::default(), at(1), proof(1));
+        let mut throttle = LoginThrottle::default();
+        let from = at(1);
+        let password = proof(1);
         for account in 0..=WAITING_MAX as u128 {
             throttle.record_waiting(ms(0), (AccountId::new(account), from, password));
         }

@@ -72,8 +72,8 @@ impl Chat {
     /// Records a client's address and its listener's guest policy.
     pub(crate) fn on_connected(&mut self, node: &Node, id: SessionId, source: ClientSource) {
         let hash = |from| node.config.token_key.address(from);
-        let (from, own) =
-            (source.from.map(hash), source.from.filter(|from| is_identifying(*from)).map(hash));
+        let from = source.from.map(hash);
+        let own = source.from.filter(|from| is_identifying(*from)).map(hash);
         if let Some(session) = self.sessions.all.get_mut(&id) {
             let from = from.unwrap_or_default();
             session.client.admission = ClientAdmission {
@@ -161,7 +161,8 @@ impl Chat {
         id: SessionId,
     ) -> Result<(), RequestRejection> {
         let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
-        let (account, shown) = (session.account, session.client.admission.presented_link.take());
+        let account = session.account;
+        let shown = session.client.admission.presented_link.take();
         let Some(shown) = shown else { return Ok(()) };
         self.check_newcomer(node, now, shown).map_err(session_refusal)?;
         let PresentedLink::Invitation(shown) = shown else { return Ok(()) };
@@ -186,7 +187,8 @@ impl Chat {
     /// Records a user's address and broadcasts it to the other servers.
     pub(crate) fn record_address(&mut self, now: Now, id: SessionId) {
         let Some(session) = self.sessions.all.get(&id) else { return };
-        let (account, from) = (session.account, session.client.admission.identifying_address);
+        let account = session.account;
+        let from = session.client.admission.identifying_address;
         if let Some(from) = from {
             self.ephemeral_outbox.push(self.addresses.record_local(now.wall_ms, account, from));
         }

@@ -69,8 +69,10 @@ impl Chat {
         }
         let cost = if attach.direct == Direct::Take { 2 * cost::READ } else { cost::LOOKUP };
         self.sessions.rates.pay_as(now.time, account, node.config.limits.session_rate, cost)?;
-        (attach.nick, attach.rooms) = (None, Vec::new());
-        let (seen, need) = (Hlc::default(), attach.cursor.clone());
+        attach.nick = None;
+        attach.rooms = Vec::new();
+        let seen = Hlc::default();
+        let need = attach.cursor.clone();
         Ok(Admitted { account, credential, seen, need })
     }
 

@@ -125,13 +125,15 @@ impl Chat {
                 let need = need.without_imports();
                 let until = now.time + node.config.timing.attach_wait;
                 let Some(session) = self.sessions.all.get_mut(&id) else { return };
-                (session.account, session.credentials.current) = (account, credential);
+                session.account = account;
+                session.credentials.current = credential;
                 session.client.unattended |= is_api;
                 let from = session.client.admission.from;
                 session.attached_at = now.time;
                 session.causal.seen = seen;
                 session.client.direct = attach.direct == Direct::Take;
-                let (name, stage) = (NickIntent::Wanted, Stage::Fetching(until));
+                let name = NickIntent::Wanted;
+                let stage = Stage::Fetching(until);
                 session.phase = Phase::Attaching(Box::new(Attaching {
                     attach,
                     account_origin,
@@ -205,7 +207,8 @@ impl Chat {
                 }
                 let nick = attach.nick.as_deref();
                 let account = GatewayContext::new(self, node, now).admit_visitor(id, nick)?;
-                let (seen, need) = (Hlc::default(), Vector::new());
+                let seen = Hlc::default();
+                let need = Vector::new();
                 return Ok(Admitted { account, credential: Credential::default(), seen, need });
             }
             if self.rooms.accounts() >= node.config.limits.accounts {
@@ -226,7 +229,8 @@ impl Chat {
             guests.take(now.time, 1).map_err(too_fast)?;
             let new_id = if is_external { AccountId::of_external } else { AccountId::of_guest };
             let account = new_id(now.wall_ms, node.rng.bits128());
-            let (seen, need) = (Hlc::default(), attach.cursor.clone());
+            let seen = Hlc::default();
+            let need = attach.cursor.clone();
             return Ok(Admitted { account, credential: Credential::default(), seen, need });
         }
         if has_api_token(attach) {
@@ -236,9 +240,10 @@ impl Chat {
         let Some(token) = Token::open(&attach.token, &config.token_key, config.me.cluster) else {
             return Err(refusal(SESSION, Why::BadToken, Cause::ForeignToken.text()));
         };
-        let (account, seen) = (token.account, token.hlc);
-        let (credential, now_ms) =
-            (Credential::of_token(&token, &attach.token), node.clock.client_time_ms(now));
+        let account = token.account;
+        let seen = token.hlc;
+        let credential = Credential::of_token(&token, &attach.token);
+        let now_ms = node.clock.client_time_ms(now);
         let credential = self
             .admit_credential(node, now_ms, account, credential)
             .map_err(|(code, reason)| refusal(SESSION, code, reason))?;
@@ -324,11 +329,13 @@ impl Chat {
             // A visitor's name is not written.
             return self.advance(node, now, id);
         }
-        let (account, seen) = (session.account, session.causal.seen);
+        let account = session.account;
+        let seen = session.causal.seen;
         let held = self.rooms.wanted_nick(account).map(str::to_string);
         let is_freed = self.rooms.is_freed(account);
         if has_outdated_nick(&self.rooms, account, &attaching.attach) {
-            (attaching.name, attaching.attach.nick) = (NickIntent::Outdated, None);
+            attaching.name = NickIntent::Outdated;
+            attaching.attach.nick = None;
         }
         let wanted = match &attaching.attach.nick {
             Some(nick) if held.is_none() && is_room_mention(nick) => Some(format!("{nick}_")),

@@ -65,7 +65,8 @@ impl Chat {
     fn read_since(&mut self, node: &mut Node, id: SessionId, cursor: Vector, within: Arc<Vector>) {
         let rooms = self.shown_rooms(id);
         let limits = &node.config.limits;
-        let (scan_max, bytes_max) = (limits.since_scan, limits.session_queue_bytes);
+        let scan_max = limits.since_scan;
+        let bytes_max = limits.session_queue_bytes;
         let query = Query::Since { cursor, within, rooms, scan_max, bytes_max };
         self.sessions.read(node, id, ReadPurpose::Missed, query);
     }

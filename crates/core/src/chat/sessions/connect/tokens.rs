@@ -54,7 +54,8 @@ impl Chat {
         let mut not_everywhere = None;
         while let Some(id) = self.sessions.schedule.take_token(now.time) {
             // No event marks the end of an external member's access.
-            let (account, now_ms) = (self.sessions.account(id), node.clock.client_time_ms(now));
+            let account = self.sessions.account(id);
+            let now_ms = node.clock.client_time_ms(now);
             if self
                 .rooms
                 .external(account)
@@ -94,7 +95,8 @@ pub(crate) fn seal(
     vector: Vector,
 ) -> Vec<u8> {
     let config = &node.config;
-    let (cluster, hlc) = (config.me.cluster, node.clock.last());
+    let cluster = config.me.cluster;
+    let hlc = node.clock.last();
     let token = Token { cluster, account, vector, hlc, given: credential.login };
     token.seal_with(&config.token_key, Some(credential.device))
 }

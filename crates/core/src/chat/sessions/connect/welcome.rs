@@ -28,8 +28,8 @@ impl Chat {
         let Phase::Attaching(attaching) = &mut session.phase else { return };
         attaching.stage = Stage::Reading(position, shown);
         let Attaching { attach, name, need, .. } = (**attaching).clone();
-        let (account, token) =
-            (session.account, session.token(node, node.broadcast.not_everywhere()));
+        let account = session.account;
+        let token = session.token(node, node.broadcast.not_everywhere());
         let (rooms, closed) = self.reopen_rooms(node, now, id, &attach.rooms);
         for room in &rooms {
             let view = OpenRoom { name: room.name.clone(), since: room.since, newest: Key::MIN };
@@ -124,9 +124,11 @@ impl Chat {
         id: SessionId,
         opened: &[Opened],
     ) -> (Vec<OpenedRoom>, Vec<RoomClosed>) {
-        let (account, last) = (self.sessions.account(id), node.clock.last());
+        let account = self.sessions.account(id);
+        let last = node.clock.last();
         let now_ms = node.clock.client_time_ms(now);
-        let (mut rooms, mut closed) = (Vec::new(), Vec::new());
+        let mut rooms = Vec::new();
+        let mut closed = Vec::new();
         for Opened { room: name, since } in opened {
             if let Some(room) = self.rooms.deleted_since(name, *since)
                 && !self.rooms.hides_room(account, room)

@@ -141,7 +141,9 @@ mod tests {
 
     /// The positions of what is shown when ann's changes arrive in this order.
     fn shown(changes: &[(u64, &str)]) -> Vec<u64> {
-        let (mut held, mut winner, mut shown) = (RecentChanges::default(), None, Vec::new());
+        let mut held = RecentChanges::default();
+        let mut winner = None;
+        let mut shown = Vec::new();
         for (at, text) in changes {
             let entry = timeline_entry(*at, text, 1);
             winner = winner.max(Some(entry.key()));
@@ -171,7 +173,8 @@ mod tests {
     #[test]
     fn identical_change_by_another_user_is_shown() {
         let mut held = RecentChanges::default();
-        let (ann, bob) = (timeline_entry(1, "tea", 1), timeline_entry(2, "tea", 2));
+        let ann = timeline_entry(1, "tea", 1);
+        let bob = timeline_entry(2, "tea", 2);
         assert_eq!(held.record(REGISTER, &ann, Some(ann.key())), DedupOutcome::Change);
         assert_eq!(held.record(REGISTER, &bob, Some(bob.key())), DedupOutcome::Change);
     }
@@ -179,18 +182,17 @@ mod tests {
     #[test]
     fn already_superseded_change_is_not_remembered() {
         let mut held = RecentChanges::default();
-        let (old, beats, again) = (
-            timeline_entry(1, "tea", 1),
-            timeline_entry(2, "milk", 1),
-            timeline_entry(3, "tea", 1),
-        );
+        let old = timeline_entry(1, "tea", 1);
+        let beats = timeline_entry(2, "milk", 1);
+        let again = timeline_entry(3, "tea", 1);
         assert_eq!(held.record(REGISTER, &old, Some(beats.key())), DedupOutcome::Change);
         assert_eq!(held.record(REGISTER, &again, Some(again.key())), DedupOutcome::Change);
     }
 
     #[test]
     fn changes_remembered_are_bounded() {
-        let (mut held, entry) = (RecentChanges::default(), timeline_entry(1, "tea", 1));
+        let mut held = RecentChanges::default();
+        let entry = timeline_entry(1, "tea", 1);
         for room in 0..=CHANGES_MAX as u128 {
             held.record(RegisterKey::Topic(RoomId::new(room)), &entry, Some(entry.key()));
             held.assert_invariants();

@@ -40,7 +40,8 @@ impl Checkpoints {
         if let Some(newest) =
             all.keys().copied().rfind(|checkpoint| !checkpoints.is_incomplete(*checkpoint))
         {
-            let (mut covered, mut left) = (Vector::new(), vec![newest]);
+            let mut covered = Vector::new();
+            let mut left = vec![newest];
             while let Some(event) = left.pop() {
                 covered.raise(event.log, event.seq);
                 left.extend(all.remove(&event).unwrap_or_default());

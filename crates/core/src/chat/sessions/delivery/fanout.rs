@@ -249,7 +249,8 @@ impl Chat {
         }
         let limit = node.config.limits.session_queue_bytes;
         let cost = shown.line.event.cost();
-        let (to, traffic) = (Recipients::of(&ids), self.sessions.traffic);
+        let to = Recipients::of(&ids);
+        let traffic = self.sessions.traffic;
         let horizon = now.wall_ms.saturating_add(node.clock.lead_max_ms());
         let mut late = Vec::new();
         let mut fell_behind = false;

@@ -316,7 +316,8 @@ impl Chat {
     /// event are in the feature's file.
     pub(crate) fn follow_event(&mut self, node: &Node, now: Now, entry: &Entry, outcome: Outcome) {
         let event = &entry.event;
-        let (room, actor) = (event.room, event.actor);
+        let room = event.room;
+        let actor = event.actor;
         match event.kind {
             Msg::KIND => {
                 self.count_message(node, entry, outcome);

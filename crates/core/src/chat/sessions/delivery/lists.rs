@@ -118,7 +118,8 @@ impl Chat {
     /// or a name. A message in the only private room is thus indistinguishable from a direct
     /// message.
     fn room_digests(&self, has_names: bool) -> Vec<RoomDigest> {
-        let (mut rooms, mut others) = (Vec::new(), None);
+        let mut rooms = Vec::new();
+        let mut others = None;
         // The remains of a deleted room are erased everywhere, and not compared.
         let sums = self.rooms.sums().filter(|(room, _)| !self.rooms.is_deleted(*room));
         for (room, RoomChecksum { messages, digest }) in sums {

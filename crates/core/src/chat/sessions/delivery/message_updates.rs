@@ -96,7 +96,8 @@ impl Chat {
         outcome: Outcome,
         annotated: &Annotated,
     ) {
-        let (event, origin) = (&entry.event, entry.log.origin);
+        let event = &entry.event;
+        let origin = entry.log.origin;
         if let Some((message, _, annotation)) = event.annotation() {
             if matches!(annotation.kind, AnnotationKind::Tombstone { .. }) {
                 self.sessions.recent.mids.record_deleted(message, event.key(origin));

@@ -75,7 +75,8 @@ impl SessionQueue {
 
     pub(crate) fn add(&mut self, traffic: TrafficCounters, cost: usize, to: Recipients) {
         if self.bytes == 0 {
-            let (taken_at, now) = (traffic.all, traffic.entry_bytes);
+            let taken_at = traffic.all;
+            let now = traffic.entry_bytes;
             *self = Self { drained_at: taken_at, oldest: now, mark: now, ..Self::default() };
         }
         self.bytes += cost;
@@ -91,8 +92,9 @@ impl SessionQueue {
         self.drained_at = traffic.all;
         self.before_mark = self.before_mark.saturating_sub(bytes);
         if self.before_mark == 0 {
-            (self.oldest, self.mark, self.before_mark) =
-                (self.mark, traffic.entry_bytes, self.bytes);
+            self.oldest = self.mark;
+            self.mark = traffic.entry_bytes;
+            self.before_mark = self.bytes;
         }
     }
 
@@ -127,7 +129,8 @@ impl Sessions {
         // Short queues pin little memory, however old their contents are.
         let waits =
             self.all.values().map(|session| session.pending.queue.bytes as u64).sum::<u64>();
-        (self.traffic.last_scan, self.traffic.waited) = (traffic.all, waits.min(lag_max));
+        self.traffic.last_scan = traffic.all;
+        self.traffic.waited = waits.min(lag_max);
         let mut overdue = Vec::new();
         let mut others = Vec::new();
         let mut bytes = 0;
@@ -191,7 +194,8 @@ mod tests {
 
     #[test]
     fn queue_tracks_lag_while_never_empty() {
-        let (mut traffic, mut queue) = (TrafficCounters::default(), SessionQueue::default());
+        let mut traffic = TrafficCounters::default();
+        let mut queue = SessionQueue::default();
         traffic.add(1000, Recipients::Several); // before the session attached
         let mut show = |queue: &mut SessionQueue, cost: usize| {
             queue.add(traffic, cost, Recipients::Several);
@@ -215,7 +219,8 @@ mod tests {
 
     #[test]
     fn exclusive_bytes_are_never_undercounted() {
-        let (traffic, mut queue) = (TrafficCounters::default(), SessionQueue::default());
+        let traffic = TrafficCounters::default();
+        let mut queue = SessionQueue::default();
         queue.add(traffic, 10, Recipients::Several);
         queue.add(traffic, 5, Recipients::One);
         queue.take(traffic, 10);

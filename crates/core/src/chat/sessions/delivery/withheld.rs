@@ -251,7 +251,8 @@ impl Withheld {
         if let Entry::Vacant(vacant) = log.entry(position_of(entry)) {
             vacant.insert(WithheldEntry { entry: entry.clone(), from });
             self.entry_count += 1;
-            (self.converged_since, self.shown_cache) = (None, None);
+            self.converged_since = None;
+            self.shown_cache = None;
         }
     }
 
@@ -295,7 +296,8 @@ impl Withheld {
         let all_here = node.is_fully_synced().then(|| self.converged_since.unwrap_or(now.time));
         self.converged_since = all_here;
         let has_all = all_here.is_some_and(|since| now.time.since(since) >= LOST_AFTER);
-        let (durable, lost) = (node.broadcast.durable(), &mut self.lost);
+        let durable = node.broadcast.durable();
+        let lost = &mut self.lost;
         let mut ready = Vec::new();
         for entries in self.logs.values_mut() {
             while let Some(first) = entries.first_entry() {
@@ -473,16 +475,19 @@ mod tests {
 
     /// The entry with this sequence number.
     fn timeline_entry(seq: u64, body: Vec<u8>) -> Line {
-        let (room, actor, mid) = (RoomId::new(1), AccountId::new(1), Mid::new(seq.into()));
-        let (hlc, kind) = (Hlc::from_bits(seq), Msg::KIND);
+        let room = RoomId::new(1);
+        let actor = AccountId::new(1);
+        let mid = Mid::new(seq.into());
+        let hlc = Hlc::from_bits(seq);
+        let kind = Msg::KIND;
         let event = Event { seq, hlc, wall_ms: 0, room, actor, mid, kind, body };
         Line { origin: LOG.origin, event: Arc::new(event) }
     }
 
     #[test]
     fn clients_share_one_vector_while_an_entry_is_withheld() {
-        let (mut withheld, durable) =
-            (Withheld::default(), Arc::new([(LOG, 9)].into_iter().collect()));
+        let mut withheld = Withheld::default();
+        let durable = Arc::new([(LOG, 9)].into_iter().collect());
         let mut shown = Vec::new();
         for seq in [5, 3] {
             withheld.put(&timeline_entry(seq, Vec::new()), None);
@@ -508,10 +513,8 @@ mod tests {
     #[test]
     fn overflowing_entry_is_still_withheld() {
         let (node, _) = node();
-        let (ban, mut full) = (
-            EventId { log: LOG, seq: 4 },
-            Withheld { entry_count: ENTRIES_MAX, ..Withheld::default() },
-        );
+        let ban = EventId { log: LOG, seq: 4 };
+        let mut full = Withheld { entry_count: ENTRIES_MAX, ..Withheld::default() };
         // An earlier entry of its log is withheld.
         full.logs.insert(
             LOG,
@@ -524,7 +527,8 @@ mod tests {
 
     #[test]
     fn shown_vector_advances_on_release() {
-        let ((node, now), mut withheld) = (node(), Withheld::default());
+        let (node, now) = node();
+        let mut withheld = Withheld::default();
         let [ban, kick] = [8, 9].map(|n| EventId { log: Log::of(Origin::new(n)), seq: 1 });
         withheld.put(&names(vec![ban]), None);
         withheld.put(&Line { origin: Origin::new(2), ..names(vec![kick]) }, None);
@@ -537,12 +541,15 @@ mod tests {
 
     #[test]
     fn access_change_cache_is_bounded() {
-        let ((mut node, _), mut withheld, mut rooms) =
-            (node(), Withheld::default(), Rooms::default());
+        let (mut node, _) = node();
+        let mut withheld = Withheld::default();
+        let mut rooms = Rooms::default();
         let room = RoomId::new(u128::MAX);
         let value =
             postcard::to_allocvec(&crate::chat::features::room::policy::Door::Invited).unwrap();
-        let (key, merge, by) = (Key::MIN, Merge::Last, AccountId::new(1));
+        let key = Key::MIN;
+        let merge = Merge::Last;
+        let by = AccountId::new(1);
         let closed = Register::Feature { key, merge, value, by };
         rooms.write_for_tests(RegisterKey::Feature(registers::ROOM, room, 1), closed);
         withheld.changes =
@@ -554,7 +561,8 @@ mod tests {
 
     #[test]
     fn own_pending_messages_are_bounded() {
-        let ((node, _), mut withheld) = (node(), Withheld::default());
+        let (node, _) = node();
+        let mut withheld = Withheld::default();
         let ban = EventId { log: LOG, seq: 4 };
         (0..).take(OWN_MAX + 1).for_each(|seq| withheld.record_own(&node, seq, vec![ban]));
         withheld.assert_invariants();

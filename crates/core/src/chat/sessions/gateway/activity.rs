@@ -67,7 +67,8 @@ impl ListEntry for (User, Privileges) {
 impl GatewayContext<'_> {
     /// Captures what [`Self::after_event`] needs, if the event matters to gateway sessions.
     pub(crate) fn before_event(&self, entry: &Entry) -> Option<Before> {
-        let (event, rooms) = (&entry.event, &self.chat.rooms);
+        let event = &entry.event;
+        let rooms = &self.chat.rooms;
         let names = |new: Option<&str>| {
             Before::Names(self.names_before(event.actor, new), rooms.has_registered(event.actor))
         };
@@ -105,7 +106,8 @@ impl GatewayContext<'_> {
 
     /// Announces what an event has changed, just after it is applied.
     pub(crate) fn after_event(&mut self, entry: &Entry, before: Before) {
-        let (room, account) = (entry.event.room, entry.event.actor);
+        let room = entry.event.room;
+        let account = entry.event.actor;
         let is_own = entry.log == self.node.own_log();
         match before {
             Before::Membership(was_in) => {
@@ -315,13 +317,15 @@ impl GatewayContext<'_> {
 
     fn describe_room(&mut self, id: SessionId, room: RoomId) {
         let Some(name) = self.chat.rooms.name(room).map(str::to_owned) else { return };
-        let (chat, rooms) = (&*self.chat, &self.chat.rooms);
+        let chat = &*self.chat;
+        let rooms = &self.chat.rooms;
         let member = |account| (user(chat, account), privileges(rooms, room, account));
         let members = Vec::from_iter(rooms.members(room).map(member));
         let hidden = RoomRules::of(rooms, room).listing == Listing::Hidden;
         let topic = chat.topic_details(room);
         for (members, more) in split_into_chunks(members) {
-            let (name, topic) = (name.clone(), topic.clone());
+            let name = name.clone();
+            let topic = topic.clone();
             let entered = RoomEntered { room, name, hidden, topic, members, more };
             self.chat.send_update(self.node, vec![id], &entered);
         }

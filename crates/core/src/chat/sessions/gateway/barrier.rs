@@ -80,12 +80,15 @@ impl GatewayContext<'_> {
             return false;
         }
         let me = self.node.config.me.origin;
-        let (silent, deadline) = (self.peers().chain([me]).collect(), self.now.time + WAIT_MAX);
+        let silent = self.peers().chain([me]).collect();
+        let deadline = self.now.time + WAIT_MAX;
         let barriers = &mut self.chat.gateways.barriers;
         barriers.last += 1;
-        let (number, sessions) = (barriers.last, std::mem::take(&mut barriers.waiting));
+        let number = barriers.last;
+        let sessions = std::mem::take(&mut barriers.waiting);
         barriers.sent.push_back(Barrier { number, deadline, silent, sessions });
-        let (nobody, after) = (AccountId::new(0), vec![self.end_of_log()]);
+        let nobody = AccountId::new(0);
+        let after = vec![self.end_of_log()];
         self.broadcast(nobody, &after, &Notice::Barrier(number));
         self.enqueue(me, nobody, after, Notice::Confirmed(number));
         true
@@ -93,7 +96,8 @@ impl GatewayContext<'_> {
 
     /// Resumes the sessions of the oldest barrier if it is complete, and returns whether it was.
     pub(super) fn resume_synchronized(&mut self) -> bool {
-        let (sent, now) = (&mut self.chat.gateways.barriers.sent, self.now);
+        let sent = &mut self.chat.gateways.barriers.sent;
+        let now = self.now;
         if !sent
             .front()
             .is_some_and(|barrier| barrier.silent.is_empty() || barrier.deadline <= now.time)

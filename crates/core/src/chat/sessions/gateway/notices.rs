@@ -135,7 +135,8 @@ impl GatewayContext<'_> {
     pub(crate) fn on_link_up(&mut self, link: LinkId, peer: Origin) {
         // The new link may replace one that has not been reported as down.
         self.on_link_down(peer);
-        let (chat, nobody) = (&self.chat, AccountId::new(0));
+        let chat = &self.chat;
+        let nobody = AccountId::new(0);
         let visitors = chat.gateways.homes.local().filter_map(|account| {
             let visitor = chat.rooms.visitor(account)?.clone();
             Some(Notice::Visitor(visitor, String::new()).encode(account, &[]))

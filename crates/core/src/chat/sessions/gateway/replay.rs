@@ -50,7 +50,8 @@ impl Sessions {
 /// Prepares the replay of a session that has just been welcomed, if it is a gateway session.
 pub(crate) fn begin(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) -> Option<Replay> {
     let session = chat.sessions.all.get(&id)?;
-    let (gateway, account) = (session.gateway.as_ref()?, session.account);
+    let gateway = session.gateway.as_ref()?;
+    let account = session.account;
     let key = PositionKey::cursor(account, &gateway.device);
     let has_cursor = !gateway.fetches_history && !session.is_visitor();
     let blocked = blocked_users(chat, account);

@@ -75,7 +75,8 @@ impl GatewayContext<'_> {
             return Ok(Progress::Done);
         };
         let Phase::Attaching(attaching) = &session.phase else { return Ok(Progress::Done) };
-        let (account, is_visitor) = (session.account, session.is_visitor());
+        let account = session.account;
+        let is_visitor = session.is_visitor();
         let nick = attaching.attach.nick.clone().unwrap_or_default();
         if let Some(profile) = self.session(id).and_then(|gateway| gateway.profile.take()) {
             self.set_profile(account, profile);
@@ -164,7 +165,8 @@ impl RequestContext<'_> {
 
     /// Takes the requester offline, and closes the session once the linked servers know.
     pub(crate) fn quit(&mut self, reason: &str) -> Result<(), Refusal> {
-        let (id, account) = (self.id, self.account());
+        let id = self.id;
+        let account = self.account();
         if !self.require_gateway()?.has_quit {
             // An account's presence is not ordered with the logs, so its messages must arrive first.
             if self.gateway().synchronize(id) == Progress::Waiting {

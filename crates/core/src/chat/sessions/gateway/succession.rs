@@ -16,7 +16,8 @@ impl GatewayContext<'_> {
             return;
         }
         let Some(successor) = self.chat.rooms.successor(room) else { return };
-        let (by, register) = (Author::without_session(successor), registers::founder(room));
+        let by = Author::without_session(successor);
+        let register = registers::founder(room);
         // After a failure, the next join tries again.
         if self.chat.write_change(self.node, self.now, by, register, &successor).is_ok() {
             self.chat.gateways.transferring.insert(room);

@@ -97,7 +97,8 @@ impl Users {
 
 /// What everyone can know about a user.
 pub(crate) fn user(chat: &Chat, account: AccountId) -> User {
-    let (rooms, users) = (&chat.rooms, &chat.gateways.users);
+    let rooms = &chat.rooms;
+    let users = &chat.gateways.users;
     let online = users.online.get(&account).copied();
     let former = rooms.former_visitor_nick(account).map(str::to_owned);
     User {
@@ -158,7 +159,8 @@ impl GatewayContext<'_> {
 
     /// Announces a user who has come online or gone offline. Nobody is online without a name.
     pub(super) fn update_online(&mut self, account: AccountId) {
-        let (rooms, now_ms) = (&self.chat.rooms, self.clock_ms());
+        let rooms = &self.chat.rooms;
+        let now_ms = self.clock_ms();
         let is_present = rooms.is_visitor(account) || self.chat.presence.is_attached(account);
         if !is_present || rooms.wanted_nick(account).is_none() {
             return self.take_offline(account, UserChange::Offline);
@@ -175,7 +177,8 @@ impl GatewayContext<'_> {
     /// Announces that a user is no longer online, if they were.
     pub(super) fn take_offline(&mut self, account: AccountId, change: UserChange) {
         if self.chat.gateways.users.online.remove(&account).is_some() {
-            let (user, now_ms) = (user(self.chat, account), self.clock_ms());
+            let user = user(self.chat, account);
+            let now_ms = self.clock_ms();
             self.chat.gateways.users.index_visibility(account);
             self.chat.gateways.users.remember(user, now_ms);
             self.announce(account, change);
@@ -192,7 +195,8 @@ impl GatewayContext<'_> {
 
     pub(crate) fn count_users(&mut self) -> UserCounts {
         self.announce_presence();
-        let (rooms, users) = (&self.chat.rooms, &mut self.chat.gateways.users);
+        let rooms = &self.chat.rooms;
+        let users = &mut self.chat.gateways.users;
         let count = || rooms.rooms().filter(|(room, _)| access::is_public(rooms, *room)).count();
         UserCounts {
             online: users.online.len(),

@@ -235,7 +235,8 @@ impl GatewayContext<'_> {
         is_join: bool,
         reason: &str,
     ) -> Result<(), Refusal> {
-        let (account, rooms) = (self.chat.sessions.account(id), &self.chat.rooms);
+        let account = self.chat.sessions.account(id);
+        let rooms = &self.chat.rooms;
         let last = rooms.membership(room, account).map_or_else(Hlc::default, |(key, _)| key.hlc);
         let member = RegisterKey::Member(room, account);
         let seen = self.chat.min_timestamp(self.node, self.now, last, member)?;
@@ -290,7 +291,8 @@ impl GatewayContext<'_> {
         visitor: Visitor,
         reason: &str,
     ) {
-        let (rooms, homes) = (&self.chat.rooms, &self.chat.gateways.homes);
+        let rooms = &self.chat.rooms;
+        let homes = &self.chat.gateways.homes;
         // A server that runs 0.2.0 gives a visitor their ID back, even if their first connection
         // survives behind a partition.
         let held =

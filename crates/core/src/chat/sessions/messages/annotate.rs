@@ -120,7 +120,8 @@ impl RequestContext<'_> {
             let reason = "the request's time is in the future: use the server's clock";
             return Err((Why::BadMid, reason.into()));
         }
-        let (now, rate) = (self.now.time, self.node.config.limits.room_rate);
+        let now = self.now.time;
+        let rate = self.node.config.limits.room_rate;
         let busy = |_| (Why::Busy, text!("room-busy", "this room is receiving too many messages"));
         self.chat.sessions.rates.room(now, room, rate).check(now, 1).map_err(busy)
     }

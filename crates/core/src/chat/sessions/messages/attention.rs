@@ -61,7 +61,9 @@ impl Draft<'_> {
         }
         let room = to.room();
         let is_mentionable = |who: &AccountId| *who != author && chat.is_participant(room, *who);
-        let (mut mentioned, mut recipients, mut room_mention) = (Vec::new(), Vec::new(), None);
+        let mut mentioned = Vec::new();
+        let mut recipients = Vec::new();
+        let mut room_mention = None;
         let now_ms = node.clock.client_time_ms(now);
         let mut groups = Vec::new();
         match body {
@@ -163,8 +165,9 @@ impl Draft<'_> {
         mentioned: &mut Vec<AccountId>,
         recipients: &mut Vec<AccountId>,
     ) -> Result<Vec<GroupMention>, Refusal> {
-        let (mut groups, named, limit) =
-            (Vec::new(), recipients.clone(), mentioned.len() + GROUP_MENTIONS_MAX);
+        let mut groups = Vec::new();
+        let named = recipients.clone();
+        let limit = mentioned.len() + GROUP_MENTIONS_MAX;
         for name in mentioned_groups(text, &chat.rooms, self.author) {
             let mut members = chat.rooms.user_group_members(name);
             members.retain(|member| {

@@ -60,7 +60,8 @@ fn candidates(
 ) -> Vec<&str> {
     let is_letter = |at: usize| text.as_bytes().get(at).is_some_and(u8::is_ascii_alphanumeric);
     let is_boundary = |at: usize| at == 0 || !(is_letter(at - 1) && is_letter(at));
-    let (mut found, mut lookups) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut lookups = 0;
     // Whether any name starts with each ASCII character. Most words are ruled out by that alone.
     let mut is_initial = [None; 128];
     for (start, first) in text.char_indices().filter(|(start, _)| is_boundary(*start)) {
@@ -171,7 +172,8 @@ pub(crate) fn mentioned_groups<'a>(
 }
 
 fn named_after_at<T: PartialEq>(text: &str, who: impl Fn(&str) -> Option<T>) -> Vec<(&str, T)> {
-    let (mut found, mut left) = (Vec::<(&str, T)>::new(), EXPLICIT_LOOKUPS_MAX);
+    let mut found = Vec::<(&str, T)>::new();
+    let mut left = EXPLICIT_LOOKUPS_MAX;
     // `me@bob.org` is not a mention.
     let signs =
         text.match_indices('@').filter(|(at, _)| !text[..*at].ends_with(char::is_alphanumeric));

@@ -143,10 +143,8 @@ impl Chat {
             MidLookup::KnownMessage(known) => self.answer_known(node, now, id, message, known),
             MidLookup::New => self.append_message(node, now, id, message, extras),
             MidLookup::TooOld => {
-                let (reason, query) = (
-                    ReadPurpose::Message(send.clone(), extras.clone()),
-                    self.message_query(identity, &send.to),
-                );
+                let reason = ReadPurpose::Message(send.clone(), extras.clone());
+                let query = self.message_query(identity, &send.to);
                 self.sessions.read(node, id, reason, query);
                 Ok(())
             }
@@ -222,7 +220,8 @@ impl Chat {
         id: SessionId,
         send: &Send,
     ) -> Result<(RoomId, Body), RequestRejection> {
-        let (request, account) = (send.request, self.sessions.account(id));
+        let request = send.request;
+        let account = self.sessions.account(id);
         let nick = self.nick_of(account);
         let text = send.text.clone();
         let to = match &send.to {
@@ -328,7 +327,8 @@ impl Chat {
         }
         let room_rate = node.config.limits.room_rate;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
-        let (account, seen) = (session.account, session.causal.seen);
+        let account = session.account;
+        let seen = session.causal.seen;
         if let Some(wait) = session.requests.waits_for_earlier(now.time, send.mid) {
             return Err(busy(request, "an earlier message of yours must be sent first", wait));
         }

@@ -96,8 +96,13 @@ impl RequestContext<'_> {
         mid: Option<Mid>,
         is_urgent: bool,
     ) -> Result<(), RequestRejection> {
-        let (room, account, clock_ms) = (webhook.room, webhook.account, self.clock_ms());
-        let (chat, node, now, request) = (&mut *self.chat, &mut *self.node, self.now, self.request);
+        let room = webhook.room;
+        let account = webhook.account;
+        let clock_ms = self.clock_ms();
+        let chat = &mut *self.chat;
+        let node = &mut *self.node;
+        let now = self.now;
+        let request = self.request;
         // Senders give up on a 429 response, so `Busy` is only for rate limits.
         let overloaded = || refusal(request, Why::NotReady, "this server is overloaded; try again");
         match Chat::check_writable(node, request) {

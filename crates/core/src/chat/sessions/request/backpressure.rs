@@ -39,15 +39,17 @@ pub(crate) struct Backpressure {
 
 impl Backpressure {
     pub(crate) const fn new(now: Time) -> Self {
-        let (measuring, replicated) = ((now, 0), (0, now));
+        let measuring = (now, 0);
+        let replicated = (0, now);
         Self { window: WINDOW_MIN, safe: 0, measuring, replicated, is_holding: false }
     }
 
     /// Returns whether more events have become safe.
     fn update(&mut self, node: &Node, now: Time) -> bool {
-        let (log, before) = (node.own_log(), self.safe);
-        let (durable, replicated) =
-            (node.broadcast.durable().upto(log), node.broadcast.replicated_upto(log));
+        let log = node.own_log();
+        let before = self.safe;
+        let durable = node.broadcast.durable().upto(log);
+        let replicated = node.broadcast.replicated_upto(log);
         if replicated != self.replicated.0 || replicated >= durable {
             self.replicated = (replicated, now);
         }

@@ -110,8 +110,10 @@ pub(crate) fn poll(chat: &mut Chat, node: &mut Node, now: Now) {
         }
     }
 
-    let (acks, durable) = (&mut chat.sessions.change_acks, node.broadcast.durable());
-    let (mut due, mut stored) = (Vec::new(), acks.expire(now.time));
+    let acks = &mut chat.sessions.change_acks;
+    let durable = node.broadcast.durable();
+    let mut due = Vec::new();
+    let mut stored = acks.expire(now.time);
     stored.retain(|event| event.log != node.own_log() || durable.covers(*event));
     for log in acks.logs() {
         let replicated = acks.replicated(log, node.broadcast.replicated_upto(log));

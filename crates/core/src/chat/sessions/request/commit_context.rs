@@ -42,7 +42,8 @@ impl Chat {
     /// Runs the feature's handler, if any, for an event that is persisted and applied to its
     /// register.
     pub(crate) fn feature_changed(&mut self, node: &mut Node, now: Now, entry: &Entry) {
-        let (log, event) = (entry.log, &entry.event);
+        let log = entry.log;
+        let event = &entry.event;
         features::follow_up(CommitContext { chat: self, node, now, log, event, change: () });
         if let Some(reach) = Reach::of(event) {
             self.update_dependents(node, now, reach);
@@ -172,7 +173,8 @@ impl<What> CommitContext<'_, What> {
 
     /// Closes the room for everybody.
     pub(crate) fn close(&mut self, by: String, reason: &str) {
-        let (room, cause) = (self.event.room, ClosedWhy::Kicked { by, reason: reason.into() });
+        let room = self.event.room;
+        let cause = ClosedWhy::Kicked { by, reason: reason.into() };
         for account in self.chat.accounts_in(room) {
             self.chat.close_rooms(self.node, room, account, None, &cause);
         }
@@ -187,7 +189,8 @@ impl<What> CommitContext<'_, What> {
 
     /// Closes the room in the author's sessions that opened it before this event.
     pub(crate) fn close_older(&mut self, reason: &ClosedWhy) {
-        let (room, account) = (self.event.room, self.event.actor);
+        let room = self.event.room;
+        let account = self.event.actor;
         self.chat.close_rooms(self.node, room, account, Some(self.event.hlc), reason);
     }
 
@@ -284,7 +287,8 @@ impl CommitContext<'_> {
 
     /// Announces that the author has invited the subject to the room.
     pub(crate) fn announce_invitation(&mut self) {
-        let (now_ms, invited) = (self.clock_ms(), self.subject());
+        let now_ms = self.clock_ms();
+        let invited = self.subject();
         let by = (self.event.actor, self.change.nick.clone());
         features::room::entry::announce(self.chat, self.node, now_ms, self.event.room, by, invited);
     }
@@ -312,7 +316,8 @@ impl CommitContext<'_> {
 
     /// Applies a changed setting to the author's unread counts.
     pub(crate) fn changed_unread_settings(&mut self) {
-        let (user, change) = (self.event.actor, &self.change);
+        let user = self.event.actor;
+        let change = &self.change;
         let value = registers::setting(user, change.about).decode(&change.value);
         self.chat.follow_settings(self.now, user, value.as_ref().map(|(setting, _)| setting));
     }

@@ -322,7 +322,8 @@ impl RequestContext<'_> {
         let member = RegisterKey::Member(room, account);
         let mid = Mid::at(self.now.wall_ms, self.node.rng.bits128());
         let body = Body::Join(Join { nick: self.nick_of(account) });
-        let (identity, body) = (Identity { room, account, mid }, EncodedBody::from(&body));
+        let identity = Identity { room, account, mid };
+        let body = EncodedBody::from(&body);
         let key =
             self.chat.append_write(self.node, self.now, Hlc::default(), member, identity, body);
         let key = key.map_err(|error| (Why::Invalid, error))?;

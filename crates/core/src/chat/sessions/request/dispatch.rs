@@ -118,7 +118,8 @@ impl Chat {
                     let rejection = refusal(request_id(&request), Why::Invalid, reason);
                     return self.refuse_at_once(node, id, rejection);
                 }
-                let (bytes, cost) = (size::bytes(&request), rate_limit::cost(&request));
+                let bytes = size::bytes(&request);
+                let cost = rate_limit::cost(&request);
                 if !session.requests.fits(&node.config.limits, bytes, left) {
                     let rejection = busy(request_id(&request), "too many pending requests", BUSY_MS);
                     if let Some(mid) = message_id(&request) {
@@ -290,7 +291,8 @@ impl Chat {
         let result = context.pass_gate(handler, made.is_some() && !bug!(MadeTwice));
         let next_seq = context.node.broadcast.next_seq();
         if next_seq > first_seq && result.is_ok() {
-            let (hlc, origin) = (context.node.clock.last(), context.node.config.me.origin);
+            let hlc = context.node.clock.last();
+            let origin = context.node.config.me.origin;
             context.report_change(Key { hlc, origin, seq: next_seq - 1 });
         }
         // The disk's answer is outdated now. If the cache evicts the change before the request runs again, it would be written again.
@@ -312,7 +314,8 @@ impl Chat {
 
 /// The sequence number of this server's event, if it is not on disk yet.
 fn not_durable(node: &Node, key: Key) -> Option<u64> {
-    let (own, event) = (node.own_log(), key.event());
+    let own = node.own_log();
+    let event = key.event();
     let waits = event.log == own && !node.broadcast.durable().covers(event);
     waits.then_some(event.seq)
 }

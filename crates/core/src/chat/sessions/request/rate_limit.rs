@@ -189,7 +189,8 @@ impl Sessions {
         if session.phase == Phase::New {
             return Some(&mut session.requests.rate);
         }
-        let (account, fresh) = (session.account, session.requests.rate);
+        let account = session.account;
+        let fresh = session.requests.rate;
         Some(self.rates.account(now, account, fresh))
     }
 

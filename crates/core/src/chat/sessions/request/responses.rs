@@ -118,7 +118,8 @@ impl Chat {
                 self.send_answer(node, id, answer);
             }
             if self.sessions.take_due_review(id) {
-                let (now_ms, account) = (node.clock.client_time_ms(now), self.sessions.account(id));
+                let now_ms = node.clock.client_time_ms(now);
+                let account = self.sessions.account(id);
                 self.review_sessions(node, now_ms, account);
             }
             self.pump(node, now, id);
@@ -130,7 +131,8 @@ impl Chat {
     pub(crate) fn deliver_answer(&mut self, node: &mut Node, mut ids: Vec<SessionId>, item: Item) {
         let cost = cost_of(&item);
         let limit = answers_max(&node.config.limits);
-        let (to, traffic) = (Recipients::of(&ids), self.sessions.traffic);
+        let to = Recipients::of(&ids);
+        let traffic = self.sessions.traffic;
         let mut over = Vec::new();
         ids.retain(|id| {
             let Some(session) = self.sessions.all.get_mut(id) else { return false };

@@ -80,7 +80,8 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
             text!("search-needs-word", "enter a word to search for; punctuation is ignored"),
         ));
     }
-    let (mut authors, mut author_name) = (Vec::new(), None);
+    let mut authors = Vec::new();
+    let mut author_name = None;
     match search.from.as_deref().map(|name| name.trim_start_matches('@')) {
         None => {}
         Some(name) if name.eq_ignore_ascii_case("me") && context.account_named(name).is_err() => {
@@ -189,7 +190,8 @@ impl PendingSearch {
         session: SessionId,
         found: Found,
     ) {
-        let (account, now_ms) = (chat.sessions.account(session), node.clock.client_time_ms(now));
+        let account = chat.sessions.account(session);
+        let now_ms = node.clock.client_time_ms(now);
         if !self.query.rooms.iter().all(|room| chat.access().may_read(now_ms, account, *room)) {
             // Dropping that room's hits is not enough, because `next` would still reveal them.
             return chat.sessions.requeue_front(session, self.raw_request);

@@ -214,7 +214,8 @@ impl Chat {
 
     fn read_piece(&mut self, node: &mut Node, at: ScrubPosition) {
         let Some(task) = &self.sessions.reads.verifying else { return };
-        let (within, rooms) = (task.within.clone(), task.rooms.clone());
+        let within = task.within.clone();
+        let rooms = task.rooms.clone();
         node.emit(Output::Read(task.token, Query::Scrub { at, within, rooms }));
     }
 
@@ -230,7 +231,8 @@ impl Chat {
         else {
             return false;
         };
-        let (session, request) = (task.session, task.request);
+        let session = task.session;
+        let request = task.request;
         let gone = !self.sessions.all.contains_key(&session);
         let piece = match rows {
             Rows::Scrubbed(piece) => {

@@ -85,7 +85,8 @@ impl Chat {
         let RegisterWrite { register, room, mid } = write;
         Self::check_writable(node, RequestId(0))?;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
-        let (account, seen) = (session.account, session.causal.seen);
+        let account = session.account;
+        let seen = session.causal.seen;
         let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
         let EncodedBody(kind, bytes) = body.into();
 
@@ -156,8 +157,8 @@ impl Chat {
         identity: Identity,
         body: EncodedBody,
     ) -> Result<Key, Text> {
-        let (about, EncodedBody(kind, bytes)) =
-            ((identity.room, identity.account, identity.mid), body);
+        let about = (identity.room, identity.account, identity.mid);
+        let EncodedBody(kind, bytes) = body;
         if let Ok(seen) = self.min_timestamp(node, now, seen, register) {
             return node.append_kind(now, seen, about, (kind, bytes));
         }

@@ -62,7 +62,9 @@ impl Chat {
             );
             return Err((Why::Full, reason));
         }
-        let (now_ms, mut founded, mut deleted) = (node.clock.client_time_ms(now), 0, 0);
+        let now_ms = node.clock.client_time_ms(now);
+        let mut founded = 0;
+        let mut deleted = 0;
         for room in self.rooms.created_by(self.sessions.account(id)) {
             match self.rooms.written_ms(registers::room_deletion(room)) {
                 0 => founded += 1,
@@ -140,7 +142,8 @@ impl RequestContext<'_> {
         Chat::check_writable(self.node, self.request)?;
         let mid = Mid::at(self.now.wall_ms, self.node.rng.bits128());
         let identity = Identity { room, account: founder, mid };
-        let (register, body) = (RegisterKey::Room(room), EncodedBody::from(&creation(room, name)));
+        let register = RegisterKey::Room(room);
+        let body = EncodedBody::from(&creation(room, name));
         let key =
             self.chat.append_write(self.node, self.now, Hlc::default(), register, identity, body);
         self.chat.sessions.await_own(self.id, key.map_err(|error| (Why::Invalid, error))?);

@@ -208,7 +208,8 @@ impl Chat {
         let was = self.sessions.all.get(&id).and_then(|session| session.rooms.get(&room));
         let newest = newest.max(was.map_or(Key::MIN, |view| view.newest));
         let (entries, _) = newest_entries(entries);
-        let (complete, unreachable) = (self.is_complete(node, now), node.unreachable());
+        let complete = self.is_complete(node, now);
+        let unreachable = node.unreachable();
         let name = opened.name.clone();
         let shown = entries.clone();
         let item = RoomOpened {
@@ -289,7 +290,8 @@ fn with_recent<'a>(
     since: impl Iterator<Item = &'a CachedEntry>,
     limit: usize,
 ) -> Option<Vec<Line>> {
-    let (oldest, read) = (entries.first().filter(|_| more).map(Line::key), entries.len());
+    let oldest = entries.first().filter(|_| more).map(Line::key);
+    let read = entries.len();
     for cached in since.filter(|cached| cached.entry.identity().is_some()) {
         if let Some(from) = cached.from {
             entries.retain(|entry| entry.key() != from);

@@ -33,7 +33,8 @@ pub(super) fn before_leave(
         return Ok(());
     }
     let set_role = |chat: &mut Chat, node: &mut Node, account, role| {
-        let (nick, account_nick) = (chat.nick_of(leaver), chat.nick_of(account));
+        let nick = chat.nick_of(leaver);
+        let account_nick = chat.nick_of(account);
         let write = RegisterWrite { register: RegisterKey::Role(room, account), room, mid: None };
         chat.write(node, now, id, write, &Body::Role(Role { nick, account, account_nick, role }))
     };

@@ -172,7 +172,8 @@ impl Chat {
         if let Some((room, _)) = rooms.iter().find(is_known) {
             return Some(*room);
         }
-        let (mut ms, skew) = (mid.unix_ms(), node.config.timing.max_skew_ms);
+        let mut ms = mid.unix_ms();
+        let skew = node.config.timing.max_skew_ms;
         // Names change at timestamps, which run ahead of the time after a fast clock's return.
         if ms.saturating_add(skew) >= session.causal.welcomed_ms && node.are_timestamps_ahead() {
             ms = node.clock.last().ms();
@@ -283,7 +284,8 @@ impl RequestContext<'_> {
             && !self.rooms().can_only_post(self.account());
         let seen = if may_read { DirectoryVisibility::All } else { DirectoryVisibility::Name };
         let info = self.room_info(room, seen, 0);
-        let (request, rooms) = (self.request, info.into_iter().collect());
+        let request = self.request;
+        let rooms = info.into_iter().collect();
         self.answer(Item::Rooms(RoomList { request, rooms, more: false }));
     }
 }

@@ -192,8 +192,11 @@ pub(super) fn guest(nick: &str) -> Attach {
 
 /// An event in the lobby at this time, as the first of a log.
 pub(super) fn first_event(ms: u64, actor: AccountId, body: impl Into<Body>) -> Event {
-    let (body, room, mid) = (body.into(), RoomId::public("lobby"), Mid::at(WALL_MS, 1));
-    let (kind, body) = (body.kind(), body.encode());
+    let body = body.into();
+    let room = RoomId::public("lobby");
+    let mid = Mid::at(WALL_MS, 1);
+    let kind = body.kind();
+    let body = body.encode();
     Event { seq: 1, hlc: Hlc::at_ms(ms), wall_ms: ms, room, actor, mid, kind, body }
 }
 

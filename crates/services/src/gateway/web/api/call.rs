@@ -246,7 +246,9 @@ impl Call {
             Err(Rejection { cause: Why::NoSuchRoom, .. })
                 if conversation.target.room_name().is_none() =>
             {
-                let (request, messages, unreachable) = (RequestId(0), Vec::new(), Vec::new());
+                let request = RequestId(0);
+                let messages = Vec::new();
+                let unreachable = Vec::new();
                 Ok(vec![Item::Page(Page {
                     request,
                     lines: messages,

@@ -77,7 +77,8 @@ impl LastEventId {
     /// omitted logs may be skipped.
     pub(super) fn expand(&self, durable: &Vector) -> (Vector, bool) {
         let listed: BTreeSet<Log> = self.listed.iter().map(|(log, _)| *log).collect();
-        let (mut vector, mut found) = (Vector::from_iter(self.listed.clone()), Omitted::default());
+        let mut vector = Vector::from_iter(self.listed.clone());
+        let mut found = Omitted::default();
         for (log, upto) in durable.iter() {
             if is_ignored(log) {
                 vector.raise(log, upto);
@@ -200,7 +201,8 @@ mod tests {
 
     #[test]
     fn malformed_ids_are_rejected() {
-        let (head, origin) = ("0".repeat(28), "0".repeat(32));
+        let head = "0".repeat(28);
+        let origin = "0".repeat(32);
         assert!(LastEventId::parse(&format!("{head}.{origin}1")).is_some());
         let long = format!("{head}{}", format!(".{origin}1").repeat(LISTED_MAX + 1));
         for id in ["", "7", "é", &format!("{head}."), &format!("{head}.{origin}"), &long] {

@@ -51,7 +51,8 @@ pub(super) async fn upload(
 ) -> Result<Json<Receipt>, ApiError> {
     let to = Destination::of(&mut call, query.reply_to, query.reply_to_author).await?;
     let mut extras = Extras::new(to.reply, None);
-    (extras.is_thread_only, extras.is_urgent) = (query.thread_only.0, query.urgent.0);
+    extras.is_thread_only = query.thread_only.0;
+    extras.is_urgent = query.urgent.0;
     let caption = query.caption.map(|Text(caption)| caption).unwrap_or_default();
     receive(call, body, to, query.name.map(|Text(name)| name), &caption, extras).await
 }

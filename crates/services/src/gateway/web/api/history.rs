@@ -69,7 +69,8 @@ pub(super) struct PageQuery {
 
 pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Json<Page>, ApiError> {
     let conversation = call.conversation().await?;
-    let (before, limit) = (query.before.map(|Position(key)| key), limit(query.limit));
+    let before = query.before.map(|Position(key)| key);
+    let limit = limit(query.limit);
     let Flag(skip_thread_only) = query.skip_thread_only;
     let Some(Position(key)) = query.after else {
         let page = if skip_thread_only {
@@ -124,7 +125,8 @@ pub(super) async fn replies(
 ) -> Result<Json<Page>, ApiError> {
     let (conversation, message, entry) = call.message(query.author).await?;
     let root = entry.event.details().reply.map_or_else(|| message.into(), |reply| reply.root);
-    let (before, limit) = (query.before.map(|Position(key)| key), limit(query.limit));
+    let before = query.before.map(|Position(key)| key);
+    let limit = limit(query.limit);
     let page = call.select(&conversation, Selection::Thread { root, before, limit }).await?;
     let page = into_page(page)?;
     Ok(Json(Page::new(&call, &conversation, &page, page.lines.first())))

@@ -55,7 +55,8 @@ impl RequestBody {
 
     /// Reads a body of at most `max` bytes into memory.
     pub(super) async fn read_all(mut self, max: usize) -> Result<Vec<u8>, ApiError> {
-        let (mut bytes, by) = (Vec::new(), Instant::now() + READ_ALL_LIMIT);
+        let mut bytes = Vec::new();
+        let by = Instant::now() + READ_ALL_LIMIT;
         loop {
             let expected = self.declared_len().unwrap_or(0).saturating_add(bytes.len() as u64);
             if expected > max as u64 {

@@ -65,7 +65,8 @@ impl Receipt {
             Level::Replicated => "replicated",
             Level::Stored => "stored",
         };
-        let (mid, key) = (sent.mid.to_string(), sent.key.to_string());
+        let mid = sent.mid.to_string();
+        let key = sent.key.to_string();
         Self { room, mid, key, level, replicas: sent.replicas }
     }
 }
@@ -135,7 +136,8 @@ impl Destination {
         text: &str,
         extras: &Extras,
     ) -> Result<Vec<Item>, Rejection> {
-        let (to, text) = (self.conversation.target.clone(), text.to_owned());
+        let to = self.conversation.target.clone();
+        let text = text.to_owned();
         if !extras.buttons.is_empty() || extras.layout.is_some() {
             let mut message = SendAsApp::new(
                 to,
@@ -191,7 +193,8 @@ pub(super) async fn send(
     check_text(&message.text).map_err(ApiError::invalid)?;
     let to = Destination::of(&mut call, message.reply_to, message.reply_to_author).await?;
     let mut extras = Extras::new(to.reply, None);
-    (extras.is_thread_only, extras.is_urgent) = (message.thread_only, message.urgent);
+    extras.is_thread_only = message.thread_only;
+    extras.is_urgent = message.urgent;
     let sent = to.post(&mut call, &message.text, &extras).await?;
     Ok(Json(Receipt::new(to.conversation.name, &sent)))
 }
@@ -216,7 +219,8 @@ pub(super) async fn forward(
         .ok_or_else(ApiError::unexpected)?;
     let text = forward_text(&forward.comment, &message_link::url(&address, original));
     check_text(&text).map_err(ApiError::invalid)?;
-    let (key, conversation) = (idempotency_key(&call)?, call.find_conversation(&forward.to).await?);
+    let key = idempotency_key(&call)?;
+    let conversation = call.find_conversation(&forward.to).await?;
     let to = Destination { conversation, reply: None, key, id: None };
     let sent =
         to.post(&mut call, &text, &Extras::default().of_kind(Kind::Forward(original))).await?;

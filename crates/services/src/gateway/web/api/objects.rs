@@ -218,7 +218,8 @@ impl Message {
         };
         let urgent_for = details.attention.urgent_for.iter().map(recipient).collect();
         let attention = details.attention;
-        let (reply, state) = (details.reply, details.annotations.unwrap_or_default());
+        let reply = details.reply;
+        let state = details.annotations.unwrap_or_default();
         let file = details.file.map(|file| File {
             caption: file.caption(&text).to_owned(),
             hash: hex::encode(&file.hash),
@@ -315,7 +316,8 @@ pub(super) struct Change {
 impl Change {
     /// `None` if the update has no action to report.
     pub(super) fn of(update: MessageUpdate, room: String) -> Option<Self> {
-        let (cause, state) = (update.cause?, update.annotations);
+        let cause = update.cause?;
+        let state = update.annotations;
         let deletion = Self {
             r#type: "delete",
             room,

@@ -23,7 +23,8 @@ pub(super) struct Me {
 }
 
 pub(super) async fn me(call: Call, _: NoQuery, (): ()) -> Result<Json<Me>, ApiError> {
-    let (account, server) = (call.account().to_string(), call.welcome.server.to_string());
+    let account = call.account().to_string();
+    let server = call.welcome.server.to_string();
     Ok(Json(Me { account, nick: call.welcome.nick, server }))
 }
 

@@ -75,7 +75,8 @@ impl Route {
     }
 
     pub(super) fn match_path(&self, path: &str) -> Option<PathValues> {
-        let (mut values, mut segments) = (PathValues::new(), path.split('/'));
+        let mut values = PathValues::new();
+        let mut segments = path.split('/');
         for expected in self.path.split('/') {
             let segment = segments.next()?;
             match placeholder(expected) {

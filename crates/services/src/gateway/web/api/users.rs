@@ -87,8 +87,8 @@ pub(super) async fn list(
     query: UsersQuery,
     (): (),
 ) -> Result<Json<Users>, ApiError> {
-    let (words, after) =
-        (query.q.map(|words| words.0).unwrap_or_default(), query.after.map(|cursor| cursor.0));
+    let words = query.q.map(|words| words.0).unwrap_or_default();
+    let after = query.after.map(|cursor| cursor.0);
     let response = call.feature(SearchPeople::new(words, after, limit(query.limit))).await?;
     let page: PeoplePage = updates(&response).next().ok_or_else(ApiError::unexpected)?;
     let next = page.next.map(|next| UserPosition(next).to_string());

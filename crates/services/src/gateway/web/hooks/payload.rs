@@ -69,7 +69,8 @@ pub(super) fn parse(body: &str) -> Result<Value, HookError> {
 /// inserts a command's output.
 fn parse_json(json: &str) -> serde_json::Result<Value> {
     let mut repaired = String::with_capacity(json.len());
-    let (mut is_string, mut is_escaped) = (false, false);
+    let mut is_string = false;
+    let mut is_escaped = false;
     for character in json.chars() {
         if is_string && character < ' ' {
             let _ = write!(repaired, "\\u{:04x}", u32::from(character));

@@ -61,10 +61,8 @@ async fn clients_behind_a_trusted_proxy_have_separate_limits() {
     cluster.edit_config("# trusted_proxies = []", "trusted_proxies = [\"127.0.0.1\"]");
     cluster.edit_config("# address_sessions = 5000", "address_sessions = 1");
     let server = cluster.start("s1").await;
-    let (one, other) = (
-        cluster.connect_via_proxy("192.0.2.1").await,
-        cluster.connect_via_proxy("192.0.2.2").await,
-    );
+    let one = cluster.connect_via_proxy("192.0.2.1").await;
+    let other = cluster.connect_via_proxy("192.0.2.2").await;
     assert!(one.0.is_ping() && other.0.is_ping(), "{} {}", one.0, other.0);
     let (full, _) = cluster.connect_via_proxy("192.0.2.1").await;
     assert!(full.is_close() && full.to_string().contains("at your address"), "{full}");

@@ -36,7 +36,8 @@ fn replies_stay_in_their_thread_unless_they_are_also_sent_to_the_room() {
 #[test]
 fn file_from_the_thread_stays_in_it() {
     let mut team = with_thread();
-    let (name, hash) = ("plan.txt".to_owned(), "ab".repeat(32));
+    let name = "plan.txt".to_owned();
+    let hash = "ab".repeat(32);
     let file = PreparedFile { name, size: 4, hash, ..PreparedFile::default() };
     let message =
         FileMessage { conversation: deck(), in_thread: true, file, caption: String::new() };

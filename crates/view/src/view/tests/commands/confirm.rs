@@ -41,7 +41,8 @@ fn an_irreversible_command_runs_on_the_second_submit() {
         front_end.types(command);
         assert_eq!((front_end.entries().len(), questions(&front_end)), (1, 1), "{command}");
         assert_eq!(front_end.view.draft(), command);
-        let (sent, entries) = (front_end.requested.len(), front_end.entries().len());
+        let sent = front_end.requested.len();
+        let entries = front_end.entries().len();
         front_end.act(Action::Submit);
         assert_eq!((front_end.view.draft(), questions(&front_end)), ("", 1), "{command}");
         assert!(
@@ -109,7 +110,8 @@ fn last_member_is_asked_before_leaving_a_private_room() {
     {
         let mut front_end = connected();
         let room = front_end.view.conversations.active_mut().unwrap();
-        (room.join_policy, room.members.total) = (join_policy, members);
+        room.join_policy = join_policy;
+        room.members.total = members;
         front_end.types("/leave");
         assert_eq!(questions(&front_end), expected, "{join_policy:?}, {members}");
     }

@@ -187,7 +187,8 @@ fn pin_names_the_chosen_message_among_equal_texts() {
 
 #[test]
 fn deletion_asks_again_if_its_target_changes() {
-    let (first, second) = (message(1, ME, "tea", None), message(2, ME, "more tea", None));
+    let first = message(1, ME, "tea", None);
+    let second = message(2, ME, "more tea", None);
     let mut front_end = in_deck(&[first]);
     front_end.types("/delete-message");
     front_end.receives(&second);
@@ -237,7 +238,8 @@ fn reply_keeps_its_parent_when_retried() {
 #[test]
 fn restored_reply_keeps_its_room_and_parent() {
     let parent = message(1, COOK, "soup", None);
-    let (group, reply) = (RoomId::group(7), Reply::to(id(&parent).into(), None));
+    let group = RoomId::group(7);
+    let reply = Reply::to(id(&parent).into(), None);
     let client = ClientConfig { journal: Some(Journal::default()), ..Default::default() };
     let config = |client| Config { client, seed: 1, landing: "lobby".into(), kept: vec![] };
     let mut view = View::new(config(client.clone()));

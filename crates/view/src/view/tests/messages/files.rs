@@ -21,7 +21,8 @@ fn attachment() -> Attachment {
 }
 
 fn prepared() -> PreparedFile {
-    let (name, hash) = ("deck.txt".to_owned(), hex::encode(&attachment().hash));
+    let name = "deck.txt".to_owned();
+    let hash = hex::encode(&attachment().hash);
     PreparedFile { name, size: 4, head: b"deck".to_vec(), hash, ..PreparedFile::default() }
 }
 
@@ -34,7 +35,8 @@ pub(super) fn with_file(at: u64, author: AccountId, caption: &str) -> Sent {
 
 impl TestFrontEnd {
     fn sends_file(&mut self, caption: &str) {
-        let (conversation, caption) = (room("deck"), caption.to_owned());
+        let conversation = room("deck");
+        let caption = caption.to_owned();
         let message = FileMessage { conversation, in_thread: false, file: prepared(), caption };
         self.act(Action::SendFile(message));
     }
@@ -43,7 +45,10 @@ impl TestFrontEnd {
     fn accepts_file(&mut self) {
         let (request, mid, _) = *self.files.last().unwrap();
         let key = Key { hlc: Hlc::at_ms(MS + 500), origin: Origin::new(9), seq: 500 };
-        let (room, level, replicas, to) = (RoomId::public("deck"), Level::Replicated, 2, None);
+        let room = RoomId::public("deck");
+        let level = Level::Replicated;
+        let replicas = 2;
+        let to = None;
         let sent = chatty_protocol::session::Sent { request, mid, room, key, level, replicas, to };
         self.item(Item::Sent(sent));
     }
@@ -224,7 +229,8 @@ fn rejected_file_keeps_its_upload_until_it_is_dismissed() {
 
 #[test]
 fn interrupted_upload_is_resumed_by_its_link_or_by_sending_the_file_again() {
-    let (own, other) = (with_file(2, ME, "at dawn"), with_file(1, COOK, ""));
+    let own = with_file(2, ME, "at dawn");
+    let other = with_file(1, COOK, "");
     for by_link in [true, false] {
         let mut front_end = in_deck(&[other.clone(), own.clone()]);
         front_end.issues("t", FileState::Incomplete);

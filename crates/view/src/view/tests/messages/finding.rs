@@ -61,7 +61,8 @@ fn link_opens_a_room_that_was_not_joined_without_joining_it() {
     Arc::make_mut(&mut entry.event).room = RoomId::public("mess");
     let mut front_end = in_deck(&[]);
     front_end.act(Action::OpenMessage(link::format(id(&entry))));
-    (front_end.last, front_end.renamed) = (vec![entry.clone()], Some(("room", "mess")));
+    front_end.last = vec![entry.clone()];
+    front_end.renamed = Some(("room", "mess"));
     front_end.reads_back(&[entry], false);
     assert_eq!((front_end.active().name, front_end.opens[1].1), ("mess".into(), Mode::Watch));
     assert_eq!(front_end.active().focus.unwrap().entry, front_end.entry("soup").id);
@@ -91,7 +92,8 @@ fn finds(front_end: &mut TestFrontEnd, entries: &[Sent], next: Option<Key>) {
     let mut results = SearchResults::default();
     let first_byte = std::iter::once(0..1).collect::<Vec<_>>();
     let hit = |entry: &Sent| SearchHit::new(entry.clone(), Some("deck".into()), first_byte.clone());
-    (results.id, results.next) = (front_end.requested::<Search>().pop().unwrap().id, next);
+    results.id = front_end.requested::<Search>().pop().unwrap().id;
+    results.next = next;
     results.hits = entries.iter().map(hit).collect();
     front_end.item(Item::Fact(results.to_fact()));
 }

@@ -95,7 +95,8 @@ impl Device {
 
     /// Confirms that the queue is stored, and returns the requests that this releases, unanswered.
     fn store_changes(&mut self) -> Vec<Asked> {
-        let (now, version) = (self.app.now(), self.app.view.changes_version());
+        let now = self.app.now();
+        let version = self.app.view.changes_version();
         self.app.view.on_changes_stored(now, Some(version));
         let outputs = std::iter::from_fn(|| self.app.view.poll_output());
         let requests = outputs.filter_map(|output| match output {
@@ -295,7 +296,8 @@ fn start_without_an_active_conversation_opens_one_if_no_server_answers() {
 fn changes_show_as_pending_survive_a_restart_and_are_sent_once_in_order() {
     let lines = [message(1, ME, "tee", None), message(2, ME, "oops", None)];
     let mut device = Device::filled(&lines).restart();
-    let (tea, oops) = (device.app.entry("tee").id, device.app.entry("oops").id);
+    let tea = device.app.entry("tee").id;
+    let oops = device.app.entry("oops").id;
     for action in [
         Action::Edit(tea, "teas".into()),
         Action::Edit(tea, "tea".into()),
@@ -306,7 +308,8 @@ fn changes_show_as_pending_survive_a_restart_and_are_sent_once_in_order() {
         device.act_offline(action);
     }
     let mut device = device.restart();
-    let (tea, oops) = (device.app.entry("tea"), device.app.entry("oops"));
+    let tea = device.app.entry("tea");
+    let oops = device.app.entry("oops");
     assert_eq!(
         [tea.pending, oops.pending],
         [PendingChange::Edit, PendingChange::Deletion].map(Some)
@@ -386,8 +389,8 @@ fn changes_outlast_a_revocation_but_are_not_sent_as_another_account() {
 fn full_queue_refuses_an_edit_and_leaves_it_in_the_composer() {
     let mut device = Device::filled(&[message(1, ME, "tea", None)]).restart();
     for line in numbered(2..=1 + QUEUED_MAX as u64) {
-        let (change, session) =
-            (crate::messages::actions::Change::Delete, &mut device.app.view.session);
+        let change = crate::messages::actions::Change::Delete;
+        let session = &mut device.app.view.session;
         crate::messages::actions::change_in(room("deck"), id(&line), change, session);
     }
     for action in [Action::StartEditLast, Action::SetDraft("green tea".into()), Action::Submit] {
@@ -443,8 +446,8 @@ fn last_message_can_be_edited_while_it_waits_for_a_server() {
 
 #[test]
 fn sidebar_keeps_its_sections_offline_and_forgets_a_group_that_was_left() {
-    let (mut device, galley) =
-        (Device::filled(&[]), RoomId::conversation(&[ME, COOK, MATE].into()));
+    let mut device = Device::filled(&[]);
+    let galley = RoomId::conversation(&[ME, COOK, MATE].into());
     let mut listing = listed("crew", 0, 0);
     listing.room = galley;
     device.app.receive_listing(listing);

@@ -29,7 +29,8 @@ fn deck() -> RoomId {
 fn current(recent: &[Sent]) -> TestFrontEnd {
     let mut app =
         TestFrontEnd::before_any_server(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
-    (app.minor, app.last) = (ACTIVITY_SINCE, recent.to_vec());
+    app.minor = ACTIVITY_SINCE;
+    app.last = recent.to_vec();
     app.pass(0);
     app.last.clear();
     app
@@ -162,7 +163,8 @@ fn newcomer_lands_in_the_first_default_room() {
 
 #[test]
 fn directory_marks_rooms_and_an_archived_one_opens_without_joining() {
-    let (mut app, hold) = (current(&[]), RoomId::public("hold"));
+    let mut app = current(&[]);
+    let hold = RoomId::public("hold");
     let request = unanswered(&mut app, Action::Account(AccountAction::LoadDirectory));
     let mut marks = DirectoryMarks::default();
     marks.archived.push(hold);
@@ -221,7 +223,8 @@ fn group_has_the_badge_of_a_direct_message_while_it_notifies() {
 
 #[test]
 fn join_is_marked_for_collapsing() {
-    let (mut app, line) = (current(&numbered(1..=1)), message(2, COOK, "", None));
+    let mut app = current(&numbered(1..=1));
+    let line = message(2, COOK, "", None);
     let body: Body = Join { nick: "cook".into() }.into();
     app.receives(&Sent {
         event: Arc::new(Event { kind: body.kind(), body: body.encode(), ..*line.event }),

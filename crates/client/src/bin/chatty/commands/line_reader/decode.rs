@@ -105,7 +105,8 @@ impl Utf16 {
     }
 
     fn finish(&mut self, to: &mut Vec<u8>) {
-        let (half, high) = (self.half.take(), self.high.take());
+        let half = self.half.take();
+        let high = self.high.take();
         if half.is_some() || high.is_some() {
             to.push(INVALID_BYTE);
         }

@@ -62,7 +62,8 @@ impl Session {
                 self.line(info(printer::closed_line(&closed, rejoin)));
             }
             Event::Named { nick, taken: Some(taken) } => {
-                let (nick, taken) = (sanitize::one_line(&nick), sanitize::one_line(&taken));
+                let nick = sanitize::one_line(&nick);
+                let taken = sanitize::one_line(&taken);
                 self.line(info(format!("somebody else is called {taken}: you are {nick}")));
             }
             Event::Named { taken: None, .. } => {}

@@ -50,7 +50,8 @@ struct Fixture {
 impl Fixture {
     async fn at(rooms: Rooms) -> Self {
         let authority = Authority::generate(ClusterId::new(1)).unwrap();
-        let (cluster, slot) = (authority.cluster(), Slot::new("s1").unwrap());
+        let cluster = authority.cluster();
+        let slot = Slot::new("s1").unwrap();
         let identity = Identity { cluster, slot, generation: 1, server: ServerId::new(1) };
         let endpoint = Endpoint::server(ServerEndpointConfig {
             listen: (Ipv4Addr::LOCALHOST, 0).into(),
@@ -59,7 +60,8 @@ impl Fixture {
             reset_secret: [7; 32],
         });
         let endpoint = endpoint.unwrap();
-        let (address, rooms) = (endpoint.local_addr().unwrap(), Arc::new(Mutex::new(rooms)));
+        let address = endpoint.local_addr().unwrap();
+        let rooms = Arc::new(Mutex::new(rooms));
         let server = tokio::spawn(serve(endpoint, rooms.clone()));
         let (session, events) = begin(&authority, address).await;
         session.chat.attached().await.unwrap();
@@ -99,7 +101,8 @@ async fn begin(authority: &Authority, server: SocketAddr) -> (Session, Events) {
         seeds: vec![server.to_string()],
         folder: None,
     };
-    let (nick, identity) = (Some("ann".into()), IdentityAt::Nowhere);
+    let nick = Some("ann".into());
+    let identity = IdentityAt::Nowhere;
     // The test times out before the client does.
     let timeout = TIMEOUT * 2;
     let options = Options { nick, identity, patience: timeout, ..Options::default() };
@@ -113,7 +116,8 @@ async fn serve(endpoint: Endpoint, rooms: Arc<Mutex<Rooms>>) {
         panic!("no client")
     };
     let (to, from) = connection.accept_bi().await.unwrap();
-    let (mut from, mut to) = (FrameReader::new(from), FrameWriter::new(to));
+    let mut from = FrameReader::new(from);
+    let mut to = FrameWriter::new(to);
     while let Ok(Some(frame)) = from.next().await {
         let request = Request::decode(frame.kind, &frame.body).unwrap();
         let items = answer(&rooms.lock().unwrap(), request);
@@ -143,7 +147,8 @@ fn answer(rooms: &[(RoomId, &'static str)], request: Request) -> Vec<Item> {
             let room = find(&room);
             let hello = || line(1, Mid::new(1), GREETED, "hello".into());
             let lines = (room.id == GREETED).then(hello).into_iter().collect();
-            let (complete, unreachable) = (true, vec![]);
+            let complete = true;
+            let unreachable = vec![];
             vec![Item::RoomOpened(RoomOpened { request, room, lines, complete, unreachable })]
         }
         Request::Close(close) => {
@@ -152,9 +157,12 @@ fn answer(rooms: &[(RoomId, &'static str)], request: Request) -> Vec<Item> {
         }
         Request::Send(text) => {
             let Target::Room(room) = &text.to else { panic!("{text:?}") };
-            let (request, mid, room) = (text.request, text.mid, find(room).id);
+            let request = text.request;
+            let mid = text.mid;
+            let room = find(room).id;
             let message = line(request.0, mid, room, text.text);
-            let (key, level) = (message.key(), Level::Replicated);
+            let key = message.key();
+            let level = Level::Replicated;
             let sent = Sent { request, mid, room, key, level, replicas: 1, to: None };
             vec![Item::Event(Shown { line: message, late: false }), Item::Sent(sent)]
         }
@@ -162,7 +170,9 @@ fn answer(rooms: &[(RoomId, &'static str)], request: Request) -> Vec<Item> {
             // The name has a length prefix.
             let OpenedRoom { id, name, topic, .. } =
                 find(std::str::from_utf8(&feature.what[1..]).unwrap());
-            let (participants, messages, keep) = (1, 0, Retention::default());
+            let participants = 1;
+            let messages = 0;
+            let keep = Retention::default();
             let rooms = vec![RoomInfo { id, name, topic, participants, messages, keep }];
             vec![Item::Rooms(RoomList { request: feature.request, rooms, more: false })]
         }

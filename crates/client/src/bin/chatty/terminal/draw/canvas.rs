@@ -47,9 +47,12 @@ impl<'a> Canvas<'a> {
     /// Writes spans side by side, as far as they fit. Returns their width.
     pub fn put(&mut self, x: u16, y: u16, room: u16, spans: &[StyledSpan<'_>]) -> u16 {
         let mut end = x.saturating_add(room).min(self.buffer.area.right());
-        let (mut at, mut last, mut turns) = (x, None, false);
+        let mut at = x;
+        let mut last = None;
+        let mut turns = false;
         for piece in spans {
-            let (from, mut shown) = (at, String::new());
+            let from = at;
+            let mut shown = String::new();
             for (cluster, width) in clusters(&piece.text) {
                 let (cluster, width) = if cluster == BREAK { (" ", 1) } else { (cluster, width) };
                 if width > end.saturating_sub(at) {
@@ -152,7 +155,8 @@ impl<'a> Canvas<'a> {
             return false;
         };
         // The ID lets the terminal group the rows of one link.
-        let (number, address) = (stable_hash(link), percent_encode(link));
+        let number = stable_hash(link);
+        let address = percent_encode(link);
         cell.set_symbol(&format!("\x1b]8;id={number:x};{address}\x1b\\{shown}\x1b]8;;\x1b\\"));
         cell.set_diff_option(CellDiffOption::ForcedWidth(width));
         true

@@ -37,7 +37,8 @@ static ZONE: LocalZone = LocalZone(TimeZone::UTC);
 fn picture(buffer: &Buffer) -> String {
     let mut picture = String::new();
     for y in buffer.area.top()..buffer.area.bottom() {
-        let (mut row, mut x) = (String::new(), buffer.area.left());
+        let mut row = String::new();
+        let mut x = buffer.area.left();
         while let Some(cell) = buffer.cell((x, y)) {
             row.push_str(cell.symbol());
             x += cell.symbol().cell_width().max(1);
@@ -50,7 +51,8 @@ fn picture(buffer: &Buffer) -> String {
 
 fn snapshot(name: &str, buffer: &Buffer) {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/src/bin/chatty/terminal/snapshots");
-    let (file, seen) = (format!("{folder}/{name}.txt"), picture(buffer));
+    let file = format!("{folder}/{name}.txt");
+    let seen = picture(buffer);
     if std::env::var_os("CHATTY_SNAPSHOTS").is_some_and(|wish| wish == "write") {
         std::fs::write(file, seen).unwrap();
         return;
@@ -145,7 +147,10 @@ fn message(nick: &str, at: (u64, u64), spans: Vec<TextSpan>) -> TimelineEntry {
 
 fn entry(conv: ConversationId, name: &str, unread: u8, calls: u8) -> ConversationSummary {
     let is_active = name == "deck";
-    let (name, is_closed, is_muted, has_draft) = (name.to_owned(), false, false, false);
+    let name = name.to_owned();
+    let is_closed = false;
+    let is_muted = false;
+    let has_draft = false;
     fixture!(ConversationSummary {
         id: conv,
         name,

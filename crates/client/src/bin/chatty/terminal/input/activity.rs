@@ -166,7 +166,8 @@ impl ActivityPane {
     fn select(&mut self, at: usize, panel: &ActivityPanel) {
         let at = at.min(panel.items.len().saturating_sub(1));
         if let Some(item) = panel.items.get(at) {
-            (self.at, self.selected) = (at, Some(item.id.clone()));
+            self.at = at;
+            self.selected = Some(item.id.clone());
         }
     }
 }
@@ -179,7 +180,8 @@ mod tests {
 
     fn panel(ids: &str) -> ActivityPanel {
         let items = ids.chars().map(|id| fixture!(ActivityItem { id: id.to_string() })).collect();
-        let (filter, status) = (ActivityFilter::Unread, RequestStatus::Done);
+        let filter = ActivityFilter::Unread;
+        let status = RequestStatus::Done;
         fixture!(ActivityPanel { filter, status, items, has_more: true })
     }
 
@@ -206,7 +208,8 @@ mod tests {
 
     #[test]
     fn pane_opens_at_the_first_unread_item() {
-        let (mut pane, mut panel) = (ActivityPane::default(), panel("abc"));
+        let mut pane = ActivityPane::default();
+        let mut panel = panel("abc");
         panel.items[1].is_unread = true;
         assert_eq!(pane.sync(&panel), 1);
         panel.items[0].is_unread = true;
@@ -217,7 +220,8 @@ mod tests {
 
     #[test]
     fn reaching_the_last_item_requests_more() {
-        let (mut pane, panel) = (ActivityPane::default(), panel("abc"));
+        let mut pane = ActivityPane::default();
+        let panel = panel("abc");
         assert_eq!(pane.on_key(ActivityKey::Down(1), Some(&panel)), []);
         let more = pane.on_key(ActivityKey::Down(usize::MAX), Some(&panel));
         assert_eq!(more, [AttentionAction::LoadMoreActivity]);

@@ -82,7 +82,8 @@ mod tests {
 
     /// The composer's text after each Tab.
     fn tabs(typed: &str, found: &[&str], directions: &[CycleDirection]) -> Vec<String> {
-        let (mut editor, mut last) = (Editor::default(), None);
+        let mut editor = Editor::default();
+        let mut last = None;
         editor.insert(typed);
         let tab = |direction: &CycleDirection| {
             let find = |_: &str| found.iter().map(|name| (*name).to_owned()).collect();

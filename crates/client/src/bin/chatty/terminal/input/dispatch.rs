@@ -68,7 +68,8 @@ impl TerminalApp {
             return Ok(RedrawUrgency::Now);
         }
         self.sync_thread();
-        let (screen, focus) = (self.snapshot(1), self.focus);
+        let screen = self.snapshot(1);
+        let focus = self.focus;
         self.reading.follow(&screen);
         let does = self.translate(event, &screen);
         if does.is_empty() && focus == self.focus {
@@ -228,7 +229,9 @@ impl TerminalApp {
 
     fn on_activity_key(&mut self, key: ActivityKey, screen: &Snapshot) {
         // The pane takes the place of the other panels.
-        (self.switcher, self.picker, self.search.is_open) = (None, None, false);
+        self.switcher = None;
+        self.picker = None;
+        self.search.is_open = false;
         self.focus = Focus::Composer;
         for action in self.activity.on_key(key, open_panel(screen)) {
             if matches!(action, AttentionAction::OpenItem(_)) {
@@ -366,7 +369,8 @@ impl TerminalApp {
         if self.editor.text().is_empty() {
             return self.start_selection();
         }
-        let (last, view) = (self.completion.take(), &self.view);
+        let last = self.completion.take();
+        let view = &self.view;
         self.completion =
             complete(last, direction, &mut self.editor, |before| view.complete(before));
         let text = self.editor.text().to_owned();

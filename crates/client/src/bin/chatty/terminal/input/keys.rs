@@ -326,14 +326,16 @@ mod tests {
 
     /// A key by its name in the help.
     fn event(name: &str) -> KeyEvent {
-        let (mut modifiers, mut name) = (KeyModifiers::NONE, name);
+        let mut modifiers = KeyModifiers::NONE;
+        let mut name = name;
         for (prefix, modifier) in [
             ("Ctrl-", KeyModifiers::CONTROL),
             ("Alt-", KeyModifiers::ALT),
             ("Shift-", KeyModifiers::SHIFT),
         ] {
             if let Some(rest) = name.strip_prefix(prefix) {
-                (modifiers, name) = (modifiers | modifier, rest);
+                modifiers = modifiers | modifier;
+                name = rest;
             }
         }
         let code = match name {
@@ -371,7 +373,8 @@ mod tests {
 
     /// The actions of a sequence of keys, starting with this text in the composer.
     fn press(text: &str, names: &[&str]) -> Vec<UiAction> {
-        let (list, mut leaving) = (list(), QuitPrompt::No);
+        let list = list();
+        let mut leaving = QuitPrompt::No;
         let mut editor = Editor::default();
         editor.set(text);
         let context = KeyContext { list: &list, open: Open::Nothing };
@@ -483,7 +486,8 @@ mod tests {
 
     #[test]
     fn open_switcher_receives_keys_and_paste() {
-        let (mut editor, mut leaving) = (Editor::default(), QuitPrompt::No);
+        let mut editor = Editor::default();
+        let mut leaving = QuitPrompt::No;
         let context = KeyContext { list: &[], open: Open::Switcher };
         let closed = on_key(event("Esc"), &mut editor, context, &mut leaving);
         assert_eq!(closed, [UiAction::Switcher(SwitcherKey::Close)]);
@@ -494,7 +498,8 @@ mod tests {
 
     #[test]
     fn esc_closes_what_is_open_then_scrolls_to_newest() {
-        let (mut editor, mut leaving) = (Editor::default(), QuitPrompt::No);
+        let mut editor = Editor::default();
+        let mut leaving = QuitPrompt::No;
         let mut press =
             |open| on_key(event("Esc"), &mut editor, KeyContext { list: &[], open }, &mut leaving);
         assert_eq!(press(Open::Edit), [UiAction::Act(Action::CancelComposerMode)]);
@@ -515,7 +520,8 @@ mod tests {
 
     #[test]
     fn keys_of_the_desktop_and_released_keys_type_nothing() {
-        let (mut editor, mut leaving) = (Editor::default(), QuitPrompt::No);
+        let mut editor = Editor::default();
+        let mut leaving = QuitPrompt::No;
         let context = KeyContext { list: &[], open: Open::Nothing };
         let desktop = KeyEvent::new(KeyCode::Char('v'), KeyModifiers::SUPER);
         let released = KeyEvent { kind: KeyEventKind::Release, ..event("v") };

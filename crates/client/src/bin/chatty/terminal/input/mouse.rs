@@ -138,7 +138,8 @@ mod tests {
     fn the_wheel_scrolls_what_it_is_over_and_a_released_button_does_nothing() {
         let drawn = FrameLayout { list: rect(0, 1, 10, 9), ..FrameLayout::default() };
         let on = |kind, column| on_mouse(event(kind, column, 1), &drawn, &mut Editor::default());
-        let (up, down) = (MouseEventKind::ScrollUp, MouseEventKind::ScrollDown);
+        let up = MouseEventKind::ScrollUp;
+        let down = MouseEventKind::ScrollDown;
         assert_eq!(on(up, 10), [UiAction::Scroll(Scroll::Up(WHEEL_ROWS))]);
         assert_eq!(on(down, 10), [UiAction::Scroll(Scroll::Down(WHEEL_ROWS))]);
         assert_eq!(on(down, 9), [UiAction::ScrollList(Scroll::Down(WHEEL_ROWS))]);

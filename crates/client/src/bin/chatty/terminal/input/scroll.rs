@@ -16,7 +16,8 @@ const REVEAL_STEPS_MAX: usize = 12;
 
 impl TerminalApp {
     pub(crate) fn scroll(&mut self, scroll: Scroll) {
-        let (is_up, screen) = (matches!(scroll, Scroll::Up(_) | Scroll::PageUp), self.snapshot(0));
+        let is_up = matches!(scroll, Scroll::Up(_) | Scroll::PageUp);
+        let screen = self.snapshot(0);
         if is_up && self.cleared.take_if(|cleared| cleared.is_active(&screen)).is_some() {
             return; // The cleared messages are visible again.
         }
@@ -121,7 +122,8 @@ impl TerminalApp {
             return self.scroll_to_unread(target.entry);
         }
         let position = Some(ScrollPosition { line: target.entry, rows_below: 0 });
-        (self.scroll_position, self.cleared) = (position, None);
+        self.scroll_position = position;
+        self.cleared = None;
         self.down(usize::from(self.draw_offscreen(position).timeline_rows / 2));
         self.reveal(target.entry);
         let selects = std::mem::take(&mut self.selects_jump_target);
@@ -132,7 +134,8 @@ impl TerminalApp {
     fn reveal(&mut self, id: EntryId) {
         let newer = |last| self.snapshot_at(1, last).active.map_or(0, |active| active.newer);
         let end = ScrollPosition { line: id, rows_below: 0 };
-        let (own, bottom) = (newer(Some(id)), self.scroll_position.map(|position| position.line));
+        let own = newer(Some(id));
+        let bottom = self.scroll_position.map(|position| position.line);
         let at_bottom = (own > 0).then_some(end);
         let mut drawn = self.draw_offscreen(self.scroll_position);
         if own <= newer(bottom) && !drawn.rows.contains(&end) && drawn.highest != Some(id) {

@@ -109,7 +109,8 @@ mod tests {
 
     #[test]
     fn enter_searches_for_a_changed_query_and_otherwise_opens_the_result() {
-        let (mut panel, search) = (SearchPanel::for_query("winch"), results());
+        let mut panel = SearchPanel::for_query("winch");
+        let search = results();
         panel.on_key(SwitcherKey::Down, Some(&search));
         let opened = panel.on_key(SwitcherKey::Confirm, Some(&search));
         assert_eq!((opened, panel.is_open), (Some(Action::OpenMessage("b".into())), false));
@@ -121,7 +122,8 @@ mod tests {
 
     #[test]
     fn reaching_the_last_result_requests_more() {
-        let (mut panel, mut search) = (SearchPanel::for_query("winch"), results());
+        let mut panel = SearchPanel::for_query("winch");
+        let mut search = results();
         assert_eq!(panel.on_key(SwitcherKey::Down, Some(&search)), None);
         assert_eq!(panel.on_key(SwitcherKey::Down, Some(&search)), Some(Action::SearchMore));
         search.status = RequestStatus::Pending;

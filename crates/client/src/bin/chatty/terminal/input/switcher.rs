@@ -114,13 +114,17 @@ pub fn on_key(
         SwitcherKey::Edit(key) => {
             let switcher = switcher.as_mut()?;
             if switcher.query.key(key) == Edited::Text {
-                (switcher.at, switcher.is_selected, switcher.list) = (0, false, list.to_vec());
+                switcher.at = 0;
+                switcher.is_selected = false;
+                switcher.list = list.to_vec();
             }
         }
         SwitcherKey::Paste(text) => {
             let switcher = switcher.as_mut()?;
             switcher.query.insert(text.trim().lines().next().unwrap_or_default());
-            (switcher.at, switcher.is_selected, switcher.list) = (0, false, list.to_vec());
+            switcher.at = 0;
+            switcher.is_selected = false;
+            switcher.list = list.to_vec();
         }
     }
     None
@@ -265,7 +269,10 @@ mod tests {
 
     fn entry(conv: ConversationId, name: &str, unread: u8, calls: u8) -> ConversationSummary {
         let name = name.to_owned();
-        let (is_closed, is_muted, is_active, has_draft) = (false, false, false, false);
+        let is_closed = false;
+        let is_muted = false;
+        let is_active = false;
+        let has_draft = false;
         fixture!(ConversationSummary {
             id: conv,
             name,
@@ -354,7 +361,8 @@ mod tests {
 
     #[test]
     fn new_mention_does_not_change_selection() {
-        let (mut switcher, mut list) = (open(""), list());
+        let mut switcher = open("");
+        let mut list = list();
         on_key(&mut switcher, SwitcherKey::Down, &list);
         list[0].mentions = 1;
         let act = on_key(&mut switcher, SwitcherKey::Confirm, &list);

@@ -81,7 +81,8 @@ impl ResponseToken {
         let Event::Key(KeyEvent { code: KeyCode::Char(c), modifiers, .. }) = event else {
             return None;
         };
-        let (alt, control) = (KeyModifiers::ALT, KeyModifiers::CONTROL);
+        let alt = KeyModifiers::ALT;
+        let control = KeyModifiers::CONTROL;
         match c {
             // crossterm reports an escape before a letter as Alt, and a bell as Ctrl-G.
             ']' if *modifiers == alt => Some(Self::Begin),
@@ -117,7 +118,8 @@ mod tests {
 
     /// The events that crossterm produces for this terminal input.
     fn keys(sent: &str) -> Vec<Event> {
-        let (mut keys, mut modifiers) = (vec![], KeyModifiers::NONE);
+        let mut keys = vec![];
+        let mut modifiers = KeyModifiers::NONE;
         for c in sent.chars() {
             match c {
                 '\x1b' => modifiers = KeyModifiers::ALT,
@@ -130,7 +132,9 @@ mod tests {
 
     /// Filters the input. Returns the backgrounds and the remaining keys.
     fn filtered(sent: &str) -> (Vec<Background>, Vec<Event>) {
-        let (mut listener, mut grounds, mut left) = (ResponseFilter::default(), vec![], vec![]);
+        let mut listener = ResponseFilter::default();
+        let mut grounds = vec![];
+        let mut left = vec![];
         for event in keys(sent) {
             match listener.filter(event) {
                 FilteredInput::Background(ground) => grounds.push(ground),

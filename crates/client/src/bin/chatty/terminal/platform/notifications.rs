@@ -116,7 +116,8 @@ impl Notifier {
         }
         self.recent.insert(alert.conv, now);
         // A semicolon would end the title, and after a number would form a different command.
-        let (title, text) = (clean(alert.title).replace(';', ","), clean(alert.text));
+        let title = clean(alert.title).replace(';', ",");
+        let text = clean(alert.text);
         let sequence = match self.protocol {
             None => String::new(),
             Some(NotificationProtocol::Osc9) => format!("\x1b]9;{title}: {text}\x07"),
@@ -172,7 +173,8 @@ mod tests {
     }
 
     fn call(conv: ConversationId) -> Alert<'static> {
-        let (title, text) = ("cook;galley", "soup\x1b[2J\u{9b}!");
+        let title = "cook;galley";
+        let text = "soup\x1b[2J\u{9b}!";
         Alert { conv, active: Some(DECK), title, text, is_urgent: false }
     }
 
@@ -202,7 +204,8 @@ mod tests {
 
     #[test]
     fn visible_conversation_does_not_notify() {
-        let (mut notifier, now) = (notifier(&[]), Instant::now());
+        let mut notifier = notifier(&[]);
+        let now = Instant::now();
         assert_eq!(notifier.notify(now, &call(DECK)), None);
         notifier.on_focus(WindowFocus::Unfocused);
         assert_eq!(notifier.notify(now, &call(DECK)).as_deref(), Some("\x07"));
@@ -210,7 +213,8 @@ mod tests {
 
     #[test]
     fn notifications_are_two_seconds_apart() {
-        let (mut notifier, now) = (notifier(&[]), Instant::now());
+        let mut notifier = notifier(&[]);
+        let now = Instant::now();
         let mut is_called =
             |ms| notifier.notify(now + Duration::from_millis(ms), &call(GALLEY)).is_some();
         assert_eq!([0, 1999, 2000, 3999].map(&mut is_called), [true, false, true, false]);
@@ -226,7 +230,8 @@ mod tests {
 
     #[test]
     fn every_reminder_rings_even_in_the_visible_conversation() {
-        let (mut notifier, now) = (notifier(&[]), Instant::now());
+        let mut notifier = notifier(&[]);
+        let now = Instant::now();
         let urgent = Alert { is_urgent: true, ..call(DECK) };
         for _ in 0..2 {
             assert_eq!(notifier.notify(now, &urgent).as_deref(), Some("\x07"));

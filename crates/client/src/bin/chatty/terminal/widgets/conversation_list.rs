@@ -33,7 +33,8 @@ pub fn draw(
     let page = usize::from(area.height.saturating_sub(1)).max(1);
     let active_row = list.iter().position(|entry| entry.is_active).map_or(0, |at| rows.row_of(at));
     let start = from.unwrap_or(active_row / page * page).min(rows.count.saturating_sub(page));
-    (canvas.drawn.list, canvas.drawn.list_from) = (area, start);
+    canvas.drawn.list = area;
+    canvas.drawn.list_from = start;
     let end = rows.count.min(start + page);
     if rows.count > page {
         let seen =

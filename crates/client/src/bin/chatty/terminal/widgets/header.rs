@@ -123,7 +123,8 @@ pub fn draw_conversation(
         taken += canvas.text(row.x + taken, row.y, left, PRIVATE_MARK, theme.dim) + 1;
     }
     taken += 1;
-    let (x, room) = (row.x + taken, room.saturating_sub(taken));
+    let x = row.x + taken;
+    let room = room.saturating_sub(taken);
     if active.thread.is_some() {
         let close =
             StyledSpan::new(" ×", theme.dim).clickable(ClickTarget::Act(Action::CloseThread));

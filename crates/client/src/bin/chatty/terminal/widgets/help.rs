@@ -178,7 +178,9 @@ pub fn draw(canvas: &mut Canvas<'_>, area: Rect, help: &Help) {
     canvas.drawn.help_at = at;
     // No messages are visible, and there is no cursor.
     canvas.drawn.shown.clear();
-    (canvas.drawn.cursor, canvas.drawn.lowest, canvas.drawn.highest) = (None, None, None);
+    canvas.drawn.cursor = None;
+    canvas.drawn.lowest = None;
+    canvas.drawn.highest = None;
 }
 
 #[cfg(test)]

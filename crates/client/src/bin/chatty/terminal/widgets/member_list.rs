@@ -13,7 +13,8 @@ const MINUTE_MS: u64 = 60_000;
 /// Draws as many members as fit, and the number of the rest.
 pub fn draw(canvas: &mut Canvas<'_>, area: Rect, members: &MemberList, me: &str, clock_ms: u64) {
     let soft = canvas.theme.dim;
-    let (mut y, mut above) = (area.y, None);
+    let mut y = area.y;
+    let mut above = None;
     for (at, person) in members.people.iter().enumerate() {
         let part = if person.presence == Presence::Online { "online" } else { "away" };
         let heading = match above {

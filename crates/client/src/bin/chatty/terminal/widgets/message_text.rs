@@ -25,7 +25,8 @@ pub struct TextLayout<'t> {
 impl TextLayout<'_> {
     /// Wraps `lead`, the text and the `notes` after it. Returns at least one row.
     pub fn rows<'l>(self, lead: Row<'l>, spans: &'l [TextSpan], notes: Row<'l>) -> Vec<Row<'l>> {
-        let (mut rows, mut flow) = (Vec::new(), lead);
+        let mut rows = Vec::new();
+        let mut flow = lead;
         for span in spans {
             let Some(block) = self.block(span) else {
                 flow.extend(inline(self.theme, span, self.style));

@@ -58,8 +58,8 @@ pub fn sites_note(
     width: u16,
 ) -> Vec<Row<'static>> {
     let rows = screen.sites_away.iter().map(|site| {
-        let (day, minute) =
-            (own.zone.day(site.since_ms).strftime("%-d %b"), own.zone.minute(site.since_ms));
+        let day = own.zone.day(site.since_ms).strftime("%-d %b");
+        let minute = own.zone.minute(site.since_ms);
         let text = format!("No connection to {} since {day} {minute}", site.name);
         vec![StyledSpan::new(truncate(&text, width), theme.dim)]
     });

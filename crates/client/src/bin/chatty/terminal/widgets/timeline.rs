@@ -383,7 +383,8 @@ impl TimelineLayout<'_> {
         let because = |what: &str, reason: &str| {
             if reason.is_empty() { what.to_owned() } else { format!("{what}: {reason}") }
         };
-        let (soft, call) = (self.theme.dim, self.theme.alert);
+        let soft = self.theme.dim;
+        let call = self.theme.alert;
         let is_stored = |state| matches!(state, FileStatus::Stored | FileStatus::Replicated);
         let file = entry.file.as_ref().filter(|file| !is_stored(file.state));
         match &entry.delivery {

@@ -63,7 +63,8 @@ fn apply_login_change(
     context: &mut RequestContext<'_>,
     attempt: Attempt,
 ) -> Result<CredentialChanges, Refusal> {
-    let (account, rooms) = (attempt.account, context.rooms());
+    let account = attempt.account;
+    let rooms = context.rooms();
     let current = rooms.credential_changes(account);
     if login.change.is_some() {
         Inactivity::Suspended.check(rooms, context.clock_ms(), account)?;

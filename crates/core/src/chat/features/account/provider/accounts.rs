@@ -41,7 +41,8 @@ pub(crate) struct Resolution {
 
 impl Resolution {
     pub(crate) fn of(rooms: &Rooms, subject: Subject) -> Self {
-        let (mut position, mut predecessors) = (0_u64, Vec::new());
+        let mut position = 0_u64;
+        let mut predecessors = Vec::new();
         loop {
             let derived = AccountId::of_provider(hash(&(subject.id, position)));
             let account = rooms.author(registers::linked_account(derived)).unwrap_or(derived);
@@ -178,7 +179,8 @@ fn inherit_restrictions(
     account: AccountId,
 ) -> Result<(), Refusal> {
     let now_ms = context.clock_ms();
-    let (rooms, register) = (context.rooms(), registers::suspension(earlier));
+    let rooms = context.rooms();
+    let register = registers::suspension(earlier);
     if suspension(rooms, now_ms, earlier).is_some()
         && rooms.written_ms(registers::suspension(account)) < rooms.written_ms(register)
         && let Some(Written { value: (term, reason, _), by, .. }) = rooms.written(register)
@@ -278,7 +280,8 @@ mod tests {
     use crate::wire::session::validate_nick;
 
     fn candidates(user_name: &str, full_name: &str) -> Vec<String> {
-        let (user_name, full_name) = (user_name.into(), full_name.into());
+        let user_name = user_name.into();
+        let full_name = full_name.into();
         let identity = ProviderIdentity { user_name, full_name, ..ProviderIdentity::new("", "") };
         nick_candidates(&identity).take(2).collect()
     }

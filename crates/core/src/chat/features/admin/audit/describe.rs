@@ -93,7 +93,8 @@ fn describe_in_room(
     if actor == AccountId::new(0) {
         return None;
     }
-    let (subject, value) = (AccountId::new(change.about), change.value.as_slice());
+    let subject = AccountId::new(change.about);
+    let value = change.value.as_slice();
     let draft = |action: Action| Draft::new(action, actor);
     let access = |detail: &str| draft(Action::RoomAccessChanged).detail(detail);
     Some(match (change.feature, change.about) {
@@ -177,8 +178,9 @@ fn describe_in_room(
 }
 
 fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Option<Draft> {
-    let (about, subject, value) =
-        (change.about, AccountId::new(change.about), change.value.as_slice());
+    let about = change.about;
+    let subject = AccountId::new(change.about);
+    let value = change.value.as_slice();
     let draft = |action: Action| Draft::new(action, actor);
     let about_invitation = |action: Action, id: u128| {
         let StoredInvitation { terms, creator, .. } = StoredInvitation::find(rooms, id)?;
@@ -297,8 +299,8 @@ fn describe_credential(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
             (_, None, _) => Draft::new(Action::ProviderUnlinked, owner(rooms)?).target(actor),
         },
         kinds::PROVIDER_STATE if change.about == CONFIRMED => {
-            let (old, new) =
-                (rooms.confirmation(actor), kinds::confirmation(actor).decode(&change.value)?);
+            let old = rooms.confirmation(actor);
+            let new = kinds::confirmation(actor).decode(&change.value)?;
             let action = either(
                 new.admin_group.is_some(),
                 Action::AdministratorGroupJoined,

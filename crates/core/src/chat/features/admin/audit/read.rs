@@ -77,7 +77,9 @@ impl FeatureHandler for ReadAuditLog {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (rooms, now_ms, reader) = (context.rooms(), context.clock_ms(), context.account());
+        let rooms = context.rooms();
+        let now_ms = context.clock_ms();
+        let reader = context.account();
         let query = AuditQuery {
             category: self.category,
             user: self.user,
@@ -112,8 +114,9 @@ pub(crate) fn finish_read(
     request: ReadAuditLog,
     found: FoundRecords,
 ) {
-    let (rooms, now_ms, reader) =
-        (&chat.rooms, node.clock.client_time_ms(now), chat.sessions.account(session));
+    let rooms = &chat.rooms;
+    let now_ms = node.clock.client_time_ms(now);
+    let reader = chat.sessions.account(session);
     if let Err((code, reason)) = chat.actor(session).require(rooms, ChatRank::Administrator) {
         return chat.refuse(node, session, refusal(request_id, code, reason));
     }

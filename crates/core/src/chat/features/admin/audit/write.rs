@@ -183,7 +183,8 @@ fn retention_days(node: &Node) -> Option<u64> {
 
 /// The time up to which records have expired, in whole days, if there can be any that old.
 pub(crate) fn due_cutoff_ms(rooms: &Rooms, node: &Node, now: Now) -> Option<u64> {
-    let (started_ms, age_ms) = (started_ms(rooms)?, retention_days(node)? * DAY_MS);
+    let started_ms = started_ms(rooms)?;
+    let age_ms = retention_days(node)? * DAY_MS;
     let cutoff_ms = node.expired_upto_ms(now.time, node.clock.client_time_ms(now), age_ms);
     Some(cutoff_ms - cutoff_ms % DAY_MS).filter(|ms| *ms >= started_ms)
 }

@@ -200,7 +200,8 @@ fn member_named(
 ) -> Result<AccountId, Refusal> {
     let account = context.account_named(nick)?;
     if !context.rooms().is_member(room, account) {
-        let (nick, name) = (context.nick_of(account), context.name_of(room)?);
+        let nick = context.nick_of(account);
+        let name = context.name_of(room)?;
         return Err((
             Why::PersonNotIn,
             text!("user-not-in-room", "{nick} is not in {name}", nick, name),
@@ -271,7 +272,8 @@ fn add_mask(
     list: MaskList,
     mask: &str,
 ) -> Result<(), Refusal> {
-    let (is_valid, mask) = (is_word(mask), complete(mask));
+    let is_valid = is_word(mask);
+    let mask = complete(mask);
     if !is_valid || mask.len() > MASK_BYTES_MAX {
         let reason = text!(
             "mask-invalid",

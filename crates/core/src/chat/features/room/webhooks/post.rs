@@ -18,7 +18,8 @@ fn post_message(
     context: &mut RequestContext<'_>,
     is_urgent: bool,
 ) -> Result<(), Refusal> {
-    let (rooms, now_ms) = (context.rooms(), context.clock_ms());
+    let rooms = context.rooms();
+    let now_ms = context.clock_ms();
     let webhook = StoredWebhook::authenticate(rooms, context.token_key(), now_ms, &request.secret)?;
     if request.text.is_empty() {
         if rooms.has(registers::paged_group(webhook.account)) {

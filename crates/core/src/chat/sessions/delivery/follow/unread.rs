@@ -92,7 +92,8 @@ impl Chat {
             _ => Key::MIN,
         };
         let seen = self.marks.read_state(&self.rooms, (reader.account, room));
-        let (since, seen) = (since.max(seen.since()), seen.to_vector().without_imports());
+        let since = since.max(seen.since());
+        let seen = seen.to_vector().without_imports();
         let unread = self.tails.get(room)?.unread(reader, room, since, &seen);
         Some((unread, since, seen))
     }
@@ -106,7 +107,8 @@ impl Chat {
         reader: &Reader,
         room: RoomId,
     ) -> Option<(Conversation, Option<ReadUpto>)> {
-        let (tail, account) = (self.tails.get(room)?, reader.account);
+        let tail = self.tails.get(room)?;
+        let account = reader.account;
         let (unread, since, seen) = self.unread(reader, room)?;
         let (with, mentions) = match self.rooms.direct_with(room, account) {
             // Every direct message counts as a mention.

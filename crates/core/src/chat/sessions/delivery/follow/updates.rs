@@ -93,7 +93,8 @@ impl Chat {
         }
         let reader = follower.reader.clone();
         let now_ms = node.clock.client_time_ms(now);
-        let (mut mine, mut looked) = (ConversationsUpdate::default(), 0);
+        let mut mine = ConversationsUpdate::default();
+        let mut looked = 0;
         while looked < max
             && let Some(room) = self.sessions.followers.take_stale(id)
         {

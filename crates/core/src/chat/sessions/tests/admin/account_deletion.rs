@@ -42,7 +42,8 @@ fn refused(reason: &str) -> String {
 impl Cluster {
     fn registered(&mut self, server: usize, nick: &str) -> User {
         let user = self.guest(server, nick);
-        let (name, password) = (nick.into(), Secret::new(PASSWORDS[0]));
+        let name = nick.into();
+        let password = Secret::new(PASSWORDS[0]);
         self.succeeds(&user, &RegisterAccount { name, password, device: "first-device".into() });
         let token = self.received.iter().rev().find_map(|item| match &**item {
             Item::Token(token) => Some(token.token.clone()),
@@ -60,7 +61,9 @@ impl Cluster {
     /// Returns the refusal, or nothing if the login succeeds.
     fn log_in(&mut self, server: usize, name: &str, password: &str, device: &str) -> String {
         let session = self.connect(server);
-        let (name, password, device) = (name.into(), Secret::new(password), device.into());
+        let name = name.into();
+        let password = Secret::new(password);
+        let device = device.into();
         self.submit(&session, &Login { name, password, device })
     }
 
@@ -130,7 +133,8 @@ fn tokens_and_password_fail_everywhere_and_the_name_is_free() {
 #[test]
 fn only_the_owner_deletes_others_and_can_delete_their_messages_later() {
     let (mut cluster, olga) = Cluster::new();
-    let (ann, bob) = (cluster.guest(1, "ann"), cluster.guest(2, "bob"));
+    let ann = cluster.guest(1, "ann");
+    let bob = cluster.guest(2, "bob");
     cluster.send(&ann, &Target::Room("tea".into()), "hunter2");
     let [without, with] = [false, true].map(|messages| DeleteAccount::new(ann.account, messages));
     assert_eq!(
@@ -167,7 +171,8 @@ fn owner_transfers_ownership_to_all_servers_first() {
 #[test]
 fn transfer_to_a_concurrently_deleted_account_leaves_the_owner_in_place() {
     let (mut cluster, olga) = Cluster::new();
-    let (ann, bob) = (cluster.guest(2, "ann"), cluster.guest(1, "bob"));
+    let ann = cluster.guest(2, "ann");
+    let bob = cluster.guest(1, "bob");
     cluster.isolate_third();
     cluster.succeeds(&olga, &transfer_to(&ann));
     cluster.delete_own(&ann, false);
@@ -219,7 +224,8 @@ fn personal_data_is_erased_even_if_it_is_written_across_a_partition() {
 #[test]
 fn invitations_and_reset_links_stop_working() {
     let (mut cluster, olga) = Cluster::new();
-    let (ann, bob) = (cluster.guest(1, "ann"), cluster.guest(2, "bob"));
+    let ann = cluster.guest(1, "ann");
+    let bob = cluster.guest(2, "bob");
     cluster.join(&ann);
     cluster.succeeds(&olga, &Appoint { rank: Rank::Op, ..transfer_to(&ann) });
     let invitations = [None, Some(tea())].map(|room| {
@@ -269,7 +275,8 @@ fn private_room_passes_to_its_first_moderator_then_to_its_first_member() {
 #[test]
 fn room_given_to_a_concurrently_deleted_account_returns_to_its_founder() {
     let (mut cluster, _) = Cluster::new();
-    let (ann, bob) = (cluster.guest(0, "ann"), cluster.guest(2, "bob"));
+    let ann = cluster.guest(0, "ann");
+    let bob = cluster.guest(2, "bob");
     [&ann, &bob].into_iter().for_each(|user| cluster.join(user));
     cluster.isolate_third();
     cluster.delete_own(&bob, false);
@@ -293,7 +300,8 @@ fn namesake_does_not_inherit_an_empty_room() {
 #[test]
 fn direct_conversation_ends_with_its_last_message() {
     let (mut cluster, olga) = Cluster::new();
-    let (ann, bob) = (cluster.guest(1, "ann"), cluster.guest(2, "bob"));
+    let ann = cluster.guest(1, "ann");
+    let bob = cluster.guest(2, "bob");
     for user in [&olga, &bob] {
         cluster.send(&ann, &Target::Account(user.account), "hello");
         cluster.succeeds(user, &FollowAccount {});

@@ -34,7 +34,8 @@ const PROTECTED: &str =
 /// The owner olga, the administrator ada on the third server, and bob, who founded the public room `lobby` and the private `den`.
 pub(super) fn team() -> (Cluster, [User; 3]) {
     let (mut cluster, olga) = Cluster::new();
-    let (ada, bob) = (cluster.guest(2, "ada"), cluster.guest(1, "bob"));
+    let ada = cluster.guest(2, "ada");
+    let bob = cluster.guest(1, "bob");
     cluster.succeeds(&olga, &SetAdministrator::new(ada.account, true));
     ["lobby", "den"].into_iter().for_each(|room| cluster.join_room(&bob, room));
     cluster.succeeds(
@@ -131,7 +132,8 @@ fn administrator_moderates_only_public_rooms() {
     );
     let invitation = cluster.invitation_by(&bob, Some("den"));
     cluster.submit(&ada, &invitation);
-    let (room, keep) = (|| "lobby".to_owned(), Retention { age_ms: 1, messages: 0 });
+    let room = || "lobby".to_owned();
+    let keep = Retention { age_ms: 1, messages: 0 };
     let responses = [
         cluster.submit(&ada, &ban("den", "eve")),
         cluster.submit(&ada, &DeleteRoom { room: RoomId::public("lobby") }),
@@ -146,7 +148,8 @@ fn administrator_moderates_only_public_rooms() {
 #[test]
 fn administrator_has_no_power_over_the_owner_or_another_administrator() {
     let (mut cluster, [olga, ada, bob]) = team();
-    let (max, eve) = (cluster.guest(0, "max"), cluster.guest(0, "eve"));
+    let max = cluster.guest(0, "max");
+    let eve = cluster.guest(0, "eve");
     cluster.succeeds(&olga, &SetAdministrator::new(max.account, true));
     for user in [&olga, &max] {
         assert_eq!(cluster.submit(&ada, &suspend(user, Term::ForGood)), PROTECTED);

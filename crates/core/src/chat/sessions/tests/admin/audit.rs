@@ -63,7 +63,8 @@ fn actions_are_recorded_without_secrets_and_outlast_their_registers() {
     cluster.succeeds(&ada, &suspend(&eve, Term::ForGood));
     cluster.succeeds(&ada, &suspend(&eve, Term::Over));
     assert_ne!(cluster.submit(&ada, &MakeResetLink { account: eve.account }), "done");
-    let (now, replica) = (cluster.servers.now, cluster.servers.replicas[0].as_mut().unwrap());
+    let now = cluster.servers.now;
+    let replica = cluster.servers.replicas[0].as_mut().unwrap();
     replica.reset_link(now, "evelyn").unwrap();
     replica.store_setting(now, PUSH_CONTACT, Some("mailto:private@example.org")).unwrap();
     cluster.pass(100);
@@ -199,7 +200,8 @@ fn both_sides_of_a_partition_merge_and_a_retry_is_listed_once() {
 fn log_is_paged_and_filtered_and_stays_out_of_memory() {
     let (mut cluster, [olga, ada, _]) = team();
     let registers = cluster.servers.disks[0].registers.len();
-    let (now, replica) = (cluster.servers.now, cluster.servers.replicas[0].as_mut().unwrap());
+    let now = cluster.servers.now;
+    let replica = cluster.servers.replicas[0].as_mut().unwrap();
     (0..ENTRIES_PER_PAGE).for_each(|_| replica.audit(now, AuditAction::BackupStarted, ""));
     cluster.pass(100);
     assert_eq!(cluster.servers.disks[0].registers.len(), registers);

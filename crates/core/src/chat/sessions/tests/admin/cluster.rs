@@ -138,7 +138,8 @@ impl Cluster {
 
     pub(super) fn send(&mut self, user: &User, to: &Target, text: &str) -> String {
         self.request(user, |request, mid| {
-            let (to, text) = (to.clone(), text.into());
+            let to = to.clone();
+            let text = text.into();
             Request::Send(Send { request, to, mid, text, level: Level::Stored })
         })
     }

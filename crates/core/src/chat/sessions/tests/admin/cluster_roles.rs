@@ -48,7 +48,8 @@ fn cluster_can_be_transferred_back_and_forth() {
 fn hands_over_after(owners: u64) -> String {
     let by = AccountId::new(5);
     let granted = |n: u64| {
-        let (key, merge) = (Key { seq: n, ..Key::MIN }, Merge::First);
+        let key = Key { seq: n, ..Key::MIN };
+        let merge = Merge::First;
         let value = postcard::to_allocvec(&(n, by)).unwrap();
         (
             RegisterKey::Feature(OWNER, CLUSTER, n.into()),
@@ -59,7 +60,8 @@ fn hands_over_after(owners: u64) -> String {
         LoadedState { registers: (1..owners).map(granted).collect(), ..LoadedState::default() };
     let mut world = world_of(Limits::default(), 1, &loaded);
     world.disk = Some(Disk::default());
-    let ((ann, _), (_, bob)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (_, bob) = world.guest("bob");
     assert_eq!(submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
     submit(&mut world, ann, &Appoint { room: CLUSTER, account: bob.account, rank: Rank::Founder })
 }

@@ -12,7 +12,8 @@ use crate::types::id::LinkId;
 #[test]
 fn owner_releases_name_of_offline_old_guest() {
     let mut world = with_disk(Limits::default(), 1);
-    let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, welcome) = world.guest("bob");
     let free = FreeName { account: welcome.account };
     assert!(submit(&mut world, ann, &free).starts_with("Forbidden: this cluster has no owner yet"));
     assert_eq!(submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
@@ -32,7 +33,8 @@ fn owner_releases_name_of_offline_old_guest() {
 #[test]
 fn retry_does_not_release_reclaimed_name() {
     let mut world = with_disk(Limits::default(), 1);
-    let ((ann, _), (mut bob, welcome)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (mut bob, welcome) = world.guest("bob");
     assert_eq!(submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
     for is_freed in [true, false] {
         world.input(Input::SessionDown(bob));
@@ -46,7 +48,8 @@ fn retry_does_not_release_reclaimed_name() {
 #[test]
 fn retry_after_restart_does_not_release_reclaimed_name() {
     let mut world = with_disk(Limits::default(), 1);
-    let ((ann, owner), (bob, guest)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, owner) = world.guest("ann");
+    let (bob, guest) = world.guest("bob");
     assert_eq!(submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
     world.input(Input::SessionDown(bob));
     world.pass_ms(60_000);
@@ -66,7 +69,8 @@ fn retry_after_restart_does_not_release_reclaimed_name() {
 fn name_is_not_released_without_quorum() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
-    let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, welcome) = world.guest("bob");
     let own = ClaimOwnership { secret: pass(0) };
     once(&mut world, ann, 9, &own);
     world.has(2, 0);

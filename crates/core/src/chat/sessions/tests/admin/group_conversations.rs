@@ -59,7 +59,8 @@ fn both_sides_of_a_partition_start_the_same_conversation() {
 #[test]
 fn nobody_changes_its_members_or_its_privacy() {
     let (mut cluster, owner, [ann, bob, cid]) = with_three();
-    let (id, name) = (id_of(&[&ann, &bob, &owner]), cluster.converse(&[&ann, &bob, &owner]));
+    let id = id_of(&[&ann, &bob, &owner]);
+    let name = cluster.converse(&[&ann, &bob, &owner]);
     for user in [&ann, &owner] {
         let responses = [
             cluster.submit(user, &AddMember::new(id, UserRef::Account(cid.account))),

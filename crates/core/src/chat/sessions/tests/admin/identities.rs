@@ -66,7 +66,8 @@ fn created(outcome: &RoomOutcome) -> &str {
 impl Cluster {
     /// Imports rooms and their members without a pause, and checks that a dry run predicts it.
     fn import(&mut self, server: usize, rooms: &[&ImportedRoom]) -> Vec<RoomOutcome> {
-        let (now, replica) = (self.servers.now, self.servers.replicas[server].as_mut().unwrap());
+        let now = self.servers.now;
+        let replica = self.servers.replicas[server].as_mut().unwrap();
         let mut preview = ImportPreview::default();
         let preview = |room: &&_| replica.preview_import_room(now, SOURCE, room, &mut preview);
         let expected: Vec<_> = rooms.iter().map(preview).map(Result::unwrap).collect();
@@ -82,7 +83,8 @@ impl Cluster {
 
     /// Writes a message by an identity.
     fn old_message(&mut self, room: &ImportedRoom, author: &str, text: &str) -> Identity {
-        let (mid, now) = (Mid::at(1_000_000, self.next_id().into()), self.servers.now);
+        let mid = Mid::at(1_000_000, self.next_id().into());
+        let now = self.servers.now;
         let message = Identity { room: id(room), account: identity(author), mid };
         let body = Body::Msg(Msg { nick: author.into(), text: text.into() });
         let node = &mut self.servers.replicas[0].as_mut().unwrap().node;
@@ -108,8 +110,10 @@ impl Cluster {
 #[test]
 fn private_room_is_read_only_by_the_holders_of_its_members() {
     let (mut cluster, olga) = Cluster::new();
-    let (namesake, anna) = (cluster.guest(1, "ann"), cluster.guest(2, "anna"));
-    let (public, private) = (room(Public, "plans", &["bob"]), room(Private, "plans", &["ann"]));
+    let namesake = cluster.guest(1, "ann");
+    let anna = cluster.guest(2, "anna");
+    let public = room(Public, "plans", &["bob"]);
+    let private = room(Private, "plans", &["ann"]);
     let outcomes = cluster.import(0, &[&public, &private]);
     let name = created(&outcomes[1]);
     assert!(created(&outcomes[0]) == "plans" && name.starts_with("plans-"), "{outcomes:?}");
@@ -238,7 +242,8 @@ fn holder_sees_the_rooms_at_once_with_nothing_unread_and_those_of_later_imports(
     let (mut cluster, olga) = Cluster::new();
     let ann = cluster.guest(1, "ann");
     cluster.succeeds(&ann, &FollowAccount {});
-    let (den, other) = (room(Private, "den", &["ann", "bob"]), room(Private, "other", &["bob"]));
+    let den = room(Private, "den", &["ann", "bob"]);
+    let other = room(Private, "other", &["bob"]);
     cluster.import(0, &[&den, &other]);
     cluster.old_message(&den, "bob", "hello");
     let listed = |cluster: &mut Cluster| {
@@ -269,7 +274,8 @@ fn holder_sees_the_rooms_at_once_with_nothing_unread_and_those_of_later_imports(
 #[test]
 fn correcting_an_assignment_takes_everything_back() {
     let (mut cluster, olga) = Cluster::new();
-    let (eve, ann) = (cluster.guest(1, "eve"), cluster.guest(2, "ann"));
+    let eve = cluster.guest(1, "eve");
+    let ann = cluster.guest(2, "ann");
     let den = room(Private, "den", &["ann"]);
     cluster.import(0, &[&den]);
     let message = cluster.old_message(&den, "ann", "secret");
@@ -296,7 +302,8 @@ fn correcting_an_assignment_takes_everything_back() {
 #[test]
 fn ban_holds_and_ownerless_room_can_get_a_moderator() {
     let (mut cluster, olga) = Cluster::new();
-    let (bob, cleo) = (cluster.guest(1, "bob"), cluster.guest(2, "cleo"));
+    let bob = cluster.guest(1, "bob");
+    let cleo = cluster.guest(2, "cleo");
     let departed = Some(user("ann").id);
     let den = ImportedRoom { owner: departed, ..room(Private, "den", &["bob", "cleo"]) };
     cluster.import(0, &[&den, &room(Public, "tea", &["ann"])]);
@@ -341,7 +348,8 @@ fn holder_edits_deletes_and_is_found_as_the_author_of_old_messages() {
 #[test]
 fn deleting_an_account_with_its_messages_erases_its_identities_and_passes_on_their_rooms() {
     let (mut cluster, olga) = Cluster::new();
-    let (ann, bob) = (cluster.guest(1, "ann"), cluster.guest(2, "bob"));
+    let ann = cluster.guest(1, "ann");
+    let bob = cluster.guest(2, "bob");
     let den = room(Private, "den", &["ann-in-slack", "bob"]);
     cluster.import(0, &[&den]);
     cluster.old_message(&den, "ann-in-slack", "hunter2");

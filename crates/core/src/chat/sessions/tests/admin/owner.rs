@@ -63,7 +63,8 @@ pub(crate) fn submit<F: Feature>(world: &mut World, id: SessionId, feature: &F) 
 /// Ann, who owns the cluster, and bob.
 pub(crate) fn owned() -> (World, (SessionId, AccountId), (SessionId, AccountId)) {
     let mut world = with_disk(Limits::default(), 1);
-    let ((ann, first), (bob, second)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, first) = world.guest("ann");
+    let (bob, second) = world.guest("bob");
     assert_eq!(submit(&mut world, ann, &ClaimOwnership { secret: pass(0) }), "done");
     (world, (ann, first.account), (bob, second.account))
 }
@@ -93,7 +94,8 @@ fn newer_link_changes_owner_and_older_does_not() {
 fn new_link_recovers_cluster_after_any_number_of_transfers() {
     let eve = AccountId::new(5);
     let handed_over = |n: u64| {
-        let (key, merge) = (Key { seq: n + 1, ..Key::MIN }, Merge::First);
+        let key = Key { seq: n + 1, ..Key::MIN };
+        let merge = Merge::First;
         let value = postcard::to_allocvec(&(n, eve)).unwrap();
         let name = RegisterKey::Feature(registers::OWNER, RoomId::cluster(), n.into());
         (name, Register::Feature { key, merge, value, by: eve })
@@ -243,7 +245,9 @@ fn demoted_moderator_loses_access_to_room_with_key_that_they_left() {
     let (cid, _) = world.guest("cid");
     [bob, cid].into_iter().for_each(|id| drop(world.open(id, "den", Mode::Join)));
     let role = |world: &mut World, rank| {
-        let (request, room, nick) = (world.request(), "den".into(), "cid".into());
+        let request = world.request();
+        let room = "den".into();
+        let nick = "cid".into();
         world.submit(bob, Request::from(Role { request, room, nick, rank }));
     };
     role(&mut world, Rank::Op);

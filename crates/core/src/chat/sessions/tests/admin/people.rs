@@ -45,7 +45,8 @@ impl Cluster {
 
     /// The nicknames of all results, requested one by one.
     fn found(&mut self, viewer: &User, query: &str) -> String {
-        let (mut nicks, mut after) = (Vec::new(), None);
+        let mut nicks = Vec::new();
+        let mut after = None;
         loop {
             self.succeeds(viewer, &SearchPeople::new(query.into(), after, 1));
             let page: PeoplePage = self.update();
@@ -161,7 +162,8 @@ fn open_chat_reveals_only_the_members_of_public_and_shared_rooms() {
     let bob = cluster.member(1, "bob", "Bob Okafor", "board");
     cluster.succeeds(&ann, &photo("face"));
     let eve = cluster.guest(2, "eve");
-    let (ticket, image) = (cluster.image_ticket(&eve), cluster.profile(&eve, &ann).photo.unwrap());
+    let ticket = cluster.image_ticket(&eve);
+    let image = cluster.profile(&eve, &ann).photo.unwrap();
     let whois = |cluster: &mut Cluster| {
         cluster.succeeds(&eve, &FindUsers::Named(vec!["ann".into()]));
         cluster.update::<UserList>().users.remove(0).user.profile.real_name
@@ -202,7 +204,8 @@ fn suspension_hides_a_user_and_ends_their_image_ticket() {
     let (mut cluster, olga) = Cluster::new();
     let ann = cluster.member(1, "ann", "Ann Lee", "tea");
     cluster.succeeds(&ann, &photo("face"));
-    let (ticket, image) = (cluster.image_ticket(&ann), cluster.profile(&olga, &ann).photo.unwrap());
+    let ticket = cluster.image_ticket(&ann);
+    let image = cluster.profile(&olga, &ann).photo.unwrap();
     assert_eq!(cluster.image(&ticket, image), Ok(photo("face").image));
     assert_eq!(cluster.image(&ticket[2..], image), Err(RefusalCode::Forbidden));
     let suspend = Suspend { account: ann.account, term: Term::ForGood, reason: String::new() };

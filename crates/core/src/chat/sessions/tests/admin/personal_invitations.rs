@@ -28,7 +28,8 @@ fn bare(name: &str) -> ImportedUser {
 }
 
 fn ann_lee() -> ImportedUser {
-    let (full_name, title) = ("Ann Lee".into(), "Navigator".into());
+    let full_name = "Ann Lee".into();
+    let title = "Navigator".into();
     ImportedUser { full_name, title, email: EMAIL.into(), ..bare("ann") }
 }
 
@@ -47,7 +48,8 @@ fn invited() -> (Cluster, User, Secret) {
 impl Cluster {
     /// Imports a member of a private room.
     pub(super) fn import_person(&mut self, user: &ImportedUser) {
-        let (now, replica) = (self.servers.now, self.servers.replicas[0].as_mut().unwrap());
+        let now = self.servers.now;
+        let replica = self.servers.replicas[0].as_mut().unwrap();
         let room = ImportedRoom::new("plans".into(), ImportedRoomKind::Private, "plans".into());
         replica.import_user(now, SOURCE, user).unwrap();
         replica
@@ -98,7 +100,8 @@ fn link_admits_one_newcomer_and_is_claimed_once_after_a_confirmation() {
     let (mut cluster, olga, secret) = invited();
     assert_eq!(cluster.arrive_with(&secret, "ann"), "welcome ann");
     assert!(cluster.arrive_with(&secret, "ann2").contains("used up"));
-    let (annie, eve) = (cluster.guest(1, "annie"), cluster.guest(2, "eve"));
+    let annie = cluster.guest(1, "annie");
+    let eve = cluster.guest(2, "eve");
     cluster.succeeds(&eve, &UseInvitation { secret: secret.clone() });
     assert_eq!(cluster.update::<IdentityOffer>().label(), "Ann Lee (@ann)");
     assert_eq!(cluster.holder_at(2), None);
@@ -122,7 +125,8 @@ fn only_the_owner_invites_and_gets_the_same_links_again_for_active_people() {
     let (mut cluster, olga, secret) = invited();
     cluster.import_person(&ImportedUser { is_bot: true, ..bare("ci") });
     cluster.import_person(&ImportedUser { is_deactivated: true, ..bare("gone") });
-    let (elsewhere, ada) = (cluster.second_device(2, &olga), cluster.guest(1, "ada"));
+    let elsewhere = cluster.second_device(2, &olga);
+    let ada = cluster.guest(1, "ada");
     assert!(!cluster.is_stored(secret.reveal()));
     assert_eq!(cluster.personal_links(&elsewhere), [secret]);
     cluster.succeeds(&olga, &SetAdministrator::new(ada.account, true));
@@ -152,7 +156,8 @@ fn link_ends_by_time_revocation_assignment_deactivation_erasure_and_a_new_owner(
             cluster.succeeds(olga, &DeleteAccount::new(ann(), true))
         }),
         ("no longer valid", |cluster, olga, bob| {
-            let (room, account) = (RoomId::cluster(), bob.account);
+            let room = RoomId::cluster();
+            let account = bob.account;
             cluster.succeeds(olga, &Appoint { room, account, rank: Rank::Founder });
         }),
     ];
@@ -171,7 +176,8 @@ fn link_ends_by_time_revocation_assignment_deactivation_erasure_and_a_new_owner(
 fn minority_grants_nothing_and_its_earlier_claim_loses_to_what_the_majority_did() {
     for is_assigned_by_owner in [false, true] {
         let (mut cluster, olga, secret) = invited();
-        let (annie, eve) = (cluster.guest(1, "annie"), cluster.guest(2, "eve"));
+        let annie = cluster.guest(1, "annie");
+        let eve = cluster.guest(2, "eve");
         // The third server has not noticed the partition yet.
         cluster.servers.is_partitioned = true;
         let request = numbered_request(999, &ClaimIdentity::new(secret.clone()));
@@ -209,7 +215,8 @@ fn of_simultaneous_claims_on_three_servers_one_succeeds() {
 #[test]
 fn profile_is_added_later_fills_only_unset_fields_and_is_erased_with_its_identity() {
     let (mut cluster, olga) = Cluster::new();
-    let (annie, eve) = (cluster.guest(1, "annie"), cluster.guest(2, "eve"));
+    let annie = cluster.guest(1, "annie");
+    let eve = cluster.guest(2, "eve");
     cluster.import_person(&bare("ann"));
     cluster.succeeds(&olga, &AssignIdentity::new(ann(), Some(eve.account)));
     cluster.import_person(&ann_lee());

@@ -91,7 +91,9 @@ impl Setup {
     }
 
     fn kick_bob(&mut self) {
-        let (request, room, nick) = (self.world.request(), "tea".into(), "bob".into());
+        let request = self.world.request();
+        let room = "tea".into();
+        let nick = "bob".into();
         self.sends(self.cid, Kick { request, room, nick, reason: String::new() });
     }
 
@@ -377,7 +379,8 @@ fn only_the_owner_names_the_chat_and_connected_users_are_notified() {
 #[test]
 fn links_use_the_first_https_address_even_if_only_its_own_server_is_configured_with_it() {
     let server_name = |n: u8| Slot::new(format!("s{n}")).unwrap();
-    let (public, local) = ("https://chat.example.org", "http://127.0.0.1:7400");
+    let public = "https://chat.example.org";
+    let local = "http://127.0.0.1:7400";
     let [mut first, mut second] = [(1, 2, local), (2, 1, public)].map(|(me, other, address)| {
         let mut world = world_as(me, Limits::default(), 2, &LoadedState::default());
         world.disk = Some(Disk::default());

@@ -69,7 +69,8 @@ fn default_room_survives_a_rename_but_must_stay_public_and_in_use() {
 #[test]
 fn deletion_erases_favourites_and_overrides_changes_across_a_partition() {
     let (mut cluster, owner) = Cluster::new();
-    let (ann, bob) = (cluster.guest(2, "ann"), cluster.guest(2, "bob"));
+    let ann = cluster.guest(2, "ann");
+    let bob = cluster.guest(2, "bob");
     let [tea, news] = ["tea", "news"].map(RoomId::public);
     cluster.send(&bob, &room("tea"), "hello");
     cluster.succeeds(&ann, &FollowAccount {});

@@ -30,7 +30,8 @@ const NO: &str = "wrong name or password";
 const DAY_MS: u64 = 86_400_000;
 
 pub(crate) fn register(name: &str) -> impl FnOnce(u64) -> Request + use<> {
-    let (name, password) = (name.to_string(), Secret::new(PASSWORD));
+    let name = name.to_string();
+    let password = Secret::new(PASSWORD);
     let register = RegisterAccount { name, password, device: "laptop".into() };
     move |n| numbered_request(n, &register)
 }
@@ -70,7 +71,8 @@ pub(crate) fn log_in(
     let id = world.session();
     let from = Some([10, 0, 0, address].into());
     world.input(Input::ClientSource(id, ClientSource { from, ..ClientSource::default() }));
-    let (name, password) = (name.to_string(), Secret::new(password));
+    let name = name.to_string();
+    let password = Secret::new(password);
     let login = Login { name, password, device: "phone".into() };
     let request = world.request();
     world.submit(id, numbered_request(request.0, &login));
@@ -115,7 +117,8 @@ fn registered_guest_logs_in_to_same_account() {
 #[test]
 fn login_after_attach_is_refused() {
     let (mut world, ann, _) = registered();
-    let (name, device) = ("ann".to_string(), "phone".to_string());
+    let name = "ann".to_string();
+    let device = "phone".to_string();
     let login = Login { name, password: Secret::new(PASSWORD), device };
     let expected = "#2 Invalid: send this before attaching, on a new connection";
     assert_eq!(world.exchange(ann, |n| numbered_request(n, &login)), [expected]);
@@ -271,7 +274,8 @@ fn reregistering_own_name_reports_nick_change() {
 #[test]
 fn respelling_cannot_lose_name_to_another_guest() {
     let mut world = with_disk(Limits::default(), 1);
-    let ((bob, of_bob), (_, other)) = (world.guest("bob"), world.guest("bob"));
+    let (bob, of_bob) = world.guest("bob");
+    let (_, other) = world.guest("bob");
     assert!(other.nick.starts_with("bob~"));
     let expected = "Conflict: someone else is waiting for your name \"bob\" and would get it if you \
               changed it to \"Bob\"; register \"bob\" first";
@@ -287,7 +291,8 @@ fn respelling_cannot_lose_name_to_another_guest() {
 #[test]
 fn second_of_concurrent_claims_is_refused() {
     let mut world = with_disk(Limits::default(), 1);
-    let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     world.fsync = Fsync::Manual;
     assert_eq!(world.exchange(ann, nick("zoe")), [] as [&str; 0]);
     let taken = "#2 Conflict: \"zoe\" is taken; choose another nick";
@@ -303,7 +308,8 @@ fn second_of_concurrent_claims_is_refused() {
 fn refused_claim_reverts_and_never_takes_effect() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
-    let ((ann, _), (bob, of_bob)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, of_bob) = world.guest("bob");
     world.pass_ms(1100);
     world.fsync = Fsync::Manual;
     // Both claims queue up behind this write.
@@ -341,7 +347,8 @@ fn guest_name_is_released_after_thirty_days_until_return() {
 #[test]
 fn expiry_of_earlier_guests_starts_when_changes_are_enabled() {
     let mut world = with_disk(Limits::default(), 1);
-    let ((eve, of_eve), (ann, _)) = (world.guest("eve"), world.guest("ann"));
+    let (eve, of_eve) = world.guest("eve");
+    let (ann, _) = world.guest("ann");
     world.input(Input::SessionDown(eve));
     days_pass(&mut world, 60);
     world.exchange(ann, register("ann"));
@@ -444,7 +451,8 @@ fn address_ban_applies_regardless_of_registration() {
     world.open(bob, "tea", Mode::Join);
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
     attach_logged_in(&mut world, &phone);
-    let (room, whom) = (RoomId::public("tea"), UserRef::Nick("ann".into()));
+    let room = RoomId::public("tea");
+    let whom = UserRef::Nick("ann".into());
     let action = BanAction::Banned { for_ms: 0, reason: "spam".into() };
     world.exchange(bob, |n| numbered_request(n, &Ban { room, whom, sentence: action }));
     world.pass_ms(1);

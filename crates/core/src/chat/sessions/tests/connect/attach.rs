@@ -105,7 +105,8 @@ fn rooms_in_attach_are_bounded() {
 fn room_with_overlong_suffixed_name_reopens() {
     let name = "x".repeat(64);
     let founded = |room, seq| {
-        let (key, founder) = (Key { seq, ..Key::MIN }, AccountId::new(5));
+        let key = Key { seq, ..Key::MIN };
+        let founder = AccountId::new(5);
         (RegisterKey::Room(room), Register::Room { key, founder, name: name.clone() })
     };
     let second = RoomId::new(7);
@@ -160,7 +161,8 @@ fn token_covers_unreplicated_events_and_sends_delta() {
 fn session_with_gap_gets_no_token_until_told() {
     let limits = Limits { session_queue_bytes: 2000, ..Limits::default() };
     let mut world = with_disk(limits, 1);
-    let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     for id in [ann, bob] {
         world.open(id, "lobby", Mode::Watch);
     }
@@ -195,7 +197,8 @@ fn tokens_of_nearby_attaches_are_batched() {
 fn returning_device_does_not_restore_old_nick() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, welcome) = world.guest("ann");
-    let (token, cursor) = (welcome.token, (**world.replica.durable()).clone());
+    let token = welcome.token;
+    let cursor = (**world.replica.durable()).clone();
     let sleeping = Attach { token, cursor, ..guest("ann") };
     let nick = "anna".to_string();
     world.exchange(ann, |n| features::Nick { request: RequestId(n), nick }.into());
@@ -225,13 +228,15 @@ fn nick_changes_through_attach_are_charged() {
 fn writes_are_ordered_after_timestamp_seen_elsewhere() {
     let mut world = with_disk(Limits::default(), 1);
     let (_, welcome) = world.guest("ann");
-    let (cluster, account) = (ClusterId::new(1), welcome.account);
+    let cluster = ClusterId::new(1);
+    let account = welcome.account;
     let hlc = Hlc::at_ms(WALL_MS + 1500);
     let seen = Token { cluster, account, vector: Vector::new(), hlc, given: None };
     let token = seen.seal(&TokenKey::new([1; 32]));
     let id = world.attach(Attach { token, nick: None, ..guest("x") });
     let before = world.written.len();
-    let (name, device) = ("ann".into(), "phone".into());
+    let name = "ann".into();
+    let device = "phone".into();
     let password = crate::types::secret::Secret::new("correct horse");
     let register =
         crate::chat::features::account::register::RegisterAccount { name, password, device };

@@ -88,7 +88,8 @@ fn idle_clients_move_to_emptiest_server_until_balanced() {
 fn client_with_pending_retry_is_not_moved() {
     let (mut world, guests) = with_clients(1);
     live(&mut world, 300, &mut Others::from([(2, 1), (3, 1)]));
-    let (id, settled) = (guests[0].0, world.replica.node.config.timing.settled);
+    let id = guests[0].0;
+    let settled = world.replica.node.config.timing.settled;
     let until = world.now.time + Duration::from_secs(1);
     world.replica.chat.sessions.all.get_mut(&id).unwrap().requests.awaited =
         Some((Mid::at(WALL_MS, 1), until));
@@ -183,7 +184,8 @@ fn client_with_pending_output_is_not_moved() {
     ];
     let (mut world, guests) = with_clients(1);
     live(&mut world, 300, &mut Others::from([(2, 1), (3, 1)]));
-    let (now, settled) = (world.now.time, world.replica.node.config.timing.settled);
+    let now = world.now.time;
+    let settled = world.replica.node.config.timing.settled;
     for owe in owes {
         let mut sessions = world.replica.chat.sessions.clone();
         assert_eq!(sessions.movable(now, settled, |_| false, 1).len(), 1);

@@ -42,7 +42,8 @@ fn make_link(world: &mut World, owner: SessionId, account: AccountId) -> Secret 
 }
 
 fn request(attempt: u128, secret: &Secret, password: &str) -> Request {
-    let (secret, password) = (secret.clone(), Secret::new(password));
+    let secret = secret.clone();
+    let password = Secret::new(password);
     let reset = ResetPassword { secret, password, device: "tablet".into() };
     kit::feature_request(RequestId(1), Mid::new(attempt), &reset)
 }
@@ -261,13 +262,15 @@ fn a_link_is_split_as_it_was_built() {
 
 #[test]
 fn a_new_password_is_hashed_in_normal_form_once_all_servers_can_check_that() {
-    let (decomposed, composed) = ("cafe\u{301}\u{a0}horse", "caf\u{e9} horse");
+    let decomposed = "cafe\u{301}\u{a0}horse";
+    let composed = "caf\u{e9} horse";
     for (peer_minor, stored) in [(4, composed), (3, decomposed)] {
         let mut world = with_disk(Limits::default(), 2);
         world.input(Input::LinkUp(LinkId(2), crate::io::Peer { minor: peer_minor, ..peer(2) }));
         world.input(Input::Frame(LinkId(2), Frame::Vector(Haves { haves: Vec::new() })));
         let (ann, _) = world.guest("ann");
-        let (name, device) = ("ann".into(), "laptop".into());
+        let name = "ann".into();
+        let device = "laptop".into();
         let register = RegisterAccount { name, password: Secret::new(decomposed), device };
         assert_eq!(submit(&mut world, ann, &register), "done");
         // The test's password checker compares bytes, as an older server does.

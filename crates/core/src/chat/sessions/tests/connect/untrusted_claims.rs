@@ -65,7 +65,8 @@ fn lingering_ends_after_grace() {
 
 /// Ann founds the lobby, bob joins it, and ann kicks bob.
 fn kicked(world: &mut World) -> (SessionId, SessionId, crate::wire::session::Welcome) {
-    let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, welcome) = world.guest("bob");
     for id in [ann, bob] {
         world.open(id, "lobby", Mode::Join);
     }
@@ -75,7 +76,9 @@ fn kicked(world: &mut World) -> (SessionId, SessionId, crate::wire::session::Wel
 
 fn kick(world: &mut World, by: SessionId) {
     let request = world.request();
-    let (room, nick, reason) = ("lobby".into(), "bob".into(), "enough".into());
+    let room = "lobby".into();
+    let nick = "bob".into();
+    let reason = "enough".into();
     world.submit(by, Request::from(Kick { request, room, nick, reason }));
     assert_eq!(refused(&world.take(by)), []);
 }
@@ -94,7 +97,8 @@ fn no_claimed_opening_time_bypasses_kick() {
         let welcome = world.welcome(two);
         assert_eq!(open_names(&welcome.rooms), [""; 0]);
         let [closed] = &welcome.closed[..] else { panic!("{:?}", welcome.closed) };
-        let (by, reason) = ("ann".into(), "enough".into());
+        let by = "ann".into();
+        let reason = "enough".into();
         assert_eq!(closed.why, ClosedWhy::Kicked { by, reason });
     }
 }
@@ -129,9 +133,11 @@ fn left_room_is_not_reopened_on_next_server() {
 #[test]
 fn left_private_room_stays_closed_for_any_claimed_opening_time() {
     let mut world = world(Limits::default());
-    let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, welcome) = world.guest("bob");
     [ann, bob].into_iter().for_each(|id| drop(world.open(id, "den", Mode::Join)));
-    let (room, join_policy) = (RoomId::public("den"), Some(Door::Invited));
+    let room = RoomId::public("den");
+    let join_policy = Some(Door::Invited);
     let close = SetRoom { room, door: join_policy, listing: None, writers: None };
     let request = world.request();
     world.submit(
@@ -174,7 +180,8 @@ fn kicked_user_cannot_watch_until_rejoining() {
 #[test]
 fn retry_of_message_sent_before_kick_is_acknowledged() {
     let mut world = with_disk(Limits::default(), 1);
-    let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, welcome) = world.guest("bob");
     for id in [ann, bob] {
         world.open(id, "lobby", Mode::Join);
     }
@@ -193,7 +200,8 @@ fn retry_of_message_sent_before_kick_is_acknowledged() {
 #[test]
 fn kick_during_read_prevents_open() {
     let mut world = world(Limits::default());
-    let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, welcome) = world.guest("bob");
     for id in [ann, bob] {
         world.open(id, "lobby", Mode::Join);
     }
@@ -211,7 +219,8 @@ fn kick_during_read_prevents_open() {
 #[test]
 fn kick_closes_session_claiming_later_opening() {
     let mut world = world(Limits::default());
-    let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, welcome) = world.guest("bob");
     for id in [ann, bob] {
         world.open(id, "lobby", Mode::Join);
     }
@@ -232,7 +241,8 @@ fn unknown_logs_in_cursor_are_not_retained() {
     }
     let cursor: Vector = (0..100_000).map(|n| (Log::of(Origin::new(n)), u64::MAX)).collect();
     let rooms = vec![opened("lobby", Hlc::default())];
-    let (token, nick) = (welcome.token, None);
+    let token = welcome.token;
+    let nick = None;
     let two = world.attach(Attach { token, rooms, nick, cursor, ..guest("x") });
     world.pass_ms(3000);
     assert_eq!(world.welcome(two).rooms.len(), 1);
@@ -257,7 +267,8 @@ fn write_supersedes_a_value_from_the_future_without_moving_the_clock() {
     world.replica.chat.rooms.write_for_tests(row.0, row.1);
     let set = |world: &mut World, text: &str| {
         let request = world.request();
-        let (room, text) = ("lobby".into(), Some(text.into()));
+        let room = "lobby".into();
+        let text = Some(text.into());
         world.submit(ann, Request::from(Topic { request, room, text }));
         refused(&world.take(ann)).first().map(|(_, code)| *code)
     };
@@ -276,7 +287,8 @@ fn write_supersedes_a_value_from_the_future_without_moving_the_clock() {
 #[test]
 fn mark_contains_only_what_is_new() {
     let mut world = world(Limits::default());
-    let ((ann, me), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, me) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     let to = account(me.account);
     world.send_message(bob, to, 1, "hello");
     let received = world.take(ann);
@@ -284,7 +296,8 @@ fn mark_contains_only_what_is_new() {
         Item::Event(shown) => Some(shown.line.key()),
         _ => None,
     });
-    let (room, key) = (world.replica.chat.rooms.directs(me.account).next().unwrap(), key.unwrap());
+    let room = world.replica.chat.rooms.directs(me.account).next().unwrap();
+    let key = key.unwrap();
     // The earlier marks would not fit in one event body.
     let seen = (0..5000).map(|n| (Log::of(Origin::new(n)), 1)).collect();
     let register = crate::store::register::Register::Mark { seen };
@@ -352,7 +365,8 @@ fn long_lists_are_chunked_to_fit_frames() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     for n in 0..1500_u64 {
-        let (key, name) = (Key { seq: n, ..Key::MIN }, format!("room-{n}"));
+        let key = Key { seq: n, ..Key::MIN };
+        let name = format!("room-{n}");
         let room = RoomId::public(&name);
         let founder = AccountId::new(1);
         let made = crate::store::register::Register::Room { key, founder, name };
@@ -408,7 +422,8 @@ fn room_and_new_account_limits_spare_existing_accounts() {
     let limits =
         Limits { rooms: 3, rooms_founded: 2, guest_burst: 3, guest_rate: 1, ..Limits::default() };
     let mut world = world(limits);
-    let ((ann, welcome), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, welcome) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     let codes =
         |received: &[std::sync::Arc<Item>]| refused(received).first().map(|(_, code)| *code);
     assert_eq!(codes(&world.open(ann, "one", Mode::Join)), None);

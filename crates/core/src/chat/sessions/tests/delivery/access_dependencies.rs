@@ -23,8 +23,10 @@ fn named(world: &mut World, id: SessionId, mid: u128) -> Vec<EventId> {
 #[test]
 fn message_names_newest_and_unreplicated_access_changes() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
-    let (older, newer) = (two.bans(AccountId::new(9)), three.bans(of_bob.account));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
+    let older = two.bans(AccountId::new(9));
+    let newer = three.bans(of_bob.account);
     world.input(Input::Frame(LinkId(2), older));
     world.input(Input::Frame(LinkId(3), newer));
     assert_eq!(named(&mut world, ann, 1), [three.last(), two.last()]);
@@ -38,8 +40,10 @@ fn message_names_newest_and_unreplicated_access_changes() {
 #[test]
 fn message_names_suspension_while_a_server_may_lack_it() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
-    let (ban, suspension) = (two.bans(AccountId::new(9)), three.suspends(of_bob.account));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
+    let ban = two.bans(AccountId::new(9));
+    let suspension = three.suspends(of_bob.account);
     world.input(Input::Frame(LinkId(2), ban));
     assert_eq!(named(&mut world, ann, 1), [two.last()]);
     world.input(Input::Frame(LinkId(3), suspension));
@@ -79,7 +83,8 @@ fn together(frames: impl Iterator<Item = Frame>) -> Frame {
 fn withheld_overflow_is_reported_as_gap() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
     Arc::make_mut(&mut world.replica.node.config).limits.session_queue_bytes = usize::MAX;
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
     let ban = three.bans(of_bob.account);
     let messages = (0..=10_000).map(|_| two.message("he is gone", vec![three.last()]));
     world.input(Input::Frame(LinkId(2), together(messages)));
@@ -93,7 +98,8 @@ fn withheld_overflow_is_reported_as_gap() {
 fn withheld_message_is_not_counted_as_unread() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
     follow(&mut world, ann);
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
     let ban = three.bans(of_bob.account);
     world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
     // If the room is reloaded, the update comes a tick later.
@@ -108,12 +114,14 @@ fn withheld_message_is_not_counted_as_unread() {
 #[test]
 fn message_is_readable_once_its_dependencies_arrive() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
     let ban = three.bans(of_bob.account);
     world.input(Input::Frame(LinkId(3), ban));
     world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
     world.take(ann);
-    let (request, of) = (world.request(), room("tea"));
+    let request = world.request();
+    let of = room("tea");
     world.submit(ann, History { request, of, before: None, limit: 9 }.into());
     let received = world.transcript(ann).concat();
     assert!(received.contains("page zoe: he is gone"), "{received}");

@@ -83,7 +83,8 @@ fn set(team: &mut Team, what: Setting, to: Switch) {
 }
 
 fn mark_read(team: &mut Team, message: Identity) {
-    let (request, shown) = (team.world.request(), vec![(tea(), team.stored(message).key())]);
+    let request = team.world.request();
+    let shown = vec![(tea(), team.stored(message).key())];
     team.world.submit(team.bob.session, Mark { request, shown }.into());
 }
 
@@ -109,7 +110,8 @@ fn room_mentions_notify_members_unless_muted_and_here_is_never_pushed() {
 fn thread_replies_notify_followers_until_they_see_them() {
     let mut team = watching(1);
     let Team { ann, bob, .. } = team;
-    let (other, own) = (team.send(ann, &plain("tea?")), team.send(bob, &plain("cake?")));
+    let other = team.send(ann, &plain("tea?"));
+    let own = team.send(bob, &plain("cake?"));
     assert_eq!(notified(&mut team), NOTHING);
     team.succeeds(bob, &SetNotifyAll::new(tea(), Switch::On));
     mark_read(&mut team, own);

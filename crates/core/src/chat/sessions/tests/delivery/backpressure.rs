@@ -34,7 +34,8 @@ fn dropped(world: &mut World, ann: SessionId, bob: SessionId) {
 #[test]
 fn no_response_implies_dropped_entries() {
     let mut world = world(Limits { session_queue_bytes: 4000, ..Limits::default() });
-    let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     for id in [ann, bob] {
         world.open(id, "lobby", Mode::Join);
     }
@@ -94,7 +95,9 @@ fn uncounted_responses_violate_invariant() {
 }
 
 fn page(request: RequestId) -> Request {
-    let (of, before, limit) = (room("lobby"), None, 500);
+    let of = room("lobby");
+    let before = None;
+    let limit = 500;
     Request::from(History { request, of, before, limit })
 }
 
@@ -107,7 +110,8 @@ fn untaken(world: &World) -> usize {
 #[test]
 fn unread_responses_have_global_limit_and_readers_are_served() {
     let mut world = with_disk(Limits { answers_bytes: 100_000, ..Limits::default() }, 1);
-    let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     for n in 0..10 {
         world.send_message(ann, room("lobby"), n, &"x".repeat(1000));
     }
@@ -191,7 +195,8 @@ fn topic_counts_in_full_each_time_sent() {
 #[test]
 fn backlogged_client_gets_no_pages_until_drained() {
     let mut world = with_disk(Limits { session_queue_bytes: 6000, ..Limits::default() }, 1);
-    let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     for n in 0..2 {
         world.send_message(ann, room("lobby"), n, &"x".repeat(1000));
     }
@@ -218,7 +223,8 @@ fn backlogged_client_can_open_room_without_history() {
         world.submit(ann, Request::Ping(Plain { request }));
     }
     let [with_entries, _] = [9, 0].map(|last| {
-        let (request, room) = (world.request(), "lobby".into());
+        let request = world.request();
+        let room = "lobby".into();
         world.submit(ann, Request::from(Open { request, room, last, mode: Mode::Watch }));
         request
     });
@@ -290,7 +296,8 @@ fn client_pinning_little_memory_is_never_disconnected() {
 #[test]
 fn small_backlog_is_not_disconnected_for_others_excess() {
     let mut world = with_disk(Limits { answers_bytes: 100_000, ..Limits::default() }, 1);
-    let ((ann, _), (slow, _)) = (world.guest("ann"), world.guest("slow"));
+    let (ann, _) = world.guest("ann");
+    let (slow, _) = world.guest("slow");
     for n in 0..10 {
         world.send_message(ann, room("lobby"), n, &"x".repeat(1000));
     }

@@ -127,7 +127,8 @@ fn again(
     cursor: Vector,
 ) -> Vec<String> {
     let rooms = vec![Opened { room: "lobby".into(), since: Hlc::default() }];
-    let (token, nick) = (welcome.token.clone(), None);
+    let token = welcome.token.clone();
+    let nick = None;
     let id = world.attach(Attach { token, rooms, nick, cursor, ..guest("x") });
     let mut received = world.transcript(id);
     received.retain(|line| line != "token");
@@ -214,7 +215,8 @@ fn attach_waits_two_seconds_for_events_seen_elsewhere() {
     world.input(Input::Frame(LinkId(2), Frame::Have(Haves { haves: vec![have] })));
     let rooms = vec![Opened { room: "lobby".into(), since: Hlc::default() }];
     let cursor: Vector = [(s2, 1)].into_iter().collect();
-    let (token, nick) = (welcome.token.clone(), None);
+    let token = welcome.token.clone();
+    let nick = None;
     let attach = Attach { token, rooms, nick, cursor, ..guest("x") };
     let two = world.attach(attach.clone());
     assert_eq!(world.transcript(two), NOTHING);
@@ -273,7 +275,8 @@ fn slow_client_loses_entries_but_not_connection() {
     let (mut world, ann, bob) = slow();
     let received = world.delivered.iter().filter(|(id, ..)| *id == ann);
     let costs: Vec<usize> = received.map(|(.., cost)| *cost).collect();
-    let (items, cost) = (costs.len(), costs.iter().sum::<usize>());
+    let items = costs.len();
+    let cost = costs.iter().sum::<usize>();
     assert!(cost <= 2000 && items == 2000 / (cost / items), "{items} items, {cost} bytes");
     let responses = world.transcript(ann);
     assert_eq!(responses.iter().filter(|line| *line != "token").count(), items);
@@ -346,7 +349,8 @@ fn verification_proceeds_in_chunks_and_reports_completion() {
 fn opened_while(last: u32, meanwhile: impl FnOnce(&mut World, SessionId)) -> [Vec<String>; 2] {
     let (mut world, ann, _) = lobby(Limits::default());
     deliver_from_s2(&mut world, 1, &[(100, 1, "one"), (200, 2, "two"), (300, 3, "three")]);
-    let ((bob, _), (eve, _)) = (world.guest("bob"), world.guest("eve"));
+    let (bob, _) = world.guest("bob");
+    let (eve, _) = world.guest("eve");
     world.pass_ms(1000);
     for id in [ann, bob, eve] {
         world.take(id);
@@ -451,7 +455,8 @@ fn queue_fills_to_limit_and_overflow_is_logged() {
 #[test]
 fn catch_up_excludes_other_users_direct_messages() {
     let (mut world, ann, _) = lobby(Limits::default());
-    let ((bob, of_bob), (_, of_eve)) = (world.guest("bob"), world.guest("eve"));
+    let (bob, of_bob) = world.guest("bob");
+    let (_, of_eve) = world.guest("eve");
     world.input(Input::SessionDown(bob));
     let own = Log::of(world.replica.node.config.me.origin);
     let before: Vector = [(own, world.replica.durable().upto(own))].into_iter().collect();
@@ -477,7 +482,8 @@ fn earlier_claim_takes_nick_and_session_is_told() {
     let (bob, _) = world.guest("bob");
     // Someone claimed it earlier on another server.
     let name = crate::types::event::Nick { nick: "ann".into(), before: "x".into() };
-    let (hlc, room) = (Hlc::at_ms(WALL_MS - 5000), RoomId::new(0));
+    let hlc = Hlc::at_ms(WALL_MS - 5000);
+    let room = RoomId::new(0);
     world.receive_events([Event { hlc, room, ..first_event(WALL_MS, AccountId::new(5), name) }]);
     let received = world.transcript(ann);
     let [responses] = &received[..] else { panic!("{received:?}") };
@@ -499,7 +505,8 @@ fn attaching_session_learns_nick_only_from_welcome() {
     world.input(Input::Frame(LinkId(2), Frame::Have(Haves { haves: vec![have] })));
     let cursor = [(s2, 1)].into_iter().collect();
     let two = world.attach(Attach { token: welcome.token, nick: None, cursor, ..guest("x") });
-    let (request, nick) = (world.request(), "anna".into());
+    let request = world.request();
+    let nick = "anna".into();
     world.submit(ann, Request::from(crate::chat::features::Nick { request, nick }));
     assert_eq!(world.transcript(two), NOTHING);
     world.pass_ms(2000);

@@ -79,7 +79,8 @@ pub(crate) fn last(world: &World) -> Key {
 }
 
 pub(crate) fn mark(world: &mut World, id: SessionId, key: Key) {
-    let (request, shown) = (world.request(), vec![(RoomId::public("lobby"), key)]);
+    let request = world.request();
+    let shown = vec![(RoomId::public("lobby"), key)];
     world.submit(id, Request::from(Mark { request, shown }));
     world.take(id);
 }
@@ -109,7 +110,8 @@ pub(crate) fn lobby() -> (World, SessionId, (SessionId, Welcome)) {
 fn lobby_with(limits: Limits) -> (World, SessionId, (SessionId, Welcome)) {
     let mut world = with_disk(limits, 2);
     world.link(2);
-    let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, welcome) = world.guest("bob");
     world.open(ann, "lobby", Mode::Join);
     world.open(bob, "lobby", Mode::Join);
     world.pass_ms(1000);
@@ -193,7 +195,8 @@ fn own_and_pre_join_messages_are_not_unread() {
 fn kicked_user_sees_room_removed_and_restored() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
-    let (request, reason) = (world.request(), String::new());
+    let request = world.request();
+    let reason = String::new();
     let kick = Kick { request, room: "lobby".into(), nick: "bob".into(), reason };
     world.submit(ann, Request::from(kick));
     assert_eq!(later(&mut world, bob), [format!("gone {}", RoomId::public("lobby"))]);
@@ -209,7 +212,8 @@ fn room_left_on_one_device_is_removed_on_other() {
     let two = world.again(&welcome, Vec::new());
     world.send_message(bob, room("lobby"), 1, "bye");
     follow(&mut world, two);
-    let (request, mode) = (world.request(), CloseMode::Leave);
+    let request = world.request();
+    let mode = CloseMode::Leave;
     world.submit(bob, Request::from(Close { request, room: "lobby".into(), mode }));
     assert_eq!(later(&mut world, two), [format!("gone {}", RoomId::public("lobby"))]);
 }
@@ -402,7 +406,8 @@ fn direct_message_read_on_one_device_is_read_on_other() {
     world.send_message(ann, Target::Nick("bob".into()), 1, "psst");
     assert_eq!(later(&mut world, two), ["@ann 1/1 ann: psst"]);
     let direct = world.replica.chat.rooms.directs(welcome.account).next().unwrap();
-    let (request, shown) = (world.request(), vec![(direct, last(&world))]);
+    let request = world.request();
+    let shown = vec![(direct, last(&world))];
     world.submit(bob, Request::from(Mark { request, shown }));
     assert_eq!(later(&mut world, two), ["@ann 0/0 ann: psst"]);
 }
@@ -462,8 +467,10 @@ fn nameless_room_is_not_announced_for_later() {
 fn many_rooms_are_sent_in_chunks_and_batches() {
     let (mut world, ann, (bob, welcome)) = lobby();
     for n in 0..1100_u64 {
-        let (name, founder) = (format!("room-{n}"), welcome.account);
-        let (room, key) = (RoomId::public(&name), Key { seq: n, ..Key::MIN });
+        let name = format!("room-{n}");
+        let founder = welcome.account;
+        let room = RoomId::public(&name);
+        let key = Key { seq: n, ..Key::MIN };
         let founded = Register::Room { key, founder, name };
         world.replica.chat.rooms.write_for_tests(RegisterKey::Room(room), founded);
         joined_elsewhere(&mut world, welcome.account, room);

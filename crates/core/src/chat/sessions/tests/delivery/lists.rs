@@ -51,7 +51,8 @@ fn member_subscription_costs_as_much_as_a_list() {
     let mut world = world(Limits { list_rate: 10, ..Limits::default() });
     let (ann, _) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);
-    let (request, watch) = (world.request(), WatchMembers { room: RoomId::public("lobby") });
+    let request = world.request();
+    let watch = WatchMembers { room: RoomId::public("lobby") };
     world.submit(ann, crate::kit::feature_request(request, Mid::default(), &watch));
     world.take(ann);
     let who = |request| Request::from(Who { request, room: "lobby".into() });
@@ -114,7 +115,8 @@ fn status_with_many_rooms_is_chunked() {
 #[test]
 fn who_resolves_nick_and_account_both_ways() {
     let mut world = world(Limits::default());
-    let ((ann, _), (_, bob)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (_, bob) = world.guest("bob");
     for room in ["@BOB".to_string(), format!("@{}", bob.account)] {
         let request = world.request();
         world.submit(ann, Request::from(Who { request, room }));

@@ -68,7 +68,8 @@ fn key_and_subscriptions_need_push_and_valid_input() {
     let (ann, _) = world.guest("ann");
     let key = Item::Fact(PushKey::new(vec![4, 2]).to_fact());
     assert_eq!(*request(&mut world, ann, &GetPushKey::default())[0], key);
-    let (mut unlisted, mut short) = (subscribe(1), subscribe(1));
+    let mut unlisted = subscribe(1);
+    let mut short = subscribe(1);
     unlisted.subscription.endpoint = "https://other.example/1".into();
     short.subscription.auth.pop();
     assert!(refusal(&mut world, ann, &unlisted).contains("other.example is not allowed"));
@@ -103,7 +104,8 @@ fn subscribing_is_idempotent_and_replaces_ended_then_oldest_subscriptions() {
 fn notify_all_rooms_are_listed_and_erased_with_the_account_like_subscriptions() {
     let mut world = enabled();
     let (ann, welcome) = world.guest("ann");
-    let (account, room) = (welcome.account, RoomId::public("tea"));
+    let account = welcome.account;
+    let room = RoomId::public("tea");
     world.open(ann, "tea", Mode::Join);
     let listed = |world: &World| {
         account_updates(&world.replica.chat, 0, account).iter().find_map(NotifyAllRooms::read)

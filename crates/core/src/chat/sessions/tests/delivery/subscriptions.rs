@@ -113,12 +113,14 @@ fn new_subscriber_gets_snapshot_and_then_own_arrival() {
 #[test]
 fn subscription_requires_open_room() {
     let mut world = with_disk(Limits::default(), 1);
-    let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
+    let ann = watch(&mut world, "ann");
+    let bob = world.guest("bob").0;
     let codes = |items: Vec<Arc<Item>>| -> Vec<Code> {
         refused(&items).into_iter().map(|(_, code)| code).collect()
     };
     assert_eq!(codes(submit(&mut world, bob, &WatchMembers { room: lobby() })), [Code::Forbidden]);
-    let (request, room) = (world.request(), LOBBY.into());
+    let request = world.request();
+    let room = LOBBY.into();
     world.submit(ann, Request::from(Close { request, room, mode: CloseMode::Keep }));
     world.open(bob, LOBBY, Mode::Watch);
     world.pass_ms(2000);
@@ -254,9 +256,11 @@ fn large_room_updates_at_most_every_five_seconds() {
 fn absent_members_count_toward_large_room() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
-    let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
+    let ann = watch(&mut world, "ann");
+    let bob = world.guest("bob").0;
     world.open(bob, LOBBY, Mode::Join);
-    let (request, room) = (world.request(), LOBBY.into());
+    let request = world.request();
+    let room = LOBBY.into();
     world.submit(bob, Request::from(Close { request, room, mode: CloseMode::Keep }));
     let received = [199, 200].map(|others| {
         seconds_until_notified(&mut world, ann, |world| join_remotely(world, others))
@@ -303,11 +307,13 @@ fn room_with_many_subscribers_updates_at_most_every_five_seconds() {
 #[test]
 fn subscribers_receive_only_what_changed() {
     let mut world = with_disk(Limits::default(), 1);
-    let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
+    let ann = watch(&mut world, "ann");
+    let bob = world.guest("bob").0;
     let received = |world: &mut World| {
         world.pass_ms(1000);
         let items = world.take(ann);
-        let (pinned, is) = (updates_of::<PinCount>(&items), updates_of::<RoomDetails>(&items));
+        let pinned = updates_of::<PinCount>(&items);
+        let is = updates_of::<RoomDetails>(&items);
         [member_lists(&items).len(), pinned.len(), is.len()]
     };
     world.open(bob, LOBBY, Mode::Join);
@@ -327,7 +333,9 @@ fn subscribers_see_new_moderator() {
     }
     world.pass_ms(1000);
     assert_eq!(member_lists(&world.take(ann)), ["ann, bob, cid"]);
-    let (request, room, nick) = (world.request(), LOBBY.into(), "cid".into());
+    let request = world.request();
+    let room = LOBBY.into();
+    let nick = "cid".into();
     world.submit(ann, Request::from(Role { request, room, nick, rank: Rank::Op }));
     world.pass_ms(1000);
     assert_eq!(member_lists(&world.take(ann)), ["ann, cid, bob"]);
@@ -388,7 +396,8 @@ fn settings_are_bounded_and_words_are_validated() {
 #[test]
 fn subscriber_is_notified_of_pin() {
     let mut world = with_disk(Limits::default(), 1);
-    let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
+    let ann = watch(&mut world, "ann");
+    let bob = world.guest("bob").0;
     world.open(bob, LOBBY, Mode::Watch);
     let pinned = |items: &[Arc<Item>]| -> Vec<u16> {
         updates_of::<PinCount>(items).iter().map(|update| update.lines).collect()

@@ -57,15 +57,19 @@ impl RemoteWriter {
     fn writes_as(&mut self, actor: AccountId, room: RoomId, kind: u16, body: Vec<u8>) -> Frame {
         self.seq += 1;
         let ms = WALL_MS + 1000 + self.seq;
-        let (hlc, mid) = (Hlc::at_ms(ms), Mid::at(ms, 1));
+        let hlc = Hlc::at_ms(ms);
+        let mid = Mid::at(ms, 1);
         let event = Event { seq: self.seq, hlc, wall_ms: ms, room, actor, mid, kind, body };
         self.chain = event.chain(self.chain);
-        let (log, base, chain) = (self.log, self.seq, self.chain);
+        let log = self.log;
+        let base = self.seq;
+        let chain = self.chain;
         Frame::Events(Events { log, base, hops: 0, events: vec![Arc::new(event)], chain })
     }
 
     fn changes(&mut self, feature: u16, room: RoomId, account: AccountId, value: Vec<u8>) -> Frame {
-        let (nick, about) = ("cid".into(), account.bits());
+        let nick = "cid".into();
+        let about = account.bits();
         let change = Change { nick, feature, about, merge: Merge::Last, value };
         self.writes_in(room, (Change::KIND, change.encode()))
     }
@@ -106,7 +110,8 @@ pub(crate) fn closed() -> (World, [(SessionId, Welcome); 2]) {
 #[test]
 fn message_sent_after_ban_is_shown_after_it() {
     let (mut world, [(ann, _), (bob, of_bob)]) = closed();
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
     let ban = three.bans(of_bob.account);
     world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
     world.input(Input::Frame(LinkId(2), two.message("at last", Vec::new())));
@@ -119,7 +124,8 @@ fn message_sent_after_ban_is_shown_after_it() {
 #[test]
 fn suspension_applies_before_later_message_is_shown() {
     let (mut world, [(ann, _), (bob, of_bob)]) = closed();
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
     let suspension = three.suspends(of_bob.account);
     world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
     assert_eq!([ann, bob].map(|id| world.transcript(id)), [NOTHING; 2]);
@@ -141,7 +147,8 @@ fn join_on_server_unaware_of_privacy_is_applied_and_announced() {
 #[test]
 fn ban_and_message_in_one_batch_apply_in_that_order() {
     let (mut world, [(ann, _), (bob, of_bob)]) = closed();
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
     let ban = three.bans(of_bob.account);
     world.fsync = Fsync::Manual;
     // The others queue up behind this write.
@@ -156,11 +163,13 @@ fn ban_and_message_in_one_batch_apply_in_that_order() {
 #[test]
 fn user_removed_during_read_gets_no_page() {
     let (mut world, [_, (bob, of_bob)]) = closed();
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
     let ban = three.bans(of_bob.account);
     world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
     let disk = world.disk.take().unwrap();
-    let (request, of) = (world.request(), room("tea"));
+    let request = world.request();
+    let of = room("tea");
     world.submit(bob, Request::from(History { request, of, before: None, limit: 9 }));
     world.input(Input::Frame(LinkId(3), ban));
     let rows = disk.read(&world.reads[0].1);
@@ -187,7 +196,8 @@ fn stale_admission_reveals_nothing_to_banned_user() {
 #[test]
 fn message_read_from_disk_after_restart_is_still_withheld() {
     let (mut world, [(_, of_ann), (_, of_bob)]) = closed();
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
     let ban = three.bans(of_bob.account);
     world.input(Input::Frame(LinkId(2), two.message("he is gone", vec![three.last()])));
     let mut again = restarted(&world);
@@ -229,8 +239,11 @@ fn private_message_names_last_removal_and_replicates_with_it() {
     let ban = three.bans(of_bob.account);
     world.input(Input::Frame(LinkId(3), ban));
     world.take(ann);
-    let (request, to, mid) = (world.request(), room("tea"), Mid::at(world.now.wall_ms, 1));
-    let (text, level) = ("he is gone".into(), Level::Replicated);
+    let request = world.request();
+    let to = room("tea");
+    let mid = Mid::at(world.now.wall_ms, 1);
+    let text = "he is gone".into();
+    let level = Level::Replicated;
     world.submit(ann, Request::Send(Send { request, to, mid, text, level }));
     let message = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
     assert_eq!(message.besides().access, [three.last()]);
@@ -244,7 +257,8 @@ fn private_message_names_last_removal_and_replicates_with_it() {
 #[test]
 fn withheld_moved_message_is_shown_as_moved() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
     world.input(Input::Frame(LinkId(3), three.message("hello", Vec::new())));
     assert_eq!(world.transcript(ann), ["zoe: hello"]);
     let ban = three.bans(of_bob.account);
@@ -258,14 +272,17 @@ fn withheld_moved_message_is_shown_as_moved() {
 /// An account's password is set on another server.
 fn sets_password(three: &mut RemoteWriter, account: AccountId) -> Frame {
     let value = postcard::to_allocvec(&(Mid::new(9), "hash")).unwrap();
-    let (nick, feature) = ("ann".into(), accounts::ACCOUNT);
+    let nick = "ann".into();
+    let feature = accounts::ACCOUNT;
     let change = Change { nick, feature, about: accounts::PASSWORD, merge: Merge::Last, value };
     three.writes_as(account, RoomId::own(account), Change::KIND, change.encode())
 }
 
 /// A direct message from an account on another server.
 fn sends_direct(two: &mut RemoteWriter, to: AccountId, access: Vec<EventId>) -> Frame {
-    let (nick, to_nick, text) = ("zoe".into(), "you".into(), "secret".into());
+    let nick = "zoe".into();
+    let to_nick = "you".into();
+    let text = "secret".into();
     let body = Body::Direct(Direct { nick, to, to_nick, text });
     let bytes = [body.encode(), Besides { access, ..Besides::default() }.encode()].concat();
     two.writes_in(RoomId::direct(AccountId::new(5), to), (body.kind(), bytes))
@@ -274,7 +291,8 @@ fn sends_direct(two: &mut RemoteWriter, to: AccountId, access: Vec<EventId>) -> 
 fn restarted(world: &World) -> World {
     let disk = world.disk.clone().unwrap();
     let mut again = world_of(Limits::default(), 3, &disk.load());
-    (again.disk, again.now) = (Some(disk), world.now);
+    again.disk = Some(disk);
+    again.now = world.now;
     [2, 3].into_iter().for_each(|n| again.link(n));
     again
 }
@@ -283,7 +301,8 @@ fn restarted(world: &World) -> World {
 fn a_revoked_token_is_not_shown_a_later_direct_message_even_after_a_restart() {
     for restarts in [false, true] {
         let (mut world, [(mut ann, of_ann), (mut bob, of_bob)]) = closed();
-        let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+        let mut two = RemoteWriter::new(2);
+        let mut three = RemoteWriter::new(3);
         let password = sets_password(&mut three, of_ann.account);
         for to in [of_ann.account, of_bob.account] {
             world.input(Input::Frame(LinkId(2), sends_direct(&mut two, to, vec![three.last()])));

@@ -65,7 +65,8 @@ impl Team {
 
     fn post(&mut self, by: User, text: &str, extras: Extras) -> Identity {
         self.0.pass_ms(100);
-        let (request, mid) = (self.0.request(), Mid::at(self.0.now.wall_ms, 1));
+        let request = self.0.request();
+        let mid = Mid::at(self.0.now.wall_ms, 1);
         let send = Send { request, to: room("tea"), mid, text: text.into(), level: Level::Stored };
         self.0.submit(by.session, SendMessage::request(send, extras));
         assert_eq!(acknowledged(&self.0.take(by.session)), [request]);
@@ -205,7 +206,8 @@ fn older_data_is_indexed_in_the_background_and_follows_its_read_marker() {
     // An older server wrote these, without a marker and without records.
     let mut send_unindexed = |text: &str| {
         team.0.pass_ms(100);
-        let (now, mid) = (team.0.now, Mid::at(team.0.now.wall_ms, 1));
+        let now = team.0.now;
+        let mid = Mid::at(team.0.now.wall_ms, 1);
         let body = Body::Msg(Msg { nick: "ann".into(), text: text.into() });
         let besides = Besides { mentions: vec![bob.account], ..Besides::default() };
         let bytes = [body.encode(), besides.encode()].concat();
@@ -214,7 +216,8 @@ fn older_data_is_indexed_in_the_background_and_follows_its_read_marker() {
         team.0.pass_ms(1000);
         key.unwrap()
     };
-    let (read, _) = (send_unindexed("read"), send_unindexed("unread"));
+    let read = send_unindexed("read");
+    send_unindexed("unread");
     let mark = Mark { request: team.0.request(), shown: vec![(tea(), read)] };
     team.0.submit(bob.session, mark.into());
     team.0.disk.as_mut().unwrap().activity.clear();
@@ -322,7 +325,8 @@ fn pages_list_each_item_once() {
         team.reply(ann, root, "@bob");
         team.reply(ann, root, "more");
     }
-    let (mut before, mut sizes) = (None, Vec::new());
+    let mut before = None;
+    let mut sizes = Vec::new();
     while before.is_some() || sizes.is_empty() {
         let page = team.page(bob, &ListActivity::new(1, ActivityFilter::All, before, 3));
         sizes.push(page.items.len());
@@ -361,7 +365,8 @@ fn saved_and_marked_messages_reach_the_other_devices_and_all_can_be_marked_read(
 fn requests_of_the_largest_size_are_accepted() {
     let (mut team, [ann, bob, _]) = Team::watched();
     let message = team.send(ann, "@bob");
-    let (root, key) = (message.into(), team.key(message));
+    let root = message.into();
+    let key = team.key(message);
     team.call(bob, &MarkPosition::new(vec![(tea(), key); MARKS_MAX]));
     team.call(bob, &SetFlags::new(tea(), vec![FlagChange::ThreadRead(root, key); CHANGES_MAX]));
     team.call(bob, &GetThreads::new(tea(), vec![root; ITEMS_MAX]));

@@ -76,7 +76,8 @@ fn page(items: &[Arc<Item>]) -> Vec<String> {
 
 impl Lobby {
     fn send(&mut self, by: User, id: u128, text: &str, reply: Option<Reply>) -> Identity {
-        let (request, mid) = (self.world.request(), Mid::at(WALL_MS, id));
+        let request = self.world.request();
+        let mid = Mid::at(WALL_MS, id);
         let send =
             Send { request, to: room("lobby"), mid, text: text.into(), level: Level::Stored };
         let request = reply.map_or(Request::Send(send.clone()), |to| SendReply::request(send, to));
@@ -176,7 +177,9 @@ fn resent_deleted_message_is_acknowledged_and_not_stored() {
 fn deleting_a_pinned_message_unpins_it() {
     let mut lobby = lobby();
     let message = lobby.send(lobby.bob, 1, "rules", None);
-    let (room, author, mid) = (message.room, message.account, message.mid);
+    let room = message.room;
+    let author = message.account;
+    let mid = message.mid;
     lobby.submit(lobby.ann, &Pin { room, author, line: mid, place: Place::Up });
     assert_eq!(pin_count(&lobby.world.replica.chat.rooms, room).lines, 1);
     lobby.submit(lobby.bob, &DeleteMessage::new(message));
@@ -198,7 +201,8 @@ fn reactions_are_counted_once_per_user_and_limited() {
         Some(Code::Invalid)
     );
     let session = lobby.world.guest("cid").0;
-    let (cid, mut emoji) = (User { session, ..lobby.ann }, '😀'..);
+    let cid = User { session, ..lobby.ann };
+    let mut emoji = '😀'..;
     let added = [lobby.ann, lobby.bob, cid].map(|by| {
         lobby.world.pass_ms(1000);
         emoji
@@ -230,7 +234,8 @@ fn reaction_that_arrives_after_its_removal_does_not_count() {
     let mut lobby = lobby();
     let message = lobby.send(lobby.ann, 1, "tea", None);
     for (id, add) in [(3, false), (2, true)] {
-        let (request, react) = (lobby.world.request(), React::new(message, "👍".into(), add));
+        let request = lobby.world.request();
+        let react = React::new(message, "👍".into(), add);
         let request = crate::kit::feature_request(request, Mid::at(WALL_MS, id), &react);
         lobby.world.submit(lobby.bob.session, request);
         assert_eq!(refused(&lobby.world.take(lobby.bob.session)), []);
@@ -284,7 +289,8 @@ fn erased_account_loses_its_messages_reactions_and_replies() {
     lobby.submit(lobby.ann, &EditMessage::new(reply, "hunter3".into()));
     lobby.submit(lobby.ann, &React::new(root, "🙈".into(), true));
     assert_eq!(lobby.history(), ["stays 🙈1 +1", "hunter3"]);
-    let (account, now) = (lobby.ann.account, lobby.world.now);
+    let account = lobby.ann.account;
+    let now = lobby.world.now;
     let crate::replica::Replica { node, chat } = &mut lobby.world.replica;
     let register = registers::account_erasure(account);
     let by = Author::without_session(account);

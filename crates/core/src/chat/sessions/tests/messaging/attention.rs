@@ -300,7 +300,8 @@ fn preferences_are_validated_shared_with_devices_and_erased_with_the_account() {
 fn recipient_can_acknowledge_despite_the_emoji_limit_and_being_read_only() {
     let mut team = Team::new();
     let Team { ann, bob, cat, .. } = team;
-    let (message, other) = (team.send(ann, &urgent("@bob")), team.send(ann, &plain("@bob")));
+    let message = team.send(ann, &urgent("@bob"));
+    let other = team.send(ann, &plain("@bob"));
     for (n, emoji) in ('😀'..).take(EMOJI_PER_MESSAGE_MAX).enumerate() {
         let by = if n < EMOJI_PER_USER_MAX { bob } else { cat };
         team.succeeds(by, &React::new(message, emoji.into(), true));

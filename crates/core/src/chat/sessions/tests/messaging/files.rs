@@ -76,7 +76,8 @@ impl Setup {
         text: String,
         file: Attachment,
     ) -> Result<Identity, String> {
-        let (request, mid) = (self.world.request(), Mid::at(WALL_MS, id.into()));
+        let request = self.world.request();
+        let mid = Mid::at(WALL_MS, id.into());
         let send = Send { request, to, mid, text, level: Level::Stored };
         self.world.submit(by.0, SendFile::request(send, None, file));
         match &**self.world.take(by.0).iter().find(|item| item.request() == request).unwrap() {
@@ -87,7 +88,8 @@ impl Setup {
     }
 
     fn send(&mut self, by: User, size: u64) -> Result<Identity, String> {
-        let (id, file) = (self.world.request().0, file(size));
+        let id = self.world.request().0;
+        let file = file(size);
         self.send_as(by, room("tea"), id, file.text_with("at dawn"), file)
     }
 
@@ -213,7 +215,9 @@ fn kick_and_ban_end_a_ticket_in_public_and_private_rooms() {
                 &Ban { room: tea(), whom: UserRef::Account(setup.bob.1), sentence: action },
             );
         } else {
-            let (request, room, nick) = (setup.world.request(), "tea".into(), "bob".into());
+            let request = setup.world.request();
+            let room = "tea".into();
+            let nick = "bob".into();
             setup
                 .world
                 .submit(setup.ann.0, Kick { request, room, nick, reason: String::new() }.into());
@@ -226,7 +230,8 @@ fn kick_and_ban_end_a_ticket_in_public_and_private_rooms() {
 #[test]
 fn leaving_ends_a_ticket_only_once_the_room_is_private() {
     let mut setup = Setup::new();
-    let (ticket, request) = (setup.bobs_ticket(), setup.world.request());
+    let ticket = setup.bobs_ticket();
+    let request = setup.world.request();
     setup
         .world
         .submit(setup.bob.0, Close { request, room: "tea".into(), mode: CloseMode::Leave }.into());
@@ -388,7 +393,8 @@ fn files_are_listed_newest_first_without_deleted_blocked_or_expired_ones() {
     assert_eq!((second.messages, second.next), (vec![own], None));
     it.succeeds(it.bob, &ChangeSetting { what: Setting::Ignored(it.ann.1), to: Switch::On });
     assert_eq!(list(&mut it, None).messages, [own]);
-    let (request, keep) = (it.world.request(), Retention { age_ms: 3_600_000, messages: 0 });
+    let request = it.world.request();
+    let keep = Retention { age_ms: 3_600_000, messages: 0 };
     it.world.submit(it.ann.0, Keep { request, room: "tea".into(), keep }.into());
     it.world.pass_ms(2 * keep.age_ms);
     assert_eq!(list(&mut it, None).messages, []);

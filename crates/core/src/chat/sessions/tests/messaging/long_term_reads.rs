@@ -32,7 +32,8 @@ fn lobby() -> (World, [Welcome; 2]) {
 
 /// Uses a feature, so that first-release servers cannot rejoin.
 fn use_a_feature(world: &mut World) {
-    let (nick, value) = ("ann".into(), vec![3]);
+    let nick = "ann".into();
+    let value = vec![3];
     let change = Change { nick, feature: 1, about: 2, merge: Merge::Last, value };
     let about = (RoomId::new(7), AccountId::new(8), Mid::new(9));
     world.replica.append_change(world.now, Hlc::default(), about, &change).unwrap();
@@ -122,7 +123,8 @@ fn far_future_message_stays_read() {
 #[test]
 fn legacy_marks_are_used_until_older_servers_cannot_return() {
     let (mut world, users) = lobby();
-    let (lobby, bob) = (RoomId::public("lobby"), users[1].account);
+    let lobby = RoomId::public("lobby");
+    let bob = users[1].account;
     let stored = |world: &World| {
         let registers = &world.disk.as_ref().unwrap().registers;
         let changed = RegisterKey::Feature(registers::READ, lobby, bob.bits());
@@ -154,13 +156,15 @@ fn written_at_once(ms: u64) -> [usize; 3] {
     let (mut world, [_, bob]) = lobby();
     use_a_feature(&mut world);
     world.pass_ms(ms);
-    let (tea, bob) = (RoomId::public("tea"), bob.account);
+    let tea = RoomId::public("tea");
+    let bob = bob.account;
     let marker_change = |log| {
         let mut read = ReadState::default();
         read.add(Key { hlc: Hlc::at_ms(WALL_MS), origin: Origin::new(log), seq: 7 });
         registers::read_state(RoomId::new(0), bob).change(&read)
     };
-    let (about, now) = ((tea, bob, Mid::new(1)), world.now);
+    let about = (tea, bob, Mid::new(1));
+    let now = world.now;
     world.replica.append_change(now, Hlc::default(), about, &marker_change(8)).unwrap();
     world.run_until_idle();
     let other = RemoteWriter::new(2).writes((Change::KIND, marker_change(9).encode()));

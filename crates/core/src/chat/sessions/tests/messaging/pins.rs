@@ -43,11 +43,15 @@ fn lobby(count: u128) -> (World, (SessionId, AccountId), SessionId) {
 
 fn lobby_with(limits: Limits, count: u128) -> (World, (SessionId, AccountId), SessionId) {
     let mut world = with_disk(limits, 1);
-    let ((ann, welcome), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, welcome) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     world.open(ann, LOBBY, Mode::Join);
     for n in 1..=count {
-        let (request, mid) = (world.request(), Mid::at(SENT_MS, n));
-        let (to, text, level) = (room(LOBBY), format!("line {n}"), Level::Stored);
+        let request = world.request();
+        let mid = Mid::at(SENT_MS, n);
+        let to = room(LOBBY);
+        let text = format!("line {n}");
+        let level = Level::Stored;
         world.submit(ann, Request::Send(Send { request, to, mid, text, level }));
     }
     world.open(bob, LOBBY, Mode::Join);
@@ -89,7 +93,8 @@ fn missing_message_cannot_be_pinned() {
 #[test]
 fn pin_with_wrong_author_can_be_unpinned() {
     let (mut world, (ann, author), _) = lobby(1);
-    let (room, mid) = (RoomId::public(LOBBY), Mid::at(SENT_MS, 1).bits());
+    let room = RoomId::public(LOBBY);
+    let mid = Mid::at(SENT_MS, 1).bits();
     // As written by an older server, which does not look up the message.
     let value = postcard::to_allocvec(&(AccountId::new(77), Place::Up)).unwrap();
     let up = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: author };
@@ -195,7 +200,8 @@ fn listing_pins_costs_all_stored_entries() {
 fn unknown_request_is_refused_and_session_continues() {
     let (mut world, (ann, _), _) = lobby(0);
     let newer = |n| {
-        let (request, mid) = (RequestId(n), Mid::at(WALL_MS, n.into()));
+        let request = RequestId(n);
+        let mid = Mid::at(WALL_MS, n.into());
         Request::Feature(Asked { request, mid, number: u16::MAX, what: vec![1, 2, 3] })
     };
     let refused = world.exchange(ann, newer).join("");

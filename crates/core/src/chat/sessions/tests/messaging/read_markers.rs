@@ -28,7 +28,8 @@ fn post_message(world: &mut World, ann: SessionId) -> Key {
 }
 
 fn marks(world: &mut World, id: SessionId, key: Key) {
-    let (request, shown) = (world.request(), vec![(RoomId::public("lobby"), key)]);
+    let request = world.request();
+    let shown = vec![(RoomId::public("lobby"), key)];
     world.submit(id, Request::from(Mark { request, shown }));
 }
 
@@ -143,7 +144,8 @@ fn marker_with_too_many_logs_is_ignored() {
 fn follow_is_charged_per_conversation() {
     // Ten entries a second, plus one of slack.
     let mut world = with_disk(Limits { list_rate: 10, ..Limits::default() }, 1);
-    let ((ann, _), _) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    world.guest("bob");
     world.open(ann, "tea", Mode::Join);
     world.send_message(ann, Target::Nick("bob".into()), 1, "psst");
     world.take(ann);

@@ -50,7 +50,9 @@ fn submit(world: &mut World, session: SessionId, feature: &impl Feature) {
 }
 
 fn set_room(world: &mut World, by: User, join_policy: Door, listing: Listing) {
-    let (room, join_policy, listing) = (RoomId::public("tea"), Some(join_policy), Some(listing));
+    let room = RoomId::public("tea");
+    let join_policy = Some(join_policy);
+    let listing = Some(listing);
     submit(world, by.session, &SetRoom { room, door: join_policy, listing, writers: None });
 }
 
@@ -167,7 +169,9 @@ const REMOVALS: [fn(&mut World, User, Identity); 5] = [
     |world, ann, message| submit(world, ann.session, &DeleteMessage::new(message)),
     |world, ann, message| submit(world, ann.session, &DeleteRoom { room: message.room }),
     |world, ann, _| {
-        let (room, nick, reason) = ("tea".into(), "bob".into(), String::new());
+        let room = "tea".into();
+        let nick = "bob".into();
+        let reason = String::new();
         world.submit(ann.session, Kick { request: RequestId(999), room, nick, reason }.into());
     },
     |world, ann, _| {
@@ -216,7 +220,8 @@ fn withheld_message_is_neither_a_hit_nor_a_reason_for_another_page() {
         let token = welcome.token.clone();
         world.attach(Attach { minor: CLIENT_MINOR, token, nick: None, ..guest("x") })
     });
-    let (mut two, mut three) = (RemoteWriter::new(2), RemoteWriter::new(3));
+    let mut two = RemoteWriter::new(2);
+    let mut three = RemoteWriter::new(3);
     let ban = three.bans(of_bob.account);
     for text in ["gone", "gone at last"] {
         world.input(Input::Frame(LinkId(2), two.message(text, vec![three.last()])));

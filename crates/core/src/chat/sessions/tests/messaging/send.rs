@@ -112,7 +112,8 @@ fn texts_and_ids_are_validated() {
     let request = |world: &mut World, ms: u64, to: Target| {
         let request = world.request();
         let mid = Mid::at(world.now.wall_ms + ms, 5);
-        let (text, level) = ("hello".into(), Level::Stored);
+        let text = "hello".into();
+        let level = Level::Stored;
         world.submit(ann, Request::Send(Send { request, to, mid, text, level }));
         world.transcript(ann)
     };
@@ -127,7 +128,8 @@ fn texts_and_ids_are_validated() {
 fn room_rate_limit_is_shared_by_all_senders() {
     let limits = Limits { room_rate: 10, ..Limits::default() };
     let mut world = with_disk(limits, 1);
-    let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     let mut refused = 0;
     for mid in 0..40 {
         for id in [ann, bob] {
@@ -422,11 +424,14 @@ fn disk_read_failure_is_reported_to_requester() {
     let requested: [fn(RequestId) -> Request; 3] = [
         |request| Request::from(History { request, of: room("lobby"), before: None, limit: 5 }),
         |request| {
-            let (room, mode) = ("lobby".into(), Mode::Watch);
+            let room = "lobby".into();
+            let mode = Mode::Watch;
             Request::from(Open { request, room, last: 5, mode })
         },
         |request| {
-            let (to, mid, text) = (room("lobby"), Mid::at(WALL_MS - 9000, 1), "x".into());
+            let to = room("lobby");
+            let mid = Mid::at(WALL_MS - 9000, 1);
+            let text = "x".into();
             Request::Send(Send { request, to, mid, text, level: Level::Stored })
         },
     ];

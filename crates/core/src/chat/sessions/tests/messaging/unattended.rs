@@ -19,7 +19,8 @@ use Reader::{Person, Program};
 /// Ann, and bob, who is offline.
 fn away() -> (World, SessionId, Welcome) {
     let mut world = with_disk(Limits::default(), 1);
-    let ((ann, _), (bob, of_bob)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, of_bob) = world.guest("bob");
     world.input(Input::SessionDown(bob));
     (world, ann, of_bob)
 }

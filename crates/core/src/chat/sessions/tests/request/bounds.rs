@@ -52,7 +52,9 @@ fn oversized_request_is_refused_before_queueing() {
     world.fsync = Fsync::Manual;
     world.send_message(ann, room("lobby"), 1, "hello");
     let long = "x".repeat(100_000);
-    let (a, b, c) = (world.request(), world.request(), world.request());
+    let a = world.request();
+    let b = world.request();
+    let c = world.request();
     let mid = Mid::at(WALL_MS, 2);
     let requests = [
         Request::Send(Send {
@@ -146,7 +148,8 @@ fn request_queue_fills_exactly_to_byte_limit() {
     let bytes = crate::chat::sessions::request::size::bytes(&one);
     let of_one = |session_request_bytes| Limits { session_request_bytes, ..Limits::default() };
     let of_all = |requests_bytes| Limits { requests_bytes, ..Limits::default() };
-    let (three, less) = (3 * bytes, 3 * bytes - 1);
+    let three = 3 * bytes;
+    let less = 3 * bytes - 1;
     for (limits, waiting) in
         [(of_one(three), 3), (of_one(less), 2), (of_all(three), 3), (of_all(less), 2)]
     {
@@ -202,7 +205,8 @@ fn untracked_read_violates_invariant() {
 #[test]
 fn mark_writes_only_known_unmarked_entries() {
     let mut world = with_disk(Limits::default(), 1);
-    let ((ann, _), (bob, of_bob)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, of_bob) = world.guest("bob");
     world.send_message(ann, account(of_bob.account), 1, "psst");
     let key = world.take(bob).iter().find_map(|item| match &**item {
         Item::Event(shown) => Some((shown.line.event.room, shown.line.key())),

@@ -82,14 +82,16 @@ fn long_responses_are_declared() {
 #[test]
 fn room_list_costs_two_pages_and_mark_half_a_page() {
     let request = RequestId(1);
-    let (rooms, mark) = (ListRooms { request }, Mark { request, shown: Vec::new() });
+    let rooms = ListRooms { request };
+    let mark = Mark { request, shown: Vec::new() };
     assert!(rooms.has_long_response());
     assert_eq!((rooms.cost(), mark.cost()), (20, 5));
 }
 
 #[test]
 fn every_text_field_has_a_length_limit() {
-    let (room, whom) = (RoomId::public("tea"), UserRef::Nick("ann".into()));
+    let room = RoomId::public("tea");
+    let whom = UserRef::Nick("ann".into());
     let mut requests = all_tries();
     requests.push(numbered_request(1, &SetAway { why: Some("tea".into()) }));
     requests.push(numbered_request(1, &AdmitUser { room, whom }));

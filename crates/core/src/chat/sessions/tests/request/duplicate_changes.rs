@@ -18,7 +18,8 @@ const S2: Log = Log::of(Origin::at(WALL_MS, 2));
 fn lobby() -> (World, SessionId, Welcome) {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
-    let ((ann, welcome), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, welcome) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     world.open(ann, "lobby", Mode::Join);
     world.open(bob, "lobby", Mode::Join);
     world.take(ann);
@@ -44,7 +45,8 @@ fn named<A: LegacyRequest>(
 }
 
 fn op(n: u64) -> Request {
-    let (room, nick) = ("lobby".into(), "bob".into());
+    let room = "lobby".into();
+    let nick = "bob".into();
     Request::from(Role { request: RequestId(n), room, nick, rank: Rank::Op })
 }
 
@@ -54,7 +56,9 @@ fn keep(n: u64) -> Request {
 }
 
 fn kick(n: u64) -> Request {
-    let (room, nick, reason) = ("lobby".into(), "bob".into(), "enough".into());
+    let room = "lobby".into();
+    let nick = "bob".into();
+    let reason = "enough".into();
     Request::from(Kick { request: RequestId(n), room, nick, reason })
 }
 
@@ -179,7 +183,8 @@ fn rank_and_retention_set_on_two_servers_are_shown_once() {
     }
     let set = world.written.split_off(world.written.len() - 2);
     let again = (1..).zip(&set).map(|(seq, event)| {
-        let (hlc, mid) = (Hlc::at_ms(WALL_MS + 500 + seq), Mid::at(WALL_MS, seq.into()));
+        let hlc = Hlc::at_ms(WALL_MS + 500 + seq);
+        let mid = Mid::at(WALL_MS, seq.into());
         Event { seq, hlc, mid, ..(**event).clone() }
     });
     world.receive_events(again);

@@ -65,7 +65,8 @@ fn room_creation_succeeds_at_lowest_rate_and_is_charged_afterwards() {
 #[test]
 fn busy_refusal_gives_retry_delay() {
     let mut world = world(Limits { unsaved_bytes: 3000, ..Limits::default() });
-    let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     world.fsync = Fsync::Manual;
     while !world.replica.broadcast().is_full() {
         world.send_message(ann, room("lobby"), 1, &"x".repeat(5000));
@@ -77,7 +78,9 @@ fn busy_refusal_gives_retry_delay() {
         },
         |request| Request::from(Nick { request, nick: "rob".into() }),
         |request| {
-            let (to, mid, text) = (room("lobby"), Mid::at(WALL_MS, 2), "hello".into());
+            let to = room("lobby");
+            let mid = Mid::at(WALL_MS, 2);
+            let text = "hello".into();
             Request::Send(Send { request, to, mid, text, level: Level::Stored })
         },
     ];
@@ -178,7 +181,8 @@ fn idle_account_buckets_are_dropped_at_limit() {
 fn unattached_session_is_closed_after_ten_idle_seconds() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
-    let (silent, requesting) = (world.session(), world.session());
+    let silent = world.session();
+    let requesting = world.session();
     world.pass_ms(9999);
     assert_eq!((world.take(silent).len(), &world.closed), (0, &vec![]));
     world.status(requesting);
@@ -201,7 +205,8 @@ fn unattached_session_is_closed_after_ten_idle_seconds() {
 fn unattached_session_may_wait_for_verification() {
     let mut world = world(Limits::default());
     world.guest("ann");
-    let (waiting, silent) = (world.session(), world.session());
+    let waiting = world.session();
+    let silent = world.session();
     world.reads.clear();
     let request = world.request();
     world.submit(waiting, Request::Verify(Plain { request }));

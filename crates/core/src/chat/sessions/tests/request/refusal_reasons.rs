@@ -62,8 +62,8 @@ fn populated_room(minor: u16) -> (World, [SessionId; 5]) {
         world.open(id, room, Mode::Join);
     }
     let [tea, den] = ["tea", "den"].map(RoomId::public);
-    let (join_policy, action) =
-        (Some(Door::Invited), BanAction::Banned { for_ms: 0, reason: "spam".into() });
+    let join_policy = Some(Door::Invited);
+    let action = BanAction::Banned { for_ms: 0, reason: "spam".into() };
     execute(&mut world, ann, &SetReadOnly { room: tea, whom: whom("bob"), to: Switch::On });
     execute(&mut world, ann, &Ban { room: tea, whom: whom("eve"), sentence: action });
     execute(
@@ -88,16 +88,21 @@ fn table([ann, bob, eve, eva, stranger]: [SessionId; 5]) -> Vec<(Why, SessionId,
     fn request_for<F: Feature>(feature: &F) -> Request {
         numbered_request(REQUEST.0, feature)
     }
-    let (request, mid, tea) = (REQUEST, Mid::at(WALL_MS, 999), RoomId::public("tea"));
+    let request = REQUEST;
+    let mid = Mid::at(WALL_MS, 999);
+    let tea = RoomId::public("tea");
     let opens =
         |room: &str, mode| Request::from(Open { request, room: room.into(), last: 0, mode });
     let newer = Request::Feature(Asked { request, mid, number: u16::MAX, what: Vec::new() });
     let leaves = Close { request, room: "soup".into(), mode: CloseMode::Leave };
-    let (to, text) = (room("tea"), "hello".into());
+    let to = room("tea");
+    let text = "hello".into();
     let post = Send { request, to, mid, text, level: Level::Stored };
     let link = UseInvitation { secret: Secret::new("tea") };
     let kicks = Kick { request, room: "tea".into(), nick: "ann".into(), reason: String::new() };
-    let (name, password, device) = ("ann".into(), Secret::new("wrong horse"), "phone".into());
+    let name = "ann".into();
+    let password = Secret::new("wrong horse");
+    let device = "phone".into();
     vec![
         (Why::UnknownRequest, ann, newer),
         (Why::NoSuchRoom, ann, Topic { request, room: "soup".into(), text: None }.into()),

@@ -47,11 +47,16 @@ pub(crate) fn whom(nick: &str) -> UserRef {
 
 /// The changes that ann can make to her room, in order.
 fn changes() -> Vec<Request> {
-    let (request, mid, room) = (RequestId(0), Mid::default(), RoomId::public("tea"));
-    let (tea, bob) = (|| "tea".to_string(), || "bob".to_string());
-    let (text, keep) = (Some("milk".to_string()), Retention { age_ms: 0, messages: 50 });
-    let (join_policy, listing, writers) =
-        (Some(Door::Invited), Some(Listing::Listed), Some(Writers::Members));
+    let request = RequestId(0);
+    let mid = Mid::default();
+    let room = RoomId::public("tea");
+    let tea = || "tea".to_string();
+    let bob = || "bob".to_string();
+    let text = Some("milk".to_string());
+    let keep = Retention { age_ms: 0, messages: 50 };
+    let join_policy = Some(Door::Invited);
+    let listing = Some(Listing::Listed);
+    let writers = Some(Writers::Members);
     let action = BanAction::Banned { for_ms: 0, reason: "spam".into() };
     vec![
         Topic { request, room: tea(), text }.with_mid(request, mid),
@@ -74,7 +79,8 @@ fn changes() -> Vec<Request> {
 /// Sends a request with a new change ID, and returns how many events it writes.
 pub(crate) fn written(world: &mut World, id: SessionId, attempt: &Request) -> usize {
     let Request::Feature(attempt) = attempt else { panic!("{attempt:?}") };
-    let (before, request) = (world.written.len(), world.request());
+    let before = world.written.len();
+    let request = world.request();
     let mid = Mid::at(WALL_MS, request.0.into());
     world.submit(id, Request::Feature(Asked { request, mid, ..attempt.clone() }));
     assert_eq!(refused(&world.take(id)), [], "{attempt:?}");
@@ -153,8 +159,10 @@ fn again_after_a_part_with_rank(
 
 #[test]
 fn partly_replicated_change_is_completed_by_next_server() {
-    let (room, join_policy) = (RoomId::public("tea"), Door::Invited);
-    let (listing, writers) = (Listing::Listed, Writers::Members);
+    let room = RoomId::public("tea");
+    let join_policy = Door::Invited;
+    let listing = Listing::Listed;
+    let writers = Writers::Members;
     let all =
         SetRoom { room, door: Some(join_policy), listing: Some(listing), writers: Some(writers) };
     let (world, _) = again_after_a_part(|request, mid| feature_request(request, mid, &all), 3);
@@ -180,7 +188,9 @@ fn recipient_of_interrupted_transfer_stays_moderator_after_next_transfer() {
 
 #[test]
 fn interrupted_ban_is_still_shown_to_room() {
-    let (room, by, reason) = (RoomId::public("tea"), "ann".to_string(), "spam".to_string());
+    let room = RoomId::public("tea");
+    let by = "ann".to_string();
+    let reason = "spam".to_string();
     let action = BanAction::Banned { for_ms: 0, reason: reason.clone() };
     let ban = Ban { room, whom: whom("bob"), sentence: action };
     let (world, [_, bob]) =
@@ -235,15 +245,18 @@ fn interrupted_create_and_join_still_joins() {
 #[test]
 fn fake_retry_cannot_kick_user() {
     let (mut world, ann, bob) = tea();
-    let (room, bob) = (RoomId::public("tea"), world.replica.chat.sessions.account(bob));
+    let room = RoomId::public("tea");
+    let bob = world.replica.chat.sessions.account(bob);
     let action = BanAction::Banned { for_ms: 0, reason: "spam".into() };
     let ban = Ban { room, whom: whom("bob"), sentence: action };
     written(&mut world, ann, &feature_request(RequestId(0), Mid::default(), &ban));
     // Bob joined concurrently on another server.
-    let (join, about) = (Body::Join(Join { nick: "bob".into() }), (room, bob, Mid::new(1)));
+    let join = Body::Join(Join { nick: "bob".into() });
+    let about = (room, bob, Mid::new(1));
     world.replica.node.append(world.now, Hlc::default(), about, &join).unwrap();
     world.run_until_idle();
-    let (zoe, mid) = (world.guest("zoe").0, Mid::at(WALL_MS, 60));
+    let zoe = world.guest("zoe").0;
+    let mid = Mid::at(WALL_MS, 60);
     let topic = Topic { request: RequestId(60), room: "tea".into(), text: Some("milk".into()) };
     world.submit(zoe, topic.with_mid(RequestId(60), mid));
     let written = world.written.len();
@@ -268,7 +281,8 @@ fn repeated_ban_updates_reason() {
 fn retried_topic_or_nick_undoes_nothing() {
     let (mut world, ann, bob) = tea();
     let topic = |request: u64, text: &str, mid: u128| {
-        let (request, text) = (RequestId(request), Some(text.to_string()));
+        let request = RequestId(request);
+        let text = Some(text.to_string());
         Topic { request, room: "tea".into(), text }.with_mid(request, Mid::at(WALL_MS, mid))
     };
     let nick = |request: u64| {
@@ -308,7 +322,9 @@ fn leaves(request: RequestId) -> Close {
 }
 
 fn kicks(nick: &str) -> impl FnOnce(u64) -> Request {
-    let (room, nick, reason) = ("tea".into(), nick.to_string(), "spam".into());
+    let room = "tea".into();
+    let nick = nick.to_string();
+    let reason = "spam".into();
     move |n| Kick { request: RequestId(n), room, nick, reason }.into()
 }
 
@@ -384,7 +400,8 @@ fn change_retried_after_restart_is_applied_once() {
     [ann, bob].into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
     let topic = |text: &'static str, mid| {
         move |n| {
-            let (request, text) = (RequestId(n), Some(text.to_string()));
+            let request = RequestId(n);
+            let text = Some(text.to_string());
             Topic { request, room: "tea".into(), text }.with_mid(request, Mid::at(WALL_MS, mid))
         }
     };
@@ -439,11 +456,13 @@ fn read_request_is_answered_despite_reused_change_id() {
     let (mut world, ann, _) = tea();
     let mid = Mid::at(WALL_MS, 80);
     let sets = |n| {
-        let (request, text) = (RequestId(n), Some("milk".to_string()));
+        let request = RequestId(n);
+        let text = Some("milk".to_string());
         Topic { request, room: "tea".into(), text }.with_mid(request, mid)
     };
     let reads = |n| {
-        let (request, of) = (RequestId(n), room("tea"));
+        let request = RequestId(n);
+        let of = room("tea");
         History { request, of, before: None, limit: 1 }.with_mid(request, mid)
     };
     let who_set_it = TopicLine { room: RoomId::public("tea") };

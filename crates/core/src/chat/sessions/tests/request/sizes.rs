@@ -89,7 +89,9 @@ fn status(rooms: Vec<RoomDigest>, vector: Vector) -> Item {
 }
 
 fn welcome(n: usize) -> Item {
-    let (id, name, topic) = (RoomId::new(1), "x".repeat(n), "t".repeat(9 * n));
+    let id = RoomId::new(1);
+    let name = "x".repeat(n);
+    let topic = "t".repeat(9 * n);
     Item::Welcome(Welcome {
         minor: 1,
         cluster: ClusterId::new(1),
@@ -111,7 +113,8 @@ fn welcome(n: usize) -> Item {
 #[test]
 fn item_cost_is_close_upper_bound_of_wire_size() {
     for n in [1, 30, 60] {
-        let (room, more) = (RoomId::new(1), false);
+        let room = RoomId::new(1);
+        let more = false;
         let shown = Shown { line: timeline_entry(100 * n), late: false };
         let entries: Vec<Line> = (0..n).map(|_| timeline_entry(100)).collect();
         let opened =
@@ -157,7 +160,8 @@ fn item_cost_is_close_upper_bound_of_wire_size() {
         for item in items {
             let mut bytes = Vec::new();
             item.encode_body(&mut bytes);
-            let (wire, counted) = (bytes.len(), cost_of(&item));
+            let wire = bytes.len();
+            let counted = cost_of(&item);
             // The numbers in these entries are larger than any in this century.
             assert!(
                 counted + counted / 8 >= wire,
@@ -174,13 +178,16 @@ fn item_cost_is_close_upper_bound_of_wire_size() {
 fn request_size_reflects_memory_and_is_bounded_by_texts() {
     let target = |n: usize| Target::Room("r".repeat(n));
     let send = |to: Target, text: usize| {
-        let (mid, level, text) = (Mid::new(1), Level::Stored, "x".repeat(text));
+        let mid = Mid::new(1);
+        let level = Level::Stored;
+        let text = "x".repeat(text);
         Request::Send(Send { request: REQUEST, to, mid, text, level })
     };
     let base = size::bytes(&Request::Ping(Plain { request: REQUEST }));
     assert_eq!(size::bytes(&send(target(10), 300)), base + 310);
     let shown = vec![(RoomId::new(1), Key::MAX); 10];
-    let (mark, mut body) = (Request::from(Mark { request: REQUEST, shown }), Vec::new());
+    let mark = Request::from(Mark { request: REQUEST, shown });
+    let mut body = Vec::new();
     mark.encode_body(&mut body);
     assert_eq!(size::bytes(&mark), base + body.len());
 
@@ -195,7 +202,9 @@ fn request_size_reflects_memory_and_is_bounded_by_texts() {
     );
     assert_eq!(error_for(&send(Target::Account(AccountId::new(1)), 1)), "");
     let kick = |reason: usize| {
-        let (room, nick, reason) = ("r".into(), "n".into(), "x".repeat(reason));
+        let room = "r".into();
+        let nick = "n".into();
+        let reason = "x".repeat(reason);
         Request::from(Kick { request: REQUEST, room, nick, reason })
     };
     assert_eq!(error_for(&kick(1024)), "");
@@ -205,7 +214,8 @@ fn request_size_reflects_memory_and_is_bounded_by_texts() {
 #[test]
 fn numbered_request_counts_its_bounded_body() {
     let newer = |bytes: usize| {
-        let (mid, number) = (Mid::new(1), u16::MAX);
+        let mid = Mid::new(1);
+        let number = u16::MAX;
         Request::Feature(Asked { request: REQUEST, mid, number, what: vec![7; bytes] })
     };
     assert_eq!(size::bytes(&newer(300)), size::bytes(&newer(0)) + 300);
@@ -226,7 +236,8 @@ fn census_entry_size_covers_wire_size() {
             rank: Rank::Member,
             suspended: Some("s".repeat(3 * n)),
         };
-        let (room, name) = (RoomId::new(u128::MAX), "n".repeat(n));
+        let room = RoomId::new(u128::MAX);
+        let name = "n".repeat(n);
         let summary = Place { room, name, members: u32::MAX, ops: u32::MAX };
         let wire = [postcard::to_allocvec(&resident), postcard::to_allocvec(&summary)];
         for (counted, wire) in [resident.bytes(), summary.bytes()].into_iter().zip(wire) {

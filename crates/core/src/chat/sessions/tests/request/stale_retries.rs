@@ -13,13 +13,16 @@ use crate::wire::session::{Asked, Mode, Request};
 
 /// Pairs of a redundant change by ann and the change with which bob undoes it.
 fn undone() -> [[Request; 2]; 5] {
-    let (request, mid, room) = (RequestId(0), Mid::default(), RoomId::public("tea"));
+    let request = RequestId(0);
+    let mid = Mid::default();
+    let room = RoomId::public("tea");
     let topic = |text: &str| {
         let text = Some(text.to_string());
         Topic { request, room: "tea".into(), text }.with_mid(request, mid)
     };
     let role = |rank| {
-        let (room, nick) = ("tea".into(), "eve".into());
+        let room = "tea".into();
+        let nick = "eve".into();
         Role { request, room, nick, rank }.with_mid(request, mid)
     };
     let keep = |messages| {
@@ -48,14 +51,17 @@ fn stale_retry_does_not_override_another_users_change() {
     let users = ["ann", "bob", "eve", "dan"].map(|nick| world.guest(nick));
     let [(ann, welcome), (bob, _), ..] = users;
     [ann, bob].into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
-    let (request, room, nick) = (RequestId(0), "tea".to_string(), "bob".to_string());
+    let request = RequestId(0);
+    let room = "tea".to_string();
+    let nick = "bob".to_string();
     let op = Role { request, room, nick, rank: Rank::Op }.with_mid(request, Mid::default());
     written(&mut world, ann, &op);
     for [change, undoes] in undone() {
         written(&mut world, ann, &change);
         let Request::Feature(attempt) = &change else { panic!("{change:?}") };
         let again = |n| {
-            let (request, mid) = (RequestId(n), Mid::at(WALL_MS, 80));
+            let request = RequestId(n);
+            let mid = Mid::at(WALL_MS, 80);
             Request::Feature(Asked { request, mid, ..attempt.clone() })
         };
         world.take(ann);
@@ -75,7 +81,8 @@ fn stale_retry_does_not_override_another_users_change() {
 /// Sets the topic of the room `tea` with this change ID.
 fn sets_topic(text: &'static str, mid: Mid) -> impl Fn(u64) -> Request {
     move |n| {
-        let (request, text) = (RequestId(n), Some(text.to_string()));
+        let request = RequestId(n);
+        let text = Some(text.to_string());
         Topic { request, room: "tea".into(), text }.with_mid(request, mid)
     }
 }

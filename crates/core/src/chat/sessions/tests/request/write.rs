@@ -23,7 +23,8 @@ fn no_change_is_written_before_all_servers_support_it() {
     other.replica.chat.rooms = world.replica.chat.rooms.clone();
     let (cid, _) = other.guest("cid");
     other.open(cid, "den", Mode::Join);
-    let (room, join_policy) = (RoomId::public("den"), Some(Door::Invited));
+    let room = RoomId::public("den");
+    let join_policy = Some(Door::Invited);
     let received = [
         submit(&mut other, cid, &SetRoom { room, door: join_policy, listing: None, writers: None }),
         attach_where_guests_are_refused(&mut other, "dan", Some(&link)),

@@ -108,7 +108,9 @@ fn ban_excludes_user_until_it_expires() {
 #[test]
 fn kick_without_reason_shows_no_empty_reason() {
     let (mut world, [ann, bob, _]) = populated_room();
-    let (room, nick, reason) = ("tea".into(), "bob".into(), String::new());
+    let room = "tea".into();
+    let nick = "bob".into();
+    let reason = String::new();
     let kick = |n| Kick { request: RequestId(n), room, nick, reason };
     assert_eq!(answer(&mut world, ann, |n| kick(n).into()), "done");
     let removed = "Kicked: ann removed you from tea; rejoin it first";
@@ -120,7 +122,8 @@ fn member_is_updated_when_permissions_change() {
     let (mut world, [ann, bob, _]) = populated_room();
     execute(&mut world, bob, &FollowAccount {});
     let tea_is = |rank, silence: &str| {
-        let (name, silence) = ("tea".to_string(), silence.to_string());
+        let name = "tea".to_string();
+        let silence = silence.to_string();
         Some(ConversationKind::Room { name, door: Door::Invited, rank, silence })
     };
     execute(
@@ -130,7 +133,8 @@ fn member_is_updated_when_permissions_change() {
     );
     let only_ops = tea_is(Rank::Member, "only the founder and ops write in tea");
     assert_eq!(room_update(&mut world, bob), only_ops);
-    let (room, nick) = ("tea".into(), "bob".into());
+    let room = "tea".into();
+    let nick = "bob".into();
     let op = |n| Request::from(Role { request: RequestId(n), room, nick, rank: Rank::Op });
     world.exchange(ann, op);
     assert_eq!(room_update(&mut world, bob), tea_is(Rank::Op, ""));
@@ -172,7 +176,8 @@ fn address_ban_excludes_new_guest_until_admitted() {
     let cid = attach_guest(&mut world, "cid", 1);
     assert_eq!(opens(&mut world, cid, Mode::Join), "open tea: ");
     assert_eq!(execute(&mut world, ann, &ban("cid", 0)), "done");
-    let (again, other) = (attach_guest(&mut world, "cyd", 1), attach_guest(&mut world, "dan", 2));
+    let again = attach_guest(&mut world, "cyd", 1);
+    let other = attach_guest(&mut world, "dan", 2);
     let banned = opens(&mut world, again, Mode::Join);
     assert!(banned.starts_with("Forbidden: someone at your IP address was banned"), "{banned}");
     assert_eq!(opens(&mut world, other, Mode::Join), "open tea: ");
@@ -326,7 +331,9 @@ fn admission_allows_one_join_and_is_needed_again_after_kick() {
 
 /// The response to kicking a user.
 fn kick_user(world: &mut World, id: SessionId, nick: &str) -> String {
-    let (room, nick, reason) = ("tea".into(), nick.into(), "spam".into());
+    let room = "tea".into();
+    let nick = nick.into();
+    let reason = "spam".into();
     answer(world, id, |n| Kick { request: RequestId(n), room, nick, reason }.into())
 }
 
@@ -480,7 +487,8 @@ fn having_heard_upto(kind: u16, world: &World) -> World {
 #[test]
 fn partly_replicated_group_is_completed_by_next_server() {
     let mut world = with_disk(Limits::default(), 1);
-    let ((ann, welcome), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, welcome) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     execute(&mut world, bob, &ChangeSetting { what: Setting::Word("tea".into()), to: Switch::On });
     let group = CreateGroup { name: None, people: vec![whom("bob")] };
     let group = numbered_request(9, &group);
@@ -570,7 +578,8 @@ fn registering_updates_permission_in_registered_only_room() {
         other => panic!("{other:?}"),
     };
     assert_eq!(silence(&mut world), "only registered users can post in tea");
-    let (name, device) = ("bob".to_string(), "phone".to_string());
+    let name = "bob".to_string();
+    let device = "phone".to_string();
     let password = Secret::new("correct horse");
     assert_eq!(
         execute(&mut world, bob, &register::RegisterAccount { name, password, device }),

@@ -79,7 +79,8 @@ fn make_private(room: RoomId) -> SetRoom {
 impl Club {
     fn new() -> Self {
         let mut world = with_disk(Limits::default(), 1);
-        let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
+        let (ann, _) = world.guest("ann");
+        let (bob, welcome) = world.guest("bob");
         [ann, bob].into_iter().for_each(|id| drop(world.open(id, "club", Mode::Join)));
         let message =
             Identity { room: club(), account: welcome.account, mid: Mid::at(WALL_MS, 1001) };
@@ -145,7 +146,9 @@ impl Club {
     }
 
     fn post(&mut self, by: SessionId, id: u128) -> bool {
-        let (to, mid, text) = (room("club"), Mid::at(WALL_MS, id), format!("secret {id}"));
+        let to = room("club");
+        let mid = Mid::at(WALL_MS, id);
+        let text = format!("secret {id}");
         self.request(by, |request| {
             Request::Send(Send { request, to, mid, text, level: Level::Stored })
         })
@@ -367,7 +370,8 @@ fn nothing_of_a_private_room_outlasts_the_loss_of_access() {
                 assert!(club.switch_to(method) && grant(&mut club), "{role}");
                 let created = (secret.create)(&mut club);
                 lose(&mut club);
-                let (works, name) = (has_access || secret.survives.contains(loss), secret.name);
+                let works = has_access || secret.survives.contains(loss);
+                let name = secret.name;
                 if (secret.is_listed)(&mut club) == Some(!works) {
                     wrong.push(format!("{role} ({method:?}) after {loss}: list of {name}"));
                 }
@@ -395,7 +399,8 @@ fn user_who_left_returns_without_their_role() {
 
 #[test]
 fn founder_who_makes_a_room_private_from_outside_joins_it() {
-    let (mut it, notes) = (Club::new(), RoomId::public("notes"));
+    let mut it = Club::new();
+    let notes = RoomId::public("notes");
     it.world.send_message(it.bob, room("notes"), 1002, "hello");
     assert!(it.call(it.bob, &make_private(notes)));
     assert!(it.world.replica.chat.rooms.is_member(notes, it.message.account));

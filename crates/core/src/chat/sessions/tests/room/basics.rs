@@ -26,7 +26,8 @@ fn close(mode: CloseMode) -> impl FnOnce(u64) -> Request {
 fn kick(nick: &str) -> impl FnOnce(u64) -> Request {
     let nick = nick.to_string();
     move |n| {
-        let (room, reason) = ("lobby".into(), "enough".into());
+        let room = "lobby".into();
+        let reason = "enough".into();
         Request::from(Kick { request: RequestId(n), room, nick, reason })
     }
 }
@@ -37,7 +38,8 @@ fn role(nick: &str, rank: Rank) -> impl FnOnce(u64) -> Request {
 }
 
 fn topic(room: &str, text: Option<&str>) -> impl FnOnce(u64) -> Request {
-    let (room, text) = (room.to_string(), text.map(str::to_string));
+    let room = room.to_string();
+    let text = text.map(str::to_string);
     move |n| Request::from(Topic { request: RequestId(n), room, text })
 }
 
@@ -61,7 +63,8 @@ fn list(n: u64) -> Request {
 /// Ann, who founded the lobby, and bob, who joined it.
 fn lobby() -> (World, SessionId, SessionId) {
     let mut world = with_disk(Limits::default(), 1);
-    let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     assert_eq!(world.exchange(ann, open("Lobby", 0, Mode::Join)), ["#1 open Lobby: "]);
     assert_eq!(world.exchange(bob, open("lobby", 5, Mode::Join)), ["#2 open Lobby: "]);
     assert_eq!(world.transcript(ann), ["bob joins"]);
@@ -305,7 +308,8 @@ fn direct_conversations_are_bounded_in_total_and_per_initiator() {
 fn persisting_older_kick_does_not_clear_pending_one() {
     let (mut world, ann, bob) = lobby();
     world.exchange(ann, role("bob", Rank::Op));
-    let ((eve, _), (dan, _)) = (world.guest("eve"), world.guest("dan"));
+    let (eve, _) = world.guest("eve");
+    let (dan, _) = world.guest("dan");
     world.exchange(eve, open("lobby", 0, Mode::Watch));
     world.fsync = Fsync::Manual;
     // During this write eve is kicked and rejoins, so both are in the next write.
@@ -365,7 +369,8 @@ fn only_sign_in_features_are_allowed_before_attach() {
     let mut world = with_disk(Limits::default(), 1);
     let nobody = world.session();
     let who = |n| {
-        let (request, room) = (RequestId(n), "lobby".into());
+        let request = RequestId(n);
+        let room = "lobby".into();
         Who { request, room }.with_mid(request, Mid::at(WALL_MS, 1))
     };
     assert_eq!(world.exchange(nobody, who), ["Protocol: the first request must be an attach"]);
@@ -432,7 +437,8 @@ fn kick_reason_is_bounded() {
     let (mut world, ann, bob) = lobby();
     let reason = |bytes: usize| {
         move |n| {
-            let (room, nick) = ("lobby".into(), "bob".into());
+            let room = "lobby".into();
+            let nick = "bob".into();
             let reason = "x".repeat(bytes);
             Request::from(Kick { request: RequestId(n), room, nick, reason })
         }
@@ -445,7 +451,9 @@ fn kick_reason_is_bounded() {
 
 /// A kick that another server accepted at this time, as its first event.
 fn kicked_elsewhere(account: AccountId, ms: u64) -> Event {
-    let (nick, account_nick, reason) = ("ann".into(), "bob".into(), "enough".into());
+    let nick = "ann".into();
+    let account_nick = "bob".into();
+    let reason = "enough".into();
     let kick = crate::types::event::Kick { nick, account, account_nick, reason };
     first_event(ms, AccountId::new(5), kick)
 }
@@ -454,7 +462,8 @@ fn kicked_elsewhere(account: AccountId, ms: u64) -> Event {
 fn kick_in_same_batch_as_join_stays_in_force() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
-    let ((ann, _), (bob, of_bob)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, of_bob) = world.guest("bob");
     world.open(ann, "lobby", Mode::Join);
     world.fsync = Fsync::Manual;
     // The join and the kick queue up behind a write in progress.
@@ -482,7 +491,8 @@ fn late_kick_does_not_close_later_join() {
 fn kick_during_reread_of_joined_room_stays_in_force() {
     let limits = Limits { recent_lines: 1, ..Limits::default() };
     let mut world = with_disk(limits, 1);
-    let ((ann, _), (bob, of_bob)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, of_bob) = world.guest("bob");
     for id in [ann, bob] {
         world.open(id, "lobby", Mode::Join);
     }

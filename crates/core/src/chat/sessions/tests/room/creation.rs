@@ -10,7 +10,8 @@ use crate::wire::session::Mode;
 fn rooms_are_bounded_in_total_and_per_founder() {
     let limits = Limits { rooms: 3, rooms_founded: 2, ..Limits::default() };
     let mut world = with_disk(limits, 1);
-    let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
+    let (ann, _) = world.guest("ann");
+    let (bob, _) = world.guest("bob");
     for name in ["one", "two"] {
         world.open(ann, name, Mode::Join);
     }

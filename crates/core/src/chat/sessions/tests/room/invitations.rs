@@ -66,7 +66,8 @@ fn closes() -> SetRoom {
 }
 
 fn leaves(world: &mut World, id: SessionId) {
-    let (room, mode) = ("den".into(), CloseMode::Leave);
+    let room = "den".into();
+    let mode = CloseMode::Leave;
     let received =
         world.exchange(id, |n| Request::from(Close { request: RequestId(n), room, mode }));
     assert!(received.iter().any(|received| received.ends_with("done")), "{received:?}");
@@ -94,7 +95,8 @@ fn expired_invitations_do_not_count_toward_active_limit() {
     let mut invite_after = |good_ms, numbers: std::ops::Range<u128>| {
         let stored = (None::<RoomId>, WALL_MS + good_ms, 1_u32, 0_u8);
         for number in numbers {
-            let (key, merge) = (Key::MIN, Merge::Last);
+            let key = Key::MIN;
+            let merge = Merge::Last;
             let value = postcard::to_allocvec(&stored).unwrap();
             let name = RegisterKey::Feature(INVITATION, RoomId::cluster(), number);
             let stored = Register::Feature { key, merge, value, by };
@@ -133,7 +135,9 @@ fn link_stops_working_when_creator_loses_permission() {
     let (mut world, (ann, _), (bob, second)) = owned();
     world.open(ann, "tea", Mode::Join);
     let role = |world: &mut World, rank| {
-        let (request, room, nick) = (world.request(), "tea".into(), "bob".into());
+        let request = world.request();
+        let room = "tea".into();
+        let nick = "bob".into();
         world.submit(ann, Request::from(Role { request, room, nick, rank }));
         world.take(ann);
     };
@@ -210,7 +214,9 @@ fn kicked_user_returns_only_by_newer_link() {
     let older = UseInvitation { secret: invite(&mut world, ann, Some(room), 5) };
     let close = SetRoom { room, door: Some(Door::Invited), listing: None, writers: None };
     assert_eq!(submit(&mut world, ann, &close), "done");
-    let (request, nick, reason) = (world.request(), "bob".into(), "spam".into());
+    let request = world.request();
+    let nick = "bob".into();
+    let reason = "spam".into();
     world.submit(ann, Request::from(Kick { request, room: "tea".into(), nick, reason }));
     let removed =
         "Kicked: ann removed you from the room (spam); only a moderator can add you again";
@@ -303,8 +309,9 @@ fn link_does_not_readmit_user_who_joined_without_it_and_left() {
 /// Fills a room with this many registers of a feature.
 fn fill(world: &mut World, feature: u16, room: RoomId, by: AccountId, payload: &[u8], many: u128) {
     for about in 0..many {
-        let (key, merge, value) =
-            (Key { hlc: Hlc::at_ms(WALL_MS), ..Key::MIN }, Merge::Last, payload.to_vec());
+        let key = Key { hlc: Hlc::at_ms(WALL_MS), ..Key::MIN };
+        let merge = Merge::Last;
+        let value = payload.to_vec();
         let stored = Register::Feature { key, merge, value, by };
         let name = RegisterKey::Feature(feature, room, about);
         world.replica.chat.rooms.write_for_tests(name, stored);
@@ -363,7 +370,8 @@ fn group_starts_with_at_most_thirty_others() {
     let others: Vec<UserRef> =
         (0..31).map(|_| UserRef::Account(world.guest("p").1.account)).collect();
     let received = [31, 30].map(|count| {
-        let (name, users) = (Some("den".into()), others[..count].to_vec());
+        let name = Some("den".into());
+        let users = others[..count].to_vec();
         submit(&mut world, ann, &CreateGroup { name, people: users })
     });
     assert_eq!(received, ["Invalid: a group needs you and 1 to 30 other users", "open den: "]);

@@ -155,16 +155,25 @@ fn both<A: LegacyRequest>(n: u64, attempt: A) -> [Request; 2] {
 
 /// Every request that can be made about a guessed room name. A new request must be added here.
 fn tries(n: u64, name: &str, eve: &Welcome, secret: MessageRef) -> Vec<Request> {
-    let (request, room) = (RequestId(n), RoomId::public(name));
-    let (plain, name, ann) = (Plain { request }, || name.to_string(), || "ann".to_string());
-    let (mid, whom) = (Mid::at(WALL_MS, 1), || UserRef::Nick("ann".into()));
+    let request = RequestId(n);
+    let room = RoomId::public(name);
+    let plain = Plain { request };
+    let name = || name.to_string();
+    let ann = || "ann".to_string();
+    let mid = Mid::at(WALL_MS, 1);
+    let whom = || UserRef::Nick("ann".into());
     let opened = vec![Opened { room: name(), since: Hlc::default() }];
-    let (to, text, level) = (Target::Room(name()), "hello".to_string(), Level::Stored);
+    let to = Target::Room(name());
+    let text = "hello".to_string();
+    let level = Level::Stored;
     let banned = BanAction::Banned { for_ms: 0, reason: String::new() };
-    let (hidden, password) = (Some(Listing::Hidden), || Secret::new("correct horse"));
-    let (message, own) = (secret.in_room(room), MessageRef::new(eve.account, mid).in_room(room));
+    let hidden = Some(Listing::Hidden);
+    let password = || Secret::new("correct horse");
+    let message = secret.in_room(room);
+    let own = MessageRef::new(eve.account, mid).in_room(room);
     let reply = |to: &str| {
-        let (to, text) = (Target::Room(to.into()), "what?".into());
+        let to = Target::Room(to.into());
+        let text = "what?".into();
         numbered_request(
             n,
             &SendReplyFields { to, text, level, reply: Reply::to(secret, None) }.build(),
@@ -595,7 +604,8 @@ fn secret_message(world: &World) -> MessageRef {
 fn responses_to(nth: usize, name: &str) -> (Vec<String>, Vec<u8>) {
     let (mut world, ann, (eve, welcome)) = den(None);
     world.open(eve, "lobby", Mode::Join);
-    let (request, secret) = (world.request(), secret_message(&world));
+    let request = world.request();
+    let secret = secret_message(&world);
     let attempt = tries(request.0, name, &welcome, secret).swap_remove(nth);
     let eve = match attempt {
         Request::Attach(_) | Request::Unattended(_) => world.session(),
@@ -603,8 +613,10 @@ fn responses_to(nth: usize, name: &str) -> (Vec<String>, Vec<u8>) {
     };
     world.submit(eve, attempt);
     world.send_message(ann, Target::Room(DEN.into()), 50, "Secret words, too");
-    let (room, to) = (RoomId::public(DEN), Target::Room(DEN.into()));
-    let (text, reply) = ("Secret reply".into(), Reply::to(secret, None));
+    let room = RoomId::public(DEN);
+    let to = Target::Room(DEN.into());
+    let text = "Secret reply".into();
+    let reply = Reply::to(secret, None);
     world.exchange(ann, |n| {
         numbered_request(n, &SendReplyFields { to, text, level: Level::Stored, reply }.build())
     });

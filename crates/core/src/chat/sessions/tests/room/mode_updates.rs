@@ -19,7 +19,8 @@ use crate::wire::session::{Attach, CLIENT_MINOR};
 /// A gateway session of a visitor, or of the account with this token.
 fn gateway(world: &mut World, nick: &str, token: Vec<u8>) -> SessionId {
     let id = world.session();
-    let (profile, device) = (Profile::default(), String::new());
+    let profile = Profile::default();
+    let device = String::new();
     execute(world, id, &StartGateway { profile, device, fetches_history: true }).unwrap();
     let nick = token.is_empty().then(|| nick.to_owned());
     let attach = Attach { minor: CLIENT_MINOR, token, nick, ..guest("") };
@@ -74,12 +75,14 @@ fn each_change_is_announced_once_and_repetition_not_at_all() {
 fn other_requests_announce_the_modes_that_they_change() {
     let (mut world, [ann, bob, _]) = populated_room();
     let world = &mut world;
-    let (join_policy, writers) = (Some(Door::Invited), Some(Writers::Ops));
+    let join_policy = Some(Door::Invited);
+    let writers = Some(Writers::Ops);
     execute(world, ann, &SetRoom { room: tea(), door: join_policy, listing: None, writers })
         .unwrap();
     let expected = [RoomMode::Private(true), RoomMode::Hidden(true), RoomMode::Moderated(true)];
     assert_eq!(changes(world, bob), expected);
-    let (room, nick) = ("tea".into(), "cid".into());
+    let room = "tea".into();
+    let nick = "cid".into();
     world.exchange(ann, |n| Role { request: RequestId(n), room, nick, rank: Rank::Op }.into());
     assert_eq!(changes(world, bob), [RoomMode::Moderator("cid".into(), true)]);
     execute(world, ann, &ban("cid")).unwrap();

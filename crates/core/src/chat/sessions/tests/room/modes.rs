@@ -340,7 +340,8 @@ fn founder_can_step_down_and_resume() {
     sets(world, ann, moderator("ann", false)).unwrap();
     assert_eq!([sets(world, ann, key()), sets_topic(world, ann)], [Err(Why::OpsOnly); 2]);
     assert_eq!(execute(world, bob, &ban("ann")), Err(Why::Forbidden), "ann is still the founder");
-    let (room, nick) = ("tea".into(), "ann".into());
+    let room = "tea".into();
+    let nick = "ann".into();
     tries(world, ann, |request| Role { request, room, nick, rank: Rank::Op }.into()).unwrap();
     assert_eq!(sets(world, ann, key()), Ok(()));
 }

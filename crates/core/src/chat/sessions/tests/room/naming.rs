@@ -94,7 +94,9 @@ fn history_of_a_name_is_hidden_from_an_external_member() {
     let id = world.again(&eve, vec![Opened { room: "tea".into(), since }]);
     assert_eq!(world.welcome(id).closed[0].room, RoomId::public("tea"));
     let [gone, never] = [("gone", 1), ("never", 2)].map(|(name, n)| {
-        let (to, mid, text) = (room(name), Mid::at(before_deletion, n), "hello".into());
+        let to = room(name);
+        let mid = Mid::at(before_deletion, n);
+        let text = "hello".into();
         let send =
             |n| Request::Send(Send { request: RequestId(n), to, mid, text, level: Level::Stored });
         answer(&world.exchange(id, send)).replace(name, "it")
@@ -129,8 +131,11 @@ fn attach_checks_a_name_without_revealing_whether_its_room_exists() {
 
 /// Sends a message to `tea` that was written at this Unix millisecond.
 fn post_late(world: &mut World, id: SessionId, ms: u64) {
-    let (request, mid) = (world.request(), Mid::at(ms, 7));
-    let (to, text, level) = (room("tea"), "hello".into(), Level::Stored);
+    let request = world.request();
+    let mid = Mid::at(ms, 7);
+    let to = room("tea");
+    let text = "hello".into();
+    let level = Level::Stored;
     world.submit(id, Request::Send(Send { request, to, mid, text, level }));
 }
 
@@ -211,7 +216,8 @@ fn deleted_room_closes_and_its_name_is_briefly_unavailable() {
     assert_eq!(world.transcript(bob), ["out of tea: ann, the room was deleted"]);
     let busy = "Forbidden: tea was just deleted; its name can be reused in 7 s";
     let join = |n| {
-        let (request, room) = (RequestId(n), "tea".into());
+        let request = RequestId(n);
+        let room = "tea".into();
         Request::from(Open { request, room, last: 0, mode: Mode::Join })
     };
     assert_eq!(answer(&world.exchange(bob, join)), busy);
@@ -232,7 +238,8 @@ fn deletion_arriving_before_creation_closes_room() {
     [2, 3].into_iter().for_each(|n| world.link(n));
     let (bob, _) = world.guest("bob");
     world.open(bob, "tea", Mode::Watch);
-    let (nick, value) = ("ann".into(), postcard::to_allocvec(&WALL_MS).unwrap());
+    let nick = "ann".into();
+    let value = postcard::to_allocvec(&WALL_MS).unwrap();
     let end = Change { nick, feature: ROOM, about: DELETED, merge: Merge::First, value };
     let beginning = Body::RoomCreate(RoomCreate { name: "tea".into() });
     let end = RemoteWriter::new(2).writes((Change::KIND, end.encode()));
@@ -248,8 +255,11 @@ fn deletion_arriving_before_creation_closes_room() {
 fn message_for_deleted_room_does_not_reach_successor() {
     let (mut world, ann, bob) = tea(1);
     let again = |world: &mut World| {
-        let (request, mid) = (world.request(), Mid::at(WALL_MS, 1));
-        let (to, text, level) = (room("tea"), "old".into(), Level::Stored);
+        let request = world.request();
+        let mid = Mid::at(WALL_MS, 1);
+        let to = room("tea");
+        let text = "old".into();
+        let level = Level::Stored;
         world.submit(ann, Request::Send(Send { request, to, mid, text, level }));
         refused(&world.take(ann)).pop().map(|(_, code)| code)
     };
@@ -298,8 +308,11 @@ fn unreplicated_room_is_created_with_same_id() {
 
 /// Every first-release request about a room.
 fn all_requests(request: RequestId, room_ref: &str) -> [Request; 7] {
-    let (name, mid) = (|| room_ref.to_owned(), Mid::at(WALL_MS, 9));
-    let (of, text, level) = (room(room_ref), "hello".to_owned(), Level::Stored);
+    let name = || room_ref.to_owned();
+    let mid = Mid::at(WALL_MS, 9);
+    let of = room(room_ref);
+    let text = "hello".to_owned();
+    let level = Level::Stored;
     let open = |mode| Request::from(Open { request, room: name(), last: 9, mode });
     [
         open(Mode::Join),
@@ -315,8 +328,10 @@ fn all_requests(request: RequestId, room_ref: &str) -> [Request; 7] {
 #[test]
 fn hidden_room_by_id_is_indistinguishable_from_nonexistent() {
     let (mut world, ann, _) = tea(1);
-    let (eve, tea) = (world.guest("eve").0, RoomId::public("tea"));
-    let (join_policy, listing) = (Some(Door::Invited), Some(Listing::Hidden));
+    let eve = world.guest("eve").0;
+    let tea = RoomId::public("tea");
+    let join_policy = Some(Door::Invited);
+    let listing = Some(Listing::Hidden);
     let hide = SetRoom { room: tea, door: join_policy, listing, writers: None };
     assert_eq!(outcome_of(&mut world, ann, &hide), "done");
     let users = ["ann", "bob"].map(|nick| world.replica.rooms().account(nick).unwrap());
@@ -351,7 +366,8 @@ fn unknown_room_refusal_names_unreachable_servers() {
 #[test]
 fn former_member_is_told_message_was_for_deleted_room() {
     let (mut world, ann, _) = tea(1);
-    let (eve, tea) = (world.guest("eve").0, RoomId::public("tea"));
+    let eve = world.guest("eve").0;
+    let tea = RoomId::public("tea");
     assert_eq!(outcome_of(&mut world, ann, &DeleteRoom { room: tea }), "done");
     let received = [ann, eve].map(|id| {
         world.take(id);
@@ -474,7 +490,8 @@ fn legacy_client_sees_renamed_room_under_requested_name() {
     rename(&mut world, ann, "tea", "soup");
     let (cid, _) = world.guest("cid");
     let open = |n| {
-        let (request, room) = (RequestId(n), "tea".into());
+        let request = RequestId(n);
+        let room = "tea".into();
         Request::from(Open { request, room, last: 0, mode: Mode::Watch })
     };
     assert_eq!(answer(&world.exchange(cid, open)), "open tea: ");
@@ -500,7 +517,8 @@ fn directory_uses_ids_that_each_client_expects() {
     assert_eq!(received, ["tea", "soup"].map(|name| vec![RoomId::public(name)]));
     // In full-width letters the name is the same, except to a first-release client.
     let mut world = with_disk(Limits::default(), 1);
-    let ((bob, _), (cid, _)) = (world.guest("bob"), world.guest("cid"));
+    let (bob, _) = world.guest("bob");
+    let (cid, _) = world.guest("cid");
     world.open(bob, "ＴＥＡ", Mode::Join);
     assert_eq!(listed(&mut world, cid), [RoomId::public("ＴＥＡ")]);
 }
@@ -541,7 +559,8 @@ fn legacy_aliases_are_bounded() {
 #[test]
 fn deleted_private_room_closes_with_deletion_as_reason() {
     let (mut world, ann, bob) = tea(1);
-    let (room, join_policy) = (RoomId::public("tea"), Some(Door::Invited));
+    let room = RoomId::public("tea");
+    let join_policy = Some(Door::Invited);
     outcome_of(&mut world, ann, &SetRoom { room, door: join_policy, listing: None, writers: None });
     world.take(bob);
     assert_eq!(outcome_of(&mut world, ann, &DeleteRoom { room }), "done");
@@ -574,7 +593,8 @@ fn room_name_is_stored_in_composed_form() {
 const TAKEN: &str = "Conflict: the name tea is taken; choose another name";
 
 fn make_private(world: &mut World, id: SessionId) {
-    let (room, join_policy) = (RoomId::public("tea"), Some(Door::Invited));
+    let room = RoomId::public("tea");
+    let join_policy = Some(Door::Invited);
     assert_eq!(
         outcome_of(world, id, &SetRoom { room, door: join_policy, listing: None, writers: None }),
         "done"

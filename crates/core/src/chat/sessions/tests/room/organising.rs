@@ -74,7 +74,8 @@ fn query<T: Tell>(team: &mut Team, by: User, request: &impl Feature) -> T {
 #[test]
 fn added_user_gets_the_room_and_its_mentions_and_learns_who_added_them() {
     let (mut team, dan) = with_outsider();
-    let (bob, find) = (team.bob, FindMentionedOutsiders::new(tea(), "@cat, @dan, @nobody".into()));
+    let bob = team.bob;
+    let find = FindMentionedOutsiders::new(tea(), "@cat, @dan, @nobody".into());
     assert_eq!(
         query::<MentionedOutsiders>(&mut team, bob, &find).users,
         [(dan.account, "dan".into())]
@@ -149,7 +150,8 @@ fn members_and_moderators_add_within_their_restrictions() {
         (
             |team, dan| {
                 team.world.open(dan.session, "tea", Mode::Join);
-                let (request, reason) = (team.world.request(), String::new());
+                let request = team.world.request();
+                let reason = String::new();
                 team.world.submit(
                     team.ann.session,
                     Kick { request, room: "tea".into(), nick: "dan".into(), reason }.into(),

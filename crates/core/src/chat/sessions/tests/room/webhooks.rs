@@ -92,7 +92,8 @@ impl Setup {
         set_bobs_rank(&mut world, ann, Rank::Op);
         let created = create(&mut world, bob, "alerts");
         world.take(ann);
-        let (secret, id) = (secret(&created), created.info.id);
+        let secret = secret(&created);
+        let id = created.info.id;
         Self { world, ann, bob, ann_account, bob_account, id, secret }
     }
 
@@ -131,7 +132,8 @@ impl Setup {
 }
 
 fn set_bobs_rank(world: &mut World, ann: SessionId, rank: Rank) {
-    let (room, nick) = ("ops".into(), "bob".into());
+    let room = "ops".into();
+    let nick = "bob".into();
     world.exchange(ann, |n| Role { request: RequestId(n), room, nick, rank }.into());
 }
 
@@ -143,7 +145,8 @@ fn period_ids(period: u64) -> Option<RetryIds> {
 #[test]
 fn a_webhook_posts_in_a_private_announcement_room_under_a_name_that_no_user_can_have() {
     let mut setup = Setup::new();
-    let (join_policy, writers) = (Some(Door::Invited), Some(Writers::Ops));
+    let join_policy = Some(Door::Invited);
+    let writers = Some(Writers::Ops);
     setup.succeeds(setup.ann, &SetRoom { room: ops(), door: join_policy, listing: None, writers });
     setup.succeeds(setup.ann, &RenameRoom { room: ops(), name: "oncall".into() });
     let secret = secret(&create(&mut setup.world, setup.bob, "ann"));
@@ -157,7 +160,8 @@ fn a_webhook_posts_in_a_private_announcement_room_under_a_name_that_no_user_can_
 fn its_urgent_messages_become_ordinary_ones_beyond_the_limit() {
     let Setup { mut world, secret, ann_account, .. } = Setup::new();
     let mut post = |text: &str| {
-        let (sender, post) = (world.session(), PostWebhook::new(secret.clone(), text.into(), None));
+        let sender = world.session();
+        let post = PostWebhook::new(secret.clone(), text.into(), None);
         let answer = once(&mut world, sender, 0, &PostUrgentWebhook::new(post));
         (answer, world.written.last().unwrap().details().attention)
     };
@@ -289,13 +293,16 @@ fn it_is_paused_while_its_creator_is_removed_even_if_they_delete_their_account()
             setup.succeeds(setup.ann, &SetReadOnly { room: ops(), whom, to: Switch::On });
         },
         |setup| {
-            let (room, nick, reason) = ("ops".into(), "bob".into(), String::new());
+            let room = "ops".into();
+            let nick = "bob".into();
+            let reason = String::new();
             setup
                 .world
                 .exchange(setup.ann, |n| Kick { request: RequestId(n), room, nick, reason }.into());
         },
         |setup| {
-            let (account, term) = (setup.bob_account, Term::ForGood);
+            let account = setup.bob_account;
+            let term = Term::ForGood;
             setup.succeeds(setup.ann, &Suspend { account, term, reason: String::new() });
         },
     ];

@@ -18,7 +18,8 @@ const DAY_MS: u64 = 86_400_000;
 
 /// A peer with a correct clock answers a ping.
 fn report_clock(world: &mut World, n: u64) {
-    let (sent_micros, clock_ms) = (world.now.time.as_micros(), world.now.wall_ms);
+    let sent_micros = world.now.time.as_micros();
+    let clock_ms = world.now.wall_ms;
     world.input(Input::Frame(LinkId(n), Frame::Pong(Ping { sent_micros, clock_ms })));
 }
 
@@ -36,7 +37,8 @@ fn one_of_three() -> World {
 #[test]
 fn smaller_step_of_the_clock_is_absorbed() {
     let mut world = one_of_three();
-    let ((ann, _), right) = (world.guest("ann"), world.now.wall_ms);
+    let (ann, _) = world.guest("ann");
+    let right = world.now.wall_ms;
     world.now.wall_ms += 1500;
     world.send_message(ann, room("lobby"), 1, "by which clock?");
     assert_eq!(refused(&world.take(ann)), []);
@@ -72,7 +74,8 @@ fn pause_of_all_servers_does_not_discredit_clocks() {
     let mut world = one_of_three();
     let (ann, _) = world.guest("ann");
     world.input(Input::LinkDown(LinkId(3)));
-    let (sent_micros, clock_ms) = (world.now.time.as_micros(), world.now.wall_ms);
+    let sent_micros = world.now.time.as_micros();
+    let clock_ms = world.now.wall_ms;
     world.now.time = world.now.time + Duration::from_secs(10);
     world.now.wall_ms += 10_000;
     // Sent before, and read now.
@@ -100,8 +103,11 @@ fn with_an_estimated_time_ids_from_a_right_clock_are_accepted_once() {
     let (ann, _) = world.guest("ann");
     let mut send = |ms, certificate_ends_ms| {
         world.input(Input::Certificate(0, certificate_ends_ms));
-        let (request, mid) = (world.request(), Mid::at(ms, 1));
-        let (to, text, level) = (room("lobby"), "ahoy".into(), Level::Stored);
+        let request = world.request();
+        let mid = Mid::at(ms, 1);
+        let to = room("lobby");
+        let text = "ahoy".into();
+        let level = Level::Stored;
         world.input(Input::Request(ann, Request::Send(Send { request, to, mid, text, level })));
         world.run_until_idle();
         let codes: Vec<_> = refused(&world.take(ann)).into_iter().map(|(_, code)| code).collect();

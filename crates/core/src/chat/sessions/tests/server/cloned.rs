@@ -26,8 +26,11 @@ fn one_of_three() -> (World, SessionId, u64) {
 }
 
 fn post_message(world: &mut World, id: SessionId, mid: u128) {
-    let (request, mid) = (world.request(), Mid::at(world.now.wall_ms, mid));
-    let (to, text, level) = (room("lobby"), "word".into(), Level::Replicated);
+    let request = world.request();
+    let mid = Mid::at(world.now.wall_ms, mid);
+    let to = room("lobby");
+    let text = "word".into();
+    let level = Level::Replicated;
     world.submit(id, Request::Send(Send { request, to, mid, text, level }));
 }
 

@@ -22,7 +22,8 @@ fn superseded_topics_are_erased_hourly() {
     let lost = |world: &World| world.disk.as_ref().unwrap().lost.len();
     for hour in 1..=2 {
         for text in ["milk", "lemon"] {
-            let (request, text) = (world.request(), Some(format!("{text} {hour}")));
+            let request = world.request();
+            let text = Some(format!("{text} {hour}"));
             world.submit(ann, Request::from(Topic { request, room: "tea".into(), text }));
         }
         assert!(lost(&world) > 0);
@@ -33,7 +34,8 @@ fn superseded_topics_are_erased_hourly() {
 
 #[test]
 fn message_count_is_capped_at_retention_maximum() {
-    let (room, key) = (RoomId::new(1), Key::MIN);
+    let room = RoomId::new(1);
+    let key = Key::MIN;
     let keep = Retention { age_ms: 0, messages: 2_000_000 };
     let loaded = LoadedState {
         registers: vec![(RegisterKey::Keep(room), Register::Keep { key, keep })],

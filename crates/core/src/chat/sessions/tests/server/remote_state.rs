@@ -29,7 +29,8 @@ fn address_ban_applies_to_address_reported_by_peer() {
     world.link(2);
     let (ann, _) = world.guest("ann");
     world.open(ann, "tea", Mode::Join);
-    let (eve, from) = (world.session(), [10, 0, 0, 1].into());
+    let eve = world.session();
+    let from = [10, 0, 0, 1].into();
     world.input(Input::ClientSource(
         eve,
         ClientSource { from: Some(from), ..ClientSource::default() },
@@ -43,7 +44,9 @@ fn address_ban_applies_to_address_reported_by_peer() {
     let (eva, of_eva) = world.guest("eva");
     let there = (TokenKey::new([1; 32]).address(from), WALL_MS);
     let payload = postcard::to_allocvec(&there).unwrap();
-    let (account, room, number) = (of_eva.account, RoomId::new(0), address_bans::ADDRESS_EVENT);
+    let account = of_eva.account;
+    let room = RoomId::new(0);
+    let number = address_bans::ADDRESS_EVENT;
     let batch =
         EphemeralBatch { words: vec![RawEphemeral { account, room, number, what: payload }] };
     world.input(Input::Frame(LinkId(2), Frame::Words(batch)));
@@ -99,7 +102,8 @@ fn passes_on(world: &World, other: &mut World) {
     let known = usize::try_from(other.replica.durable().upto(log)).unwrap();
     let news = &world.disk.as_ref().unwrap().logs[&log][known..];
     let events: Vec<_> = news.iter().map(|entry| entry.event.clone()).collect();
-    let (base, chain) = (events[0].seq, news.last().unwrap().chain);
+    let base = events[0].seq;
+    let chain = news.last().unwrap().chain;
     let frame = Events { log, base, hops: 0, events, chain };
     other.input(Input::Frame(LinkId(1), Frame::Events(frame)));
 }

@@ -104,7 +104,8 @@ fn retry_before_cutoff_is_refused_without_writing() {
     let written = world.written.len();
     let repeat = |world: &mut World, id, mid, text: &str| {
         let request = world.request();
-        let (to, text) = (room("lobby"), text.into());
+        let to = room("lobby");
+        let text = text.into();
         world.submit(id, Request::Send(Send { request, to, mid, text, level: Level::Stored }));
         (request, world.take(id))
     };
@@ -393,7 +394,9 @@ fn backdated_message_is_retained_for_the_whole_age() {
     keep(&mut world, ann, 24 * HOUR_MS, 0);
     world.pass_ms(1000);
     let mid = Mid::at(WALL_MS - WALL_MS % Mid::KEYED_PERIOD_MS, 7);
-    let (request, to, text) = (world.request(), room("lobby"), "alert".into());
+    let request = world.request();
+    let to = room("lobby");
+    let text = "alert".into();
     world.submit(ann, Request::Send(Send { request, to, mid, text, level: Level::Stored }));
     world.input(Input::SessionDown(ann));
     world.pass_ms(24 * HOUR_MS + 2000);

@@ -159,7 +159,8 @@ fn mismatched_disk_result_is_reported() {
 
 #[test]
 fn damage_names_only_public_rooms() {
-    let (den, user) = (RoomId::public("den"), AccountId::new(1));
+    let den = RoomId::public("den");
+    let user = AccountId::new(1);
     let hidden = "data in a non-public room is corrupt";
     for room in [lobby(), den, RoomId::direct(user, AccountId::new(2))] {
         let (mut world, ann) = counting();

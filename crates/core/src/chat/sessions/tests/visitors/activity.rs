@@ -14,7 +14,8 @@ use crate::types::id::RoomId;
 #[test]
 fn neighbors_hear_of_each_change_once() {
     let (mut cluster, [ann]) = Cluster::in_tea(["ann"]);
-    let (bob, stranger) = (cluster.visitor(1, "bob"), cluster.visitor(0, "eve"));
+    let bob = cluster.visitor(1, "bob");
+    let stranger = cluster.visitor(0, "eve");
     cluster.join(ann, "cake");
     cluster.take(ann);
     for room in ["tea", "cake", "cake"] {
@@ -82,7 +83,8 @@ fn watcher_hears_of_a_name_and_nothing_of_its_rooms() {
     cluster.submit(eve, &WatchNicks(vec!["ANN".into(), "bob".into()]));
     let ann = cluster.visitor(1, "ann");
     cluster.join(ann, "den");
-    let (room, join_policy) = (RoomId::public("den"), Some(Door::Invited));
+    let room = RoomId::public("den");
+    let join_policy = Some(Door::Invited);
     cluster.submit(ann, &SetRoom { room, door: join_policy, listing: None, writers: None });
     cluster.submit(ann, &LeaveRoom { room: "den".into(), reason: String::new() });
     cluster.post_nick(ann, "amy");

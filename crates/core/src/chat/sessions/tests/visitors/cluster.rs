@@ -143,7 +143,8 @@ impl Cluster {
             fetches_history: true,
         };
         self.post(client, |request, mid| kit::feature_request(request, mid, &start));
-        let (nick, token) = (nick.map(str::to_owned), token.to_vec());
+        let nick = nick.map(str::to_owned);
+        let token = token.to_vec();
         let attach = Attach { minor: CLIENT_MINOR, nick, token, ..guest("") };
         self.post(client, |_, _| Request::Attach(attach));
         client
@@ -189,12 +190,14 @@ impl Cluster {
     }
 
     pub(super) fn join(&mut self, client: Client, room: &str) {
-        let (room, mode) = (room.into(), Mode::Join);
+        let room = room.into();
+        let mode = Mode::Join;
         self.request(client, |request, _| Open { request, room, last: 0, mode }.into());
     }
 
     pub(super) fn post_message(&mut self, client: Client, to: Target, text: &str) {
-        let (text, level) = (text.into(), Level::Stored);
+        let text = text.into();
+        let level = Level::Stored;
         self.post(client, |request, mid| Request::Send(Send { request, to, mid, text, level }));
     }
 

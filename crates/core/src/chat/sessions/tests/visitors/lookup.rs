@@ -26,7 +26,8 @@ fn invisible_user_is_found_by_neighbors_and_by_name() {
     let (mut cluster, [ann, bob]) = Cluster::in_tea(["ann", "bob"]);
     let eve = cluster.visitor(2, "eve");
     hide(&mut cluster, bob);
-    let (in_tea, all) = (FindUsers::InRoom("tea".into()), FindUsers::Matching("*".into()));
+    let in_tea = FindUsers::InRoom("tea".into());
+    let all = FindUsers::Matching("*".into());
     assert_eq!(find(&mut cluster, ann, in_tea.clone()), ["ann tea", "bob tea"]);
     assert_eq!(find(&mut cluster, eve, in_tea), ["ann tea"]);
     assert_eq!(find(&mut cluster, ann, all.clone()), ["ann", "bob", "eve"]);
@@ -46,8 +47,9 @@ fn hidden_and_private_rooms_show_only_to_their_members() {
     for (join_policy, listing) in settings {
         let (mut cluster, [ann, bob]) = Cluster::in_tea(["ann", "bob"]);
         let eve = cluster.visitor(2, "eve");
-        let (room, join_policy, listing) =
-            (RoomId::public("tea"), Some(join_policy), Some(listing));
+        let room = RoomId::public("tea");
+        let join_policy = Some(join_policy);
+        let listing = Some(listing);
         cluster.submit(ann, &SetRoom { room, door: join_policy, listing, writers: None });
         let named = FindUsers::Named(vec!["ann".into()]);
         assert_eq!(find(&mut cluster, eve, FindUsers::InRoom("tea".into())), NOTHING);

@@ -186,8 +186,10 @@ fn owner_can_erase_visitors_but_not_hand_them_the_chat() {
 #[test]
 fn registration_keeps_the_id_rooms_and_session() {
     let (mut cluster, [ann, bob]) = Cluster::in_tea(["ann", "bob"]);
-    let (account, tea) = (cluster.rooms(0).account("ann").unwrap(), RoomId::public("tea"));
-    let (name, password) = (String::from("ann"), Secret::new("correct horse"));
+    let account = cluster.rooms(0).account("ann").unwrap();
+    let tea = RoomId::public("tea");
+    let name = String::from("ann");
+    let password = Secret::new("correct horse");
     let device = String::from("IRC");
     cluster.submit(
         ann,

@@ -26,9 +26,11 @@ fn bob_and_ann() -> (Cluster, Client, (Client, Welcome)) {
 
 fn device(cluster: &mut Cluster, server: usize, user: &Welcome) -> Client {
     let client = cluster.connect(server);
-    let (profile, device) = (Profile::default(), "IRC".into());
+    let profile = Profile::default();
+    let device = "IRC".into();
     cluster.submit(client, &StartGateway { profile, device, fetches_history: false });
-    let (token, direct) = (user.token.clone(), Direct::Take);
+    let token = user.token.clone();
+    let direct = Direct::Take;
     let attach = Attach { minor: CLIENT_MINOR, nick: None, token, direct, ..guest("") };
     cluster.request(client, |_, _| Request::Attach(attach));
     client
@@ -63,7 +65,8 @@ fn replayed(cluster: &mut Cluster, server: usize, user: &Welcome) -> Vec<String>
 
 /// The event that last wrote one of a user's registers of this kind.
 fn last_write(cluster: &Cluster, kind: u16, user: &Welcome) -> Option<Key> {
-    let (rooms, own) = (cluster.rooms(0), RoomId::own(user.account));
+    let rooms = cluster.rooms(0);
+    let own = RoomId::own(user.account);
     let (about, ..) = rooms.features(kind, own).next()?;
     rooms.written_by(&RegisterKey::Feature(kind, own, about))
 }
@@ -77,7 +80,9 @@ fn cursor_survives_its_server_without_a_write_and_a_replay_has_only_messages() {
     confirm(&mut cluster, irc);
     post_message(&mut cluster, bob, "unconfirmed");
     cluster.servers.kill(1);
-    let (room, nick, reason) = ("tea".into(), "ann".into(), String::new());
+    let room = "tea".into();
+    let nick = "ann".into();
+    let reason = String::new();
     cluster.request(bob, |request, _| Kick { request, room, nick, reason }.into());
     cluster.pass_ms(100);
     cluster.join(native, "tea");
@@ -127,7 +132,8 @@ fn read_time_reaches_other_servers_never_goes_back_and_follows_other_clients() {
 #[test]
 fn signal_reaches_only_the_gateway_sessions_of_its_conversation() {
     let (mut cluster, bob, (native, ann)) = bob_and_ann();
-    let (irc, outsider) = (device(&mut cluster, 1, &ann), cluster.visitor(2, "eve"));
+    let irc = device(&mut cluster, 1, &ann);
+    let outsider = cluster.visitor(2, "eve");
     let signal = SendSignal { to: Target::Room("tea".into()), signal: Signal::Tags("+a".into()) };
     cluster.take(bob);
     cluster.submit(native, &signal);

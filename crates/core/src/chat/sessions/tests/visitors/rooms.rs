@@ -25,7 +25,9 @@ fn leave(cluster: &mut Cluster, client: Client, room: &str) {
 }
 
 fn kick(cluster: &mut Cluster, by: Client, nick: &str) {
-    let (room, nick, reason) = ("tea".into(), nick.into(), "out".into());
+    let room = "tea".into();
+    let nick = nick.into();
+    let reason = "out".into();
     cluster.request(by, |request, _| Kick { request, room, nick, reason }.into());
 }
 
@@ -111,7 +113,8 @@ fn admission_to_a_private_room_is_good_for_one_join() {
 #[test]
 fn visitor_who_is_added_to_a_group_leaves_no_membership_behind() {
     let mut cluster = Cluster::new();
-    let ((ann, _), bob) = (cluster.guest(0, "ann"), cluster.visitor(1, "bob"));
+    let (ann, _) = cluster.guest(0, "ann");
+    let bob = cluster.visitor(1, "bob");
     cluster.submit(
         ann,
         &CreateGroup { name: Some("den".into()), people: vec![UserRef::Nick("bob".into())] },
@@ -125,9 +128,11 @@ fn visitor_who_is_added_to_a_group_leaves_no_membership_behind() {
 #[test]
 fn registered_visitor_creates_a_group_at_a_server_that_missed_the_registration() {
     let mut cluster = Cluster::new();
-    let (_, ann) = (cluster.guest(0, "bob"), cluster.visitor(1, "ann"));
+    cluster.guest(0, "bob");
+    let ann = cluster.visitor(1, "ann");
     cluster.servers.is_partitioned = true;
-    let (password, device) = (|| Secret::new("correct horse"), || String::from("IRC"));
+    let password = || Secret::new("correct horse");
+    let device = || String::from("IRC");
     cluster.submit(
         ann,
         &RegisterAccount { name: "ann".into(), password: password(), device: device() },

@@ -222,7 +222,8 @@ fn buttons(payload: &Value) -> Vec<Button> {
         .chain(legacy)
         .filter(|(element, ..)| element["type"] == "button" && text(&element["url"]).is_empty());
     all.map(|(element, group, is_legacy)| {
-        let (mut button, confirm) = (Button::default(), &element["confirm"]);
+        let mut button = Button::default();
+        let confirm = &element["confirm"];
         button.label = text(&element["text"]);
         button.style = match element["style"].as_str() {
             Some("primary") => ButtonStyle::Primary,
@@ -237,9 +238,10 @@ fn buttons(payload: &Value) -> Vec<Button> {
                 question.trim().to_owned()
             };
         }
-        (button.block_id, button.action_id) =
-            (text(group), text(&element[if is_legacy { "name" } else { "action_id" }]));
-        (button.value, button.is_legacy) = (text(&element["value"]), is_legacy);
+        button.block_id = text(group);
+        button.action_id = text(&element[if is_legacy { "name" } else { "action_id" }]);
+        button.value = text(&element["value"]);
+        button.is_legacy = is_legacy;
         button
     })
     .collect()

@@ -100,7 +100,8 @@ fn of_room(event: &Event, team: &str) -> Option<Value> {
 }
 
 fn change(update: MessageUpdate, channel: &str, team: &str) -> Option<Value> {
-    let (cause, subject) = (update.cause?, update.message);
+    let cause = update.cause?;
+    let subject = update.message;
     // What a message said before is no longer stored.
     let mut previous = objects::by(subject.account, subject.mid, team);
     previous["text"] = "".into();

@@ -69,8 +69,10 @@ async fn page(
 pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let (oldest, latest) = bounds(call, &conversation, arguments).await?;
-    let (mut key, limit) = (cursor(arguments)?.unwrap_or(latest), arguments.limit(PAGE_LINES_MAX));
-    let (mut entries, mut has_more) = (Vec::new(), true);
+    let mut key = cursor(arguments)?.unwrap_or(latest);
+    let limit = arguments.limit(PAGE_LINES_MAX);
+    let mut entries = Vec::new();
+    let mut has_more = true;
     // A page of the store also has joins and topics.
     while has_more && entries.len() < limit as usize {
         let found =
@@ -100,9 +102,11 @@ pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Argume
     if root != message {
         first = ids::find_in_thread(call, &conversation, &ids::ts(root.mid)).await?.1;
     }
-    let ((oldest, latest), cursor) =
-        (bounds(call, &conversation, arguments).await?, cursor(arguments)?);
-    let (after, mut before, mut entries) = (cursor.unwrap_or(oldest), Some(latest), Vec::new());
+    let (oldest, latest) = bounds(call, &conversation, arguments).await?;
+    let cursor = cursor(arguments)?;
+    let after = cursor.unwrap_or(oldest);
+    let mut before = Some(latest);
+    let mut entries = Vec::new();
     while before.is_some() && entries.len() < REPLIES_MAX {
         let found = into_page(
             call.select(&conversation, Selection::Thread { root, before, limit: PAGE_LINES_MAX })

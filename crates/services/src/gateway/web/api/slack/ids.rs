@@ -104,8 +104,8 @@ pub(super) fn unix_ms(ts: &str) -> Option<u64> {
 fn id_range(ts: &str) -> Option<(Mid, Mid)> {
     let (ticks, unit) = parse_ts(ts).filter(|(_, unit)| *unit <= PER_MS)?;
     let start = ticks - ticks % PER_MS;
-    let (first, end) =
-        (ticks.saturating_sub(unit / 2).max(start), (ticks + unit).min(start + PER_MS));
+    let first = ticks.saturating_sub(unit / 2).max(start);
+    let end = (ticks + unit).min(start + PER_MS);
     Some((first_mid(first), Mid::new(first_mid(end).bits().checked_sub(1)?)))
 }
 
@@ -179,7 +179,8 @@ pub(super) async fn find_channel(
     if let Some(user) = decode('D', channel).or_else(|| decode('U', channel)) {
         return Ok(direct(call, AccountId::new(user)));
     }
-    let (account, room) = (call.account(), decode('C', channel).map(RoomId::new));
+    let account = call.account();
+    let room = decode('C', channel).map(RoomId::new);
     let unknown = || SlackError::new("channel_not_found", "there is no such room");
     let name = match room {
         Some(room) => {

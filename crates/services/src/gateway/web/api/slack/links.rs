@@ -30,7 +30,8 @@ pub(super) struct Link {
 
 impl Link {
     pub(super) async fn make(client: &Client, purpose: Purpose) -> Result<String, SlackError> {
-        let (token, origin) = (client.token.clone(), client.origin.clone());
+        let token = client.token.clone();
+        let origin = client.origin.clone();
         let sealed = client.gateway.0.inbox.request(move |replica, now| {
             replica.seal_app_url(&chatty_core::types::to_bytes(&Self {
                 token,

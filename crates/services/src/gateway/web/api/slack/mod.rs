@@ -96,7 +96,8 @@ impl Client {
     async fn open(&self) -> Result<Call, SlackError> {
         let until = Instant::now() + PATIENCE;
         loop {
-            let (gateway, deadline) = (self.gateway.clone(), self.deadline.clone());
+            let gateway = self.gateway.clone();
+            let deadline = self.deadline.clone();
             match Call::open(gateway, self.head()?, Default::default(), self.from, deadline).await {
                 Ok(call) if call.account().is_app() => return Ok(call),
                 Ok(_) => {
@@ -166,7 +167,8 @@ async fn call_method(mut client: Client, method: &str, head: &Parts, body: Reque
                 .unwrap_or_else(|| SlackError::new("not_authed", "send a token")));
         }
     };
-    let (mut call, until) = (client.open().await?, Instant::now() + PATIENCE);
+    let mut call = client.open().await?;
+    let until = Instant::now() + PATIENCE;
     let outcome = match arguments {
         Err(error) => Err(error),
         Ok(arguments) => loop {

@@ -101,11 +101,11 @@ fn message(event: &Event, Reader { origin, team, room }: &Reader) -> Option<Valu
     }
     let state = details.annotations.unwrap_or_default();
     if let Some(reply) = details.reply {
-        (message["thread_ts"], message["parent_user_id"]) =
-            (ts(reply.root.mid).into(), user_id(reply.root.author).into());
+        message["thread_ts"] = ts(reply.root.mid).into();
+        message["parent_user_id"] = user_id(reply.root.author).into();
     } else if state.replies > 0 {
-        (message["thread_ts"], message["reply_count"]) =
-            (ts(event.mid).into(), state.replies.into());
+        message["thread_ts"] = ts(event.mid).into();
+        message["reply_count"] = state.replies.into();
     }
     if let Some(edit) = state.edit.filter(|edit| edit.edited_ms().is_some()) {
         message["edited"] = json!({ "user": user_id(event.actor), "ts": ts(edit.mid) });

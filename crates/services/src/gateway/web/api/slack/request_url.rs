@@ -26,8 +26,8 @@ static TLS: LazyLock<Tls> = LazyLock::new(Tls::default);
 
 impl WebGateway {
     pub(crate) fn send_to_app(&self, request: AppRequest) {
-        let (token, origin) =
-            (request.token.reveal().to_owned(), self.site().origin.clone().unwrap_or_default());
+        let token = request.token.reveal().to_owned();
+        let origin = self.site().origin.clone().unwrap_or_default();
         let limit = Duration::from_millis(INTERACTION_MS);
         let client = Client {
             gateway: self.clone(),
@@ -67,7 +67,8 @@ fn unreachable(error: impl ToString) -> SlackError {
 
 async fn send(client: &Client, request: &AppRequest) -> Outcome {
     let url: Uri = request.url.parse().map_err(unreachable)?;
-    let (host, is_secure) = (url.host().unwrap_or_default(), url.scheme_str() == Some("https"));
+    let host = url.host().unwrap_or_default();
+    let is_secure = url.scheme_str() == Some("https");
     let port = url.port_u16().unwrap_or(if is_secure { 443 } else { 80 });
     let mut listed = request.private_hosts.split(',').filter_map(Authority::parse);
     let is_listed =

@@ -80,7 +80,9 @@ async fn write(stream: &mut Stream, message: Message) -> Result<(), SlackError> 
 
 async fn serve(client: &Client, stream: &mut Stream) -> Result<(), SlackError> {
     let call = client.open().await?;
-    let (app, team, id) = (call.account(), ids::team_id(&call), call.new_mid()?.bits() as u64);
+    let app = call.account();
+    let team = ids::team_id(&call);
+    let id = call.new_mid()?.bits() as u64;
     drop(call);
     let mut hello = Some(
         json!({ "type": "hello", "num_connections": 1, "connection_info": { "app_id": encode('A', app.bits()) } }),
@@ -149,8 +151,11 @@ impl<'a> Socket<'a> {
             .map_or_else(|| ((*durable).clone(), true), |cursor| cursor.expand(&durable));
         let (session, welcome) =
             attach(&client.gateway, &client.head()?, client.from, Some(vector.clone())).await?;
-        let (cursor, now) = (Cursor::new(vector, &durable, running), Instant::now());
-        (state.id, state.is_open, state.cursor) = (id, true, cursor.to_string());
+        let cursor = Cursor::new(vector, &durable, running);
+        let now = Instant::now();
+        state.id = id;
+        state.is_open = true;
+        state.cursor = cursor.to_string();
         let mut socket = Self {
             client,
             stream,
@@ -222,7 +227,8 @@ impl<'a> Socket<'a> {
     async fn ping(&mut self) -> Result<(), SlackError> {
         let is_due =
             std::mem::take(&mut self.has_news) || self.saved_at.elapsed() > IDLE_SAVE_PERIOD;
-        (self.pings, self.pinged_at) = (self.pings + 1, Instant::now());
+        self.pings = self.pings + 1;
+        self.pinged_at = Instant::now();
         self.awaited = Some(is_due.then(|| self.cursor.to_string()));
         write(self.stream, Message::Ping(self.pings.to_string().into())).await
     }
@@ -263,8 +269,8 @@ impl<'a> Socket<'a> {
                     .as_str()
                     .and_then(|id| self.unacknowledged.remove(id))
                 {
-                    let (client, response) =
-                        (self.client.clone(), acknowledgement["payload"].take());
+                    let client = self.client.clone();
+                    let response = acknowledgement["payload"].take();
                     tokio::spawn(async move {
                         responses::acknowledge(&client, &interaction, response).await
                     });

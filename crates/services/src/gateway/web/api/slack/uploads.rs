@@ -70,7 +70,8 @@ pub(super) async fn receive(
 pub(super) async fn complete(call: &mut Call, arguments: &Arguments) -> Outcome {
     let channel = arguments.text("channel_id").or_else(|| arguments.text("channels"));
     let channel = channel.ok_or_else(|| SlackError::invalid("a file needs a `channel_id`"))?;
-    let (mut caption, mut posted) = (String::new(), Vec::new());
+    let mut caption = String::new();
+    let mut posted = Vec::new();
     if let Some(comment) = arguments.text("initial_comment") {
         caption = Content::of(call, &json!({ "text": comment })).await?.text;
     }
@@ -91,8 +92,8 @@ pub(super) async fn complete(call: &mut Call, arguments: &Arguments) -> Outcome 
         let conversation = ids::find_channel(call, &channel).await?;
         let (to, mut extras) = chat::destination(call, conversation, arguments).await?;
 
-        let (ticket, store) =
-            (files::ticket(call, waiting).await?, call.gateway.0.transfers.files().clone());
+        let ticket = files::ticket(call, waiting).await?;
+        let store = call.gateway.0.transfers.files().clone();
         let source = store.transfer(&ticket).await.map_err(ApiError::from)?;
         let attachment = source.attachment().clone();
         let copy = async {
@@ -112,7 +113,8 @@ pub(super) async fn complete(call: &mut Call, arguments: &Arguments) -> Outcome 
         };
         let spool = copy.await?;
         let text = attachment.text_with(&std::mem::take(&mut caption));
-        let (room, name) = (to.conversation.id, attachment.name.clone());
+        let room = to.conversation.id;
+        let name = attachment.name.clone();
         extras.file = Some(Box::new(attachment));
         let receipt = files::post(call, to, &spool, &text, &extras).await?;
         let mid = receipt.0.mid.parse().map_err(|_| ApiError::unexpected())?;

@@ -170,7 +170,8 @@ fn entry_is_shown_only_if_enough_of_it_is_visible() {
     assert_eq!(shown(&[1, 3], 1), [1, 2]);
     assert_eq!(shown(&[1, 30], 10), [2]);
 
-    let (help, switcher) = (Help::keys(), SwitcherView::default());
+    let help = Help::keys();
+    let switcher = SwitcherView::default();
     assert_eq!(drawn((80, 24), &ship(), |own| own.help = Some(&help)).1.shown, []);
     assert_eq!(drawn((80, 24), &ship(), |own| own.switcher = Some(&switcher)).1.shown, []);
 }

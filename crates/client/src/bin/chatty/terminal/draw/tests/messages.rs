@@ -209,7 +209,8 @@ fn no_user_text_becomes_an_escape_sequence_at_any_size() {
         }])];
     }
     let mut entry = message(bad, (16, 2), spans);
-    (entry.quote, entry.reactions) = (Some(quote_of(&entry)), vec![reaction(bad, &[bad]); 20]);
+    entry.quote = Some(quote_of(&entry));
+    entry.reactions = vec![reaction(bad, &[bad]); 20];
     let mut screen = ship_with(vec![entry.clone()]);
     active(&mut screen).typing = vec![bad.to_owned()];
     active(&mut screen).composer_mode = entry.quote.map(ComposerMode::Reply);
@@ -260,7 +261,8 @@ fn bot_is_tagged_in_every_layout_and_cannot_be_messaged() {
     let bot = AccountId::of_webhook(7);
     let mut alert = message("cook", (16, 3), vec![text("Fire in the galley")]);
     let author = alert.author.as_mut().unwrap();
-    (author.account, author.tag) = (bot, Some("bot"));
+    author.account = bot;
+    author.tag = Some("bot");
     let reply = fixture!(TimelineEntry {
         quote: Some(quote_of(&alert)),
         ..message("bosun", (16, 4), vec![text("On my way")])

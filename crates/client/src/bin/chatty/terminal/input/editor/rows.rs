@@ -50,22 +50,27 @@ impl Editor {
         let start = self.text.floor_char_boundary((self.cursor / NEAR).saturating_sub(1) * NEAR);
         let end = self.text.floor_char_boundary(self.cursor + NEAR);
         let mut rows = Vec::new();
-        let (mut from, mut used) = (start, 0);
+        let mut from = start;
+        let mut used = 0;
         // The offset after the row's last space, and the width up to there.
         let mut blank = None;
         for (at, sign) in self.slice(start, end).grapheme_indices(true) {
-            let (at, after) = (start + at, start + at + sign.len());
+            let after = start + at + sign.len();
+            let at = start + at;
             let sign = self.displayed(at, sign);
             let is_over = used + sign.width() > room;
             if sign == "\n" || (sign == " " && is_over) {
                 rows.push(from..if sign == "\n" { at } else { after });
-                (from, used, blank) = (after, 0, None);
+                from = after;
+                used = 0;
+                blank = None;
                 continue;
             }
             if is_over && at > from {
                 let (cut, before) = blank.take().unwrap_or((at, used));
                 rows.push(from..cut);
-                (from, used) = (cut, used - before);
+                from = cut;
+                used = used - before;
             }
             used += sign.width();
             if sign == " " {
@@ -102,7 +107,8 @@ impl Editor {
         // The position after a wrapped row's last grapheme belongs to the next row.
         let is_broken = rows.get(to + 1).is_some_and(|next| next.start == row.end);
         let last = text.graphemes(true).next_back().filter(|_| is_broken).map_or(0, str::len);
-        let (mut cursor, mut used) = (row.start, 0);
+        let mut cursor = row.start;
+        let mut used = 0;
         for sign in self.slice(row.start, row.end - last).graphemes(true) {
             used += self.displayed(cursor, sign).width();
             if used > column {

@@ -163,7 +163,8 @@ fn group_becomes_an_irc_channel_with_its_first_new_message() {
 #[test]
 fn page_omits_history_that_was_taken_away_during_the_read() {
     let (mut cluster, olga) = Cluster::new();
-    let (eve, notes) = (cluster.guest(1, "eve"), room(Direct, "", &["ann"]));
+    let eve = cluster.guest(1, "eve");
+    let notes = room(Direct, "", &["ann"]);
     cluster.import(0, &[&notes]);
     cluster.old_message(&notes, "ann", "secret");
     cluster.assign(&olga, "ann", &eve);

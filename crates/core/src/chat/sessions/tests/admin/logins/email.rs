@@ -180,7 +180,8 @@ fn missed_messages_wait_for_quiet_hours_and_the_hour_and_obey_the_preferences() 
     let (mut cluster, owner) = with_email();
     let ann = cluster.with_password("ann");
     cluster.confirm(&ann, "ann@example.org");
-    let (to_ann, hour) = (Target::Account(ann.account), Duration::from_hours(1));
+    let to_ann = Target::Account(ann.account);
+    let hour = Duration::from_hours(1);
     let paused_until_ms = cluster.servers.now.wall_ms + 3_600_000;
     let pause = with!(NotificationPreferences::default(), paused_until_ms = paused_until_ms);
     cluster.succeeds(&ann, &SetNotificationPreferences::new(pause));

@@ -81,7 +81,8 @@ fn account_follows_the_subject_and_gets_its_profile() {
     refused(cluster.choose(0, &who, AccountChoice::Existing), "no account here yet");
     let user = cluster.choose(1, &who, AccountChoice::Create).unwrap();
     assert!(cluster.converged().is_provider_admin(user.account));
-    (who.user_name, who.is_admin) = ("renamed".into(), false);
+    who.user_name = "renamed".into();
+    who.is_admin = false;
     for (name, shown) in [("Olga A", "Olga A"), ("Olga B", "Olga B"), ("Olga C", "Oli")] {
         if shown != name {
             cluster.succeeds(&user, &with!(UpdateProfile::default(), name = Some(shown.into())));
@@ -211,7 +212,8 @@ fn lapse_needs_the_provider_and_pauses_everything_but_the_owner() {
 #[test]
 fn user_at_a_site_without_the_provider_gets_time_to_log_in() {
     let (mut cluster, _) = with_provider();
-    let (aboard, ashore) = (cluster.sign_on(2, "ann").unwrap(), cluster.sign_on(0, "bob").unwrap());
+    let aboard = cluster.sign_on(2, "ann").unwrap();
+    let ashore = cluster.sign_on(0, "bob").unwrap();
     cluster.isolate_third();
     for _ in 0..2 {
         cluster.skip(WEEK);

@@ -98,7 +98,8 @@ fn later_password_from_the_other_side_does_not_outlast_enrolment() {
 fn reset_removes_the_factor_once() {
     let (mut cluster, owner) = Cluster::new();
     let ann = cluster.with_factor("ann");
-    let (reset, mid) = (cluster.reset_of(&owner, &ann), cluster.fresh_mid());
+    let reset = cluster.reset_of(&owner, &ann);
+    let mid = cluster.fresh_mid();
     cluster.enter_as(mid, 1, &reset).unwrap();
     cluster.enter(0, &cluster.enrolment("ann")).unwrap();
     refused(cluster.enter_as(mid, 1, &reset), "already used");
@@ -123,7 +124,8 @@ fn only_recovery_codes_outlast_the_keys() {
 #[test]
 fn requirement_leaves_only_enrolment() {
     let (mut cluster, owner) = Cluster::new();
-    let (ann, guest) = (cluster.with_password("ann"), cluster.guest(1, "bob"));
+    let ann = cluster.with_password("ann");
+    let guest = cluster.guest(1, "bob");
     let require = SetClusterSetting::new("require_second_factor".into(), Some("on".into()), false);
     cluster.succeeds(&owner, &registration("olga"));
     assert!(cluster.submit(&owner, &require).contains("your own second factor first"));

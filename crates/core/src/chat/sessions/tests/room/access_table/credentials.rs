@@ -298,7 +298,8 @@ pub(super) const SECRETS: &[SingleUse] = &[
             Some(it.query::<ResetLinkInfo>(it.bob, &ListResetLinks::default()).is_some())
         },
         works: |it, secret| {
-            let (session, password) = (it.world.session(), Secret::new(PASSWORD));
+            let session = it.world.session();
+            let password = Secret::new(PASSWORD);
             it.query::<LoggedIn>(
                 session,
                 &ResetPassword { secret, password, device: "tablet".into() },

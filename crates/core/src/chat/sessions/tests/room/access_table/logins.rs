@@ -87,10 +87,12 @@ impl Club {
             return false;
         };
         attach_logged_in(&mut self.world, &laptop);
-        (self.method, self.recovery_codes) = (method, FACTOR.recovery_codes());
+        self.method = method;
+        self.recovery_codes = FACTOR.recovery_codes();
         let phone = self.log_in_phone();
         attach_logged_in(&mut self.world, &phone);
-        (self.bob, self.phone) = (laptop.0, phone.0);
+        self.bob = laptop.0;
+        self.phone = phone.0;
         true
     }
 
