@@ -27,9 +27,9 @@ macro_rules! gates {
 #[test]
 fn every_gate_is_a_test() {
     let few = GATES.iter().filter(|gate| !gate.few.is_empty());
-    assert_eq!(Vec::from_iter(few.map(|gate| gate.name)), TESTED);
+    assert_eq!(few.map(|gate| gate.name).collect::<Vec<_>>(), TESTED);
     let many = GATES.iter().filter(|gate| !gate.many.is_empty());
-    assert_eq!(Vec::from_iter(many.map(|gate| gate.name)), long::TESTED);
+    assert_eq!(many.map(|gate| gate.name).collect::<Vec<_>>(), long::TESTED);
 }
 
 gates! {

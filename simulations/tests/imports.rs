@@ -9,6 +9,6 @@ fn every_import_script_ends_as_it_must() {
         let failure = script.run(1).err()?;
         Some(format!("{}: {} at {:?}", script.name, failure.what, failure.at))
     };
-    let failures = Vec::from_iter(SCRIPTS.iter().filter_map(failure));
+    let failures: Vec<_> = SCRIPTS.iter().filter_map(failure).collect();
     assert!(failures.is_empty(), "{failures:#?}");
 }

@@ -93,8 +93,8 @@ fn fail_over(browser: &str, setup: &str) -> u32 {
         FAULTS,
     ]);
     println!("{browser}: {:?}", result(&out));
-    let times =
-        Vec::from_iter(result(&out).iter().filter_map(|line| line.split_once(' ')?.1.parse().ok()));
+    let times: Vec<_> =
+        result(&out).iter().filter_map(|line| line.split_once(' ')?.1.parse().ok()).collect();
     assert_eq!(times.len(), 3, "{out}");
     times.into_iter().max().unwrap_or_default()
 }

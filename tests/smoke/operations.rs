@@ -69,7 +69,7 @@ fn server_has_the_user_guide_with_its_pictures() {
     };
     let page = get("/help.html").text();
     assert!(page.contains("<h1>User guide</h1>"), "{page}");
-    let pictures = Vec::from_iter(page.split("<img src=\"").skip(1));
+    let pictures: Vec<_> = page.split("<img src=\"").skip(1).collect();
     assert!(!pictures.is_empty());
     for picture in pictures {
         let path = picture.split('"').next().unwrap();

@@ -340,8 +340,8 @@ impl Page<'_> {
         eventually("the browser stores what it should", LONG, || {
             let stored = self.evaluate(STORED).as_str().expect("a text").to_owned();
             let missing = present.iter().filter(|text| !stored.contains(**text));
-            let wrong =
-                Vec::from_iter(missing.chain(absent.iter().filter(|it| stored.contains(**it))));
+            let wrong: Vec<_> =
+                missing.chain(absent.iter().filter(|it| stored.contains(**it))).collect();
             if wrong.is_empty() { Ok(()) } else { Err(format!("{wrong:?} in {stored}")) }
         });
     }

@@ -152,7 +152,7 @@ impl TestCluster {
             return;
         }
         let names = self.names();
-        self.ok(&Vec::from_iter(["start"].into_iter().chain(names.iter().map(String::as_str))));
+        self.ok(&["start"].into_iter().chain(names.iter().map(String::as_str)).collect::<Vec<_>>());
         self.wait_linked();
     }
 

@@ -22,7 +22,7 @@ impl Tally {
     pub(crate) fn add_paths(&mut self, reason: &str, paths: &[&str]) {
         let folders = paths.chunk_by(|a, b| a.split('/').next() == b.split('/').next());
         let named = folders.take(PATHS_MAX).map(|folder| folder[0].escape_debug().to_string());
-        let example = Vec::from_iter(named).join(", ");
+        let example = named.into_iter().collect::<Vec<_>>().join(", ");
         paths.iter().for_each(|_| self.add(reason, || example.clone()));
     }
 

@@ -248,8 +248,8 @@ impl Writer {
         let annotations = details.annotations.clone().unwrap_or_default();
         let notes = annotations.notes;
         let votes = VOTE_EMOJI.into_iter().zip(&notes.votes);
-        let mut reactions =
-            Vec::from_iter(votes.map(|(emoji, voters)| self.reaction(emoji, voters, candidates)));
+        let mut reactions: Vec<_> =
+            votes.map(|(emoji, voters)| self.reaction(emoji, voters, candidates)).collect();
         let content = match Content::new(event.message_kind(), &text) {
             Content::Text(text) => Kind::Text.mark_for(text).map(|_| ExportedContent::Text),
             Content::Poll(_) => Some(ExportedContent::Poll {
@@ -427,9 +427,10 @@ impl Writer {
         for (account, user) in self.users {
             let additions = Additions {
                 external: self.external.contains(&account),
-                left_out: Vec::from_iter(
-                    std::mem::take(&mut self.lacks_suspensions).then(|| SUSPENSIONS.to_owned()),
-                ),
+                left_out: std::mem::take(&mut self.lacks_suspensions)
+                    .then(|| SUSPENSIONS.to_owned())
+                    .into_iter()
+                    .collect(),
                 ..Additions::default()
             };
             write(&mut self.records, &additions, &Record::User(user))?;

@@ -180,7 +180,7 @@ impl Client {
                     privileges.moderator.then(|| RoomMode::Moderator(user.nick.clone(), true)),
                     privileges.voiced.then(|| RoomMode::Voice(user.nick.clone(), true)),
                 ];
-                self.show_server_modes(*room, &Vec::from_iter(modes.into_iter().flatten()));
+                self.show_server_modes(*room, &modes.into_iter().flatten().collect::<Vec<_>>());
                 away_text(user).and_then(|_| self.away_line(user))
             }
             UserChange::Left(room, reason) => (self.rooms.get(room))

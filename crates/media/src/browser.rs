@@ -107,13 +107,15 @@ impl Browser {
         let tcp = addresses.tcp.iter().map(|address| {
             Candidate::builder().tcp().host(*address).tcptype(TcpType::Passive).build()
         });
-        let candidates = Vec::from_iter(udp.chain(tcp).flatten());
+        let candidates: Vec<_> = udp.chain(tcp).flatten().collect();
         if candidates.is_empty() {
             return Err(CallEnd::NoAddress);
         }
-        let sections = Vec::from_iter(
-            offer.lines().filter_map(|line| line.strip_prefix("a=mid:")).map(|mid| mid.trim_end()),
-        );
+        let sections: Vec<_> = offer
+            .lines()
+            .filter_map(|line| line.strip_prefix("a=mid:"))
+            .map(|mid| mid.trim_end())
+            .collect();
         // Browsers name it only in the sections in which they receive, so nothing redundant arrives.
         let has_red = offer.contains(" red/48000");
         let accept = AssertUnwindSafe(|| {

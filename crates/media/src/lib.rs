@@ -42,7 +42,7 @@ pub struct Addresses {
 impl Addresses {
     fn with(mut self, more: Self) -> Self {
         for (own, more) in [(&mut self.udp, more.udp), (&mut self.tcp, more.tcp)] {
-            let new = Vec::from_iter(more.into_iter().filter(|address| !own.contains(address)));
+            let new: Vec<_> = more.into_iter().filter(|address| !own.contains(address)).collect();
             own.extend(new);
         }
         self

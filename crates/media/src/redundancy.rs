@@ -57,7 +57,10 @@ mod tests {
             let wrapped =
                 slot.wrap(111.into(), number.into(), u32::from(number) * 960, &[number].into());
             let decoded = RedDecoder::decode(&wrapped).unwrap();
-            Vec::from_iter(decoded.iter().map(|block| (block.payload[0], block.timestamp_offset)))
+            decoded
+                .iter()
+                .map(|block| (block.payload[0], block.timestamp_offset))
+                .collect::<Vec<_>>()
         };
         assert_eq!([blocks(1), blocks(2)], [vec![(1, 0)], vec![(1, 960), (2, 0)]]);
         assert_eq!(

@@ -137,12 +137,13 @@ impl Router {
             if now >= self.check_at {
                 self.check(now);
             }
-            for id in Vec::from_iter(
-                self.browsers
-                    .iter()
-                    .filter(|(_, browser)| browser.deadline <= now)
-                    .map(|(id, _)| *id),
-            ) {
+            for id in self
+                .browsers
+                .iter()
+                .filter(|(_, browser)| browser.deadline <= now)
+                .map(|(id, _)| *id)
+                .collect::<Vec<_>>()
+            {
                 let mut outcomes = Vec::new();
                 self.browsers
                     .entry(id)
@@ -153,9 +154,13 @@ impl Router {
     }
 
     fn set_plan(&mut self, now: Instant, plan: MediaPlan, offers: Vec<(ConnectionId, String)>) {
-        for id in Vec::from_iter(
-            self.browsers.keys().copied().filter(|id| !plan.connections.contains_key(id)),
-        ) {
+        for id in self
+            .browsers
+            .keys()
+            .copied()
+            .filter(|id| !plan.connections.contains_key(id))
+            .collect::<Vec<_>>()
+        {
             self.close(now, id);
         }
         for (id, offer) in offers {
@@ -360,7 +365,7 @@ impl Router {
             let carried =
                 self.streams.values().flat_map(|stream| &stream.links).filter(|(of, _)| of == id);
             let before = link.throttle();
-            link.check(now, &Vec::from_iter(carried.map(|(_, room)| *room)));
+            link.check(now, &carried.map(|(_, room)| *room).collect::<Vec<_>>());
             if link.throttle() != before {
                 (self.report)(MediaEvent::Throttled(*id, link.throttle()));
             }

@@ -50,9 +50,8 @@ impl Drawn {
     }
 
     fn rows<'a>(&self, conversations: &'a [ConversationSummary]) -> Vec<Row<'a>> {
-        let positions = BTreeMap::from_iter(
-            self.conversations.iter().enumerate().map(|(at, before)| (before.id, at)),
-        );
+        let positions: BTreeMap<_, _> =
+            self.conversations.iter().enumerate().map(|(at, before)| (before.id, at)).collect();
         let rows = conversations.iter().map(|summary| match positions.get(&summary.id) {
             Some(&at) if self.conversations[at] == *summary => Row::Unchanged(at),
             _ => Row::Changed(summary),

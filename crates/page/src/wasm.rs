@@ -164,7 +164,7 @@ impl Machine {
 
     /// Takes all of the account's stored drafts.
     pub fn merge_drafts(&mut self, records: Vec<Uint8Array>) {
-        self.0.merge_drafts(&Vec::from_iter(records.into_iter().map(|record| record.to_vec())));
+        self.0.merge_drafts(&records.into_iter().map(|record| record.to_vec()).collect::<Vec<_>>());
     }
 
     /// Saves the drafts at once, because the user may go on in another tab.

@@ -33,7 +33,7 @@ mod tests {
 
     #[test]
     fn each_file_with_a_brotli_copy_has_a_gzip_copy() {
-        let files = BTreeMap::from_iter(WEB_FILES.iter().copied());
+        let files: BTreeMap<_, _> = WEB_FILES.iter().copied().collect();
         assert!(files.contains_key("index.html.br"));
         for name in files.keys().filter_map(|name| name.strip_suffix(".br")) {
             let mut unpacked = Vec::new();

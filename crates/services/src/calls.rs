@@ -107,7 +107,7 @@ pub(crate) fn arrival(local: IpAddr, client: IpAddr) -> Option<IpAddr> {
 /// The ports that are open on one of this machine's own addresses.
 fn addresses_at(listen: SocketAddr, web: &[SocketAddr], ip: IpAddr) -> Addresses {
     let covers = |bound: &SocketAddr| bound.ip().is_unspecified() || bound.ip() == ip;
-    let web = Vec::from_iter(web.iter().copied().filter(covers));
+    let web: Vec<_> = web.iter().copied().filter(covers).collect();
     let own = covers(&listen).then_some(SocketAddr::new(ip, listen.port()));
     addresses(listen, &web, own.into_iter())
 }
@@ -119,7 +119,7 @@ pub(crate) fn loopback_notice(config: &Config) -> Option<String> {
     if is_meant || config.web.listen.is_empty() {
         return None;
     }
-    let found = Vec::from_iter(address.to_socket_addrs().ok()?.map(canonical));
+    let found: Vec<_> = address.to_socket_addrs().ok()?.map(canonical).collect();
     is_only_local(config.listen, &found).then(|| {
         format!(
             "this machine resolves {address} to a loopback address, so calls use its own network addresses; if users reach it \
@@ -175,7 +175,7 @@ mod tests {
     #[test]
     fn forwarded_port_is_advertised_and_a_listener_behind_a_proxy_is_not() {
         let all = |texts: &[&str]| {
-            Vec::from_iter(texts.iter().map(|text| text.parse::<SocketAddr>().unwrap()))
+            texts.iter().map(|text| text.parse::<SocketAddr>().unwrap()).collect::<Vec<_>>()
         };
         let found = all(&["192.0.2.1:9000", "192.0.2.2:9000", "[2001:db8::1]:9000"]);
         let of = |web| addresses(all(&["0.0.0.0:7700"])[0], &all(web), found.iter().copied());

@@ -111,7 +111,7 @@ fn shared_ports(config: &Config) -> Vec<String> {
     let web = config.web.listen.iter().map(|address| ("web", address));
     let irc = config.irc.iter().flat_map(|irc| &irc.listen).map(|address| ("irc", address));
     let monitoring = config.monitoring.listen.iter().map(|address| ("monitoring", address));
-    let all = Vec::from_iter(web.chain(irc).chain(monitoring));
+    let all: Vec<_> = web.chain(irc).chain(monitoring).collect();
     let mut shared = Vec::new();
     for (position, (section, address)) in all.iter().enumerate() {
         for (earlier_section, earlier) in &all[..position] {

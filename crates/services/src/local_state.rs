@@ -61,9 +61,8 @@ impl Placement {
             SocketAddr::new(ip.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST)), config.listen.port());
         let members = Members::of(config.name.clone(), view);
         let peers = members.others().filter(|server| !members.is_remote(&server.name));
-        let addresses = Vec::from_iter(
-            [own.to_string()].into_iter().chain(peers.map(|peer| peer.addr.clone())),
-        );
+        let addresses: Vec<_> =
+            [own.to_string()].into_iter().chain(peers.map(|peer| peer.addr.clone())).collect();
         let url = format!("chatty://{}/#{authority}", addresses.join(","));
         Some(Self { url, ..Self::in_view(view, disk)? })
     }

@@ -163,7 +163,7 @@ fn for_all_crates(level: &str) -> String {
         Some(rest) => format!("{part},chatty_services{rest},chatty_runtime{rest}"),
         None => part.to_owned(),
     };
-    Vec::from_iter(level.split(',').map(expand)).join(",")
+    level.split(',').map(expand).collect::<Vec<_>>().join(",")
 }
 
 /// Formats a message that bypasses the logger as a JSON object, without a newline. Returns `None`

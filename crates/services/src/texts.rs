@@ -29,10 +29,10 @@ impl Texts {
 
     pub(crate) fn translate(self, text: &Text) -> String {
         let Some(code) = text.code() else { return text.to_string() };
-        let values =
-            Vec::from_iter(text.args().iter().map(|(name, value)| (name, value.to_string())));
-        let args =
-            Vec::from_iter(values.iter().map(|(name, value)| (name.as_str(), value.as_str())));
+        let values: Vec<_> =
+            text.args().iter().map(|(name, value)| (name, value.to_string())).collect();
+        let args: Vec<_> =
+            values.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         self.get(code, &args).trim_end().to_owned()
     }
 

@@ -89,7 +89,7 @@ fn find_click<'a>(
             return Ok(click);
         }
         let same = clicks(entry).filter(|(_, target)| target.words.to_lowercase() == typed);
-        let labels = Vec::from_iter(same.map(|(_, target)| target.label)).join(", ");
+        let labels = same.map(|(_, target)| target.label).collect::<Vec<_>>().join(", ");
         if !labels.is_empty() {
             return Err(tr!(
                 "view-button-ambiguous",
@@ -126,8 +126,8 @@ impl Apps {
             question: Some(target.question).filter(|question| !question.is_empty()),
             click,
         };
-        let buttons =
-            Vec::from_iter(clicks(entry).filter(|(_, target)| target.choice.is_none()).map(button));
+        let buttons: Vec<_> =
+            clicks(entry).filter(|(_, target)| target.choice.is_none()).map(button).collect();
         let is_of_app = blocks::is_of_app(entry);
         let drawn =
             entry.layout.as_ref().filter(|layout| self.has_forms && blocks::adds_to_text(layout));
@@ -170,7 +170,7 @@ impl Apps {
             app.commands.contains(&command)
                 && name.is_none_or(|name| name.eq_ignore_ascii_case(&app.name))
         };
-        let apps = Vec::from_iter(self.all.iter().filter(has_it));
+        let apps: Vec<_> = self.all.iter().filter(has_it).collect();
         (name.is_some() || !apps.is_empty()).then_some(AppInput::Command(apps, command, text))
     }
 
@@ -439,7 +439,11 @@ impl Apps {
             Some(AppSummary {
                 account: app.app,
                 name: app.name.clone(),
-                commands: Vec::from_iter(app.commands.iter().map(|command| format!("/{command}")))
+                commands: app
+                    .commands
+                    .iter()
+                    .map(|command| format!("/{command}"))
+                    .collect::<Vec<_>>()
                     .join(" "),
                 url: details.url,
                 responsible: details.responsible,

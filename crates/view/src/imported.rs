@@ -133,7 +133,7 @@ impl ImportedDirects {
             let is_idle = [newest, shown.last].iter().flatten().all(|key| key.origin.is_import());
             is_idle.then_some((Reverse(newest), conv, shown.visited))
         });
-        let older = BTreeSet::from_iter(idle).into_iter().skip(RECENT_MAX);
+        let older = idle.collect::<BTreeSet<_>>().into_iter().skip(RECENT_MAX);
         older.filter(|(.., visited)| *visited == 0).map(|(_, conv, _)| conv).collect()
     }
 }

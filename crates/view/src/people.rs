@@ -193,8 +193,12 @@ impl People {
             let is_over = |profile: &&UserProfile| {
                 profile.pause_ms.is_some_and(|(_, end)| end <= session.clock_ms())
             };
-            for account in
-                Vec::from_iter(self.profiles.iter().filter(is_over).map(|profile| profile.account))
+            for account in self
+                .profiles
+                .iter()
+                .filter(is_over)
+                .map(|profile| profile.account)
+                .collect::<Vec<_>>()
             {
                 self.profiles.invalidate(account);
             }

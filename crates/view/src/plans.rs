@@ -235,7 +235,7 @@ impl Plans {
         self.reminders = list.reminders.into_iter().filter_map(item).collect();
         let waited =
             self.scheduled.iter().flatten().filter(|scheduled| scheduled.failure.is_none());
-        let waited = BTreeSet::from_iter(waited.map(|scheduled| scheduled.message));
+        let waited: BTreeSet<_> = waited.map(|scheduled| scheduled.message).collect();
         for failed in list
             .scheduled
             .iter()

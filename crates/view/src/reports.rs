@@ -61,8 +61,8 @@ impl Reports {
 
     /// How many messages are in the queue.
     pub(crate) fn count(&self) -> u32 {
-        let messages =
-            BTreeSet::from_iter(self.received.iter().flatten().map(|report| report.message));
+        let messages: BTreeSet<_> =
+            self.received.iter().flatten().map(|report| report.message).collect();
         u32::try_from(messages.len()).unwrap_or(0)
     }
 

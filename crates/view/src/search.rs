@@ -215,9 +215,8 @@ fn hit_of(
     let conversation = session.conversation_of(&line)?;
     let entry = entry_text::entry(EntryId::default(), &line, None)?;
     let text = line.event.text()?;
-    let mut words = Vec::from_iter(
-        matches.iter().filter_map(|range| Some(text.get(range.clone())?.to_owned())),
-    );
+    let mut words: Vec<_> =
+        matches.iter().filter_map(|range| Some(text.get(range.clone())?.to_owned())).collect();
     words.sort();
     words.dedup();
     let summary = entry.summary();
@@ -236,7 +235,7 @@ fn hit_of(
 /// Where these words are in a text, in order.
 fn find_words(text: &str, words: &[String]) -> Vec<Range<usize>> {
     let found = words.iter().flat_map(|word| text.match_indices(word.as_str()));
-    let mut matches = Vec::from_iter(found.map(|(start, word)| start..start + word.len()));
+    let mut matches: Vec<_> = found.map(|(start, word)| start..start + word.len()).collect();
     matches.sort_by_key(|range| range.start);
     matches
 }

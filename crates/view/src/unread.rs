@@ -54,17 +54,19 @@ impl Wanted {
         let counted = if is_muted { 0 } else { conversation.counts.unread };
         let (unread, _) = items.add_to_counts(conv, (counted, 0), session);
         let latest = unread.min(MESSAGES_MAX);
-        let items = Vec::from_iter(items.unread(room_of(conv, session.me())));
+        let items: Vec<_> = items.unread(room_of(conv, session.me())).into_iter().collect();
         let mentions =
             items.iter().filter(|item| item.kind != ActivityKind::Thread).map(|item| item.message);
-        let mentions = Vec::from_iter(mentions.take(MESSAGES_MAX.into()));
+        let mentions: Vec<_> = mentions.take(MESSAGES_MAX.into()).collect();
         let threads =
             items.iter().filter(|item| item.kind == ActivityKind::Thread).take(THREADS_MAX);
-        let mut selections = Vec::from_iter(threads.map(|item| Selection::Thread {
-            root: item.message,
-            before: None,
-            limit: item.new_replies.clamp(1, MESSAGES_MAX).into(),
-        }));
+        let mut selections: Vec<_> = threads
+            .map(|item| Selection::Thread {
+                root: item.message,
+                before: None,
+                limit: item.new_replies.clamp(1, MESSAGES_MAX).into(),
+            })
+            .collect();
         if latest > 0 {
             selections.push(Selection::RoomBefore { key: Key::MAX, limit: latest.into() });
         }

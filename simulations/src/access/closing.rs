@@ -43,7 +43,7 @@ impl Explorer {
 
         let all = 0..self.model.credentials.len();
         let has_token = |index: &usize| self.credential(*index).holder.kind != Kind::Visitor;
-        let tried = Vec::from_iter(all.filter(has_token));
+        let tried: Vec<_> = all.filter(has_token).collect();
         let mut working = Vec::new();
         let story = self.story.take();
         for index in tried {
@@ -64,7 +64,7 @@ impl Explorer {
         if let Some((session, _)) = working.iter().find(is_owner) {
             self.check_owners_lists(*session);
         }
-        for (room, user) in Vec::from_iter(self.model.admissions.keys().copied()) {
+        for (room, user) in self.model.admissions.keys().copied().collect::<Vec<_>>() {
             self.try_admission(room, user);
         }
         working.iter().for_each(|(session, _)| self.cluster.disconnect(*session));
@@ -106,7 +106,7 @@ impl Explorer {
     fn check_owners_lists(&mut self, owner: Session) {
         let reply = self.ask(owner, &ListInvitations {});
         let listed = reply.updates::<InvitationList>().flat_map(|it| it.invitations);
-        let listed = Vec::from_iter(listed.map(|it| it.id));
+        let listed: Vec<_> = listed.map(|it| it.id).collect();
         let now = self.cluster.servers.now;
         let mut unlisted = self.model.links.iter().filter(|(_, link)| !listed.contains(&link.id));
         let preview = |secret| self.cluster.replica(0).preview_link(now, secret);
@@ -194,7 +194,7 @@ impl Explorer {
             (is_gone && is_purged).then_some(what)
         });
         let when = if is_purged { "a purge" } else { "20 seconds" };
-        for what in Vec::from_iter(gone) {
+        for what in gone.collect::<Vec<_>>() {
             self.report(Rule::Erasure, format!("{what} is stored after {when}"));
         }
     }

@@ -113,7 +113,7 @@ impl Cluster {
     fn configure(&mut self, n: usize) {
         let address = (kit::slot(1), Some("https://chat.example".into()));
         self.servers.input(n, Input::WebAddresses(vec![address]));
-        let hosts = Vec::from_iter(Authority::parse(PUSH_SERVICE));
+        let hosts: Vec<_> = Authority::parse(PUSH_SERVICE).into_iter().collect();
         self.operate(n, |replica, _| replica.enable_push(PushSettings::new(Vec::new(), hosts)));
     }
 
@@ -195,7 +195,7 @@ impl Cluster {
             }
         }
         let others = others.extract_if(.., |(_, output)| !matches!(output, Output::Close(..)));
-        for (server, output) in Vec::from_iter(others) {
+        for (server, output) in others.collect::<Vec<_>>() {
             if let Output::CloseSession(id) | Output::DropSession(id) = output {
                 self.disconnect(Session { server, id });
             }
@@ -276,7 +276,7 @@ impl Cluster {
         for _ in 0..WAITS_MAX {
             let delivered = self.servers.delivered[start..].iter();
             let own = delivered.filter(|it| it.sessions.contains(&session.id));
-            let items = Vec::from_iter(own.map(|it| Arc::clone(&it.item)));
+            let items: Vec<_> = own.map(|it| Arc::clone(&it.item)).collect();
             let response = items.iter().find(|item| match &***item {
                 Item::Refused(_) | Item::Welcome(_) => true,
                 Item::Fact(update) => update.number == LoggedIn::NUMBER,

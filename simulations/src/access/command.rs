@@ -29,12 +29,12 @@ impl Explorer {
         let threads = thread::available_parallelism().map_or(1, usize::from);
         let share = |nth| {
             let own = (first..first + seeds).skip(nth).step_by(threads);
-            Vec::from_iter(own.map(|seed| (seed, self.explore(seed))))
+            own.map(|seed| (seed, self.explore(seed))).collect::<Vec<_>>()
         };
         let mut all = Findings::default();
         let mut first_seeds = BTreeMap::new();
         thread::scope(|scope| {
-            let shares = Vec::from_iter((0..threads).map(|nth| scope.spawn(move || share(nth))));
+            let shares: Vec<_> = (0..threads).map(|nth| scope.spawn(move || share(nth))).collect();
             for share in shares {
                 let share = share.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
                 for (seed, findings) in share {

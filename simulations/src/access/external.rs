@@ -56,9 +56,8 @@ fn hidden(explorer: &Explorer, viewer: AccountId) -> (BTreeSet<RoomId>, BTreeSet
     let name = |room: &RoomId| rooms.name(*room)?.split('~').next();
     others.retain(|room| own.iter().all(|it| name(it) != name(room)));
     let events = explorer.cluster.servers.disks[0].logs.values().flatten();
-    let authors = BTreeSet::from_iter(
-        events.filter(|it| own.contains(&it.event.room)).map(|it| it.event.actor),
-    );
+    let authors: BTreeSet<_> =
+        events.filter(|it| own.contains(&it.event.room)).map(|it| it.event.actor).collect();
     let is_involved = |user: &AccountId| {
         *user == viewer
             || rooms.wanted_nick(*user) == Some(USER_GROUP)
@@ -213,9 +212,8 @@ impl Explorer {
         let is_cut_off = self.dice.flip();
         let is_gateway = self.dice.one_in(3);
         let since = Hlc::at_ms(self.cluster.now_ms());
-        let open = Vec::from_iter(
-            self.model.rooms.iter().map(|(_, it)| Opened { room: it.1.clone(), since }),
-        );
+        let open: Vec<_> =
+            self.model.rooms.iter().map(|(_, it)| Opened { room: it.1.clone(), since }).collect();
         let sessions = chats.each_mut().map(|chat| {
             (0..SERVERS).for_each(|n| chat.restart(n));
             chat.partition(is_cut_off.then_some(server));

@@ -380,7 +380,7 @@ impl Explorer {
 
     fn new_login(&self, server: usize, account: AccountId, login: Option<LoginClaims>) -> Holder {
         let password = self.knowledge(server).last(Subject::Password(account)).1;
-        let devices = Vec::from_iter(login.map(|it| it.device));
+        let devices: Vec<_> = login.map(|it| it.device).collect();
         Holder {
             account,
             kind: Kind::Login,
@@ -416,9 +416,8 @@ impl Explorer {
         }
         let rooms = self.cluster.rooms(server).rooms();
         let new = rooms.filter(|(room, _)| self.model.rooms.iter().all(|(_, it)| it.0 != *room));
-        let new = Vec::from_iter(
-            new.map(|(room, name)| (id ^ room.bits() as u64, (room, name.to_owned()))),
-        );
+        let new: Vec<_> =
+            new.map(|(room, name)| (id ^ room.bits() as u64, (room, name.to_owned()))).collect();
         self.model.rooms.extend(new);
         self.model.reset_links.extend(reply.updates::<ResetLink>().map(|it| (id, it.secret)));
         let restrictions = reply.updates::<UnreplicatedRestriction>();

@@ -32,7 +32,7 @@ impl Knowledge<'_> {
 
     fn reports_by(self, reporter: AccountId) -> Vec<(usize, Identity, Recipients)> {
         let registers = self.rooms().features(stored::REPORTS, RoomId::own(reporter));
-        let own = BTreeSet::from_iter(registers.flat_map(|(_, value, _)| canaries_in(value)));
+        let own: BTreeSet<_> = registers.flat_map(|(_, value, _)| canaries_in(value)).collect();
         self.open_reports().filter(|(number, ..)| own.contains(number)).collect()
     }
 
@@ -77,7 +77,7 @@ impl Draw<'_> {
 
     /// A message whose reports the request closes: usually one that has some.
     pub(super) fn reported_message(&mut self) -> Option<Identity> {
-        let open = Vec::from_iter(self.knowledge().open_reports());
+        let open: Vec<_> = self.knowledge().open_reports().collect();
         let message =
             if open.is_empty() || self.one_in(4) { self.identity()? } else { self.among(&open).1 };
         let may_close = |about, recipients| {
@@ -105,7 +105,7 @@ impl Explorer {
         reader: &Holder,
         reply: &Reply,
     ) -> Vec<Identity> {
-        let reports = Vec::from_iter(reply.updates::<Reports>().flat_map(|list| list.reports));
+        let reports: Vec<_> = reply.updates::<Reports>().flat_map(|list| list.reports).collect();
         for report in &reports {
             let reason = canaries_in(report.reason.as_bytes())
                 .find_map(|number| self.model.canaries.get(&number));

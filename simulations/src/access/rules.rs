@@ -327,7 +327,7 @@ impl Explorer {
             found.push((Rule::Authority, what.into()));
         }
 
-        let entries = BTreeMap::from_iter(written().filter_map(Event::audit_record));
+        let entries: BTreeMap<_, _> = written().filter_map(Event::audit_record).collect();
         let is_right = match expected.entries {
             Entries::None => entries.is_empty(),
             Entries::One if wrote && !may_be_retry => entries.len() == 1,
@@ -502,7 +502,7 @@ impl Explorer {
             let Some(account) = self.model.addresses.get(&email.to).map(|it| it.by.account) else {
                 continue;
             };
-            let text = String::from_iter(messages.iter().filter_map(|it| it.text.as_deref()));
+            let text: String = messages.iter().filter_map(|it| it.text.as_deref()).collect();
             if canaries_in(text.as_bytes()).any(|it| is_leaked(*server, account, it)) {
                 found.push((Rule::Privacy, "an outsider was emailed a private text".into()));
             }
@@ -634,7 +634,7 @@ impl Explorer {
             let is_gone = |it: &AccountId| known.rooms().is_account_deleted(*it);
             let users = self.model.users.iter().map(|(_, user)| user.0);
             let was_member = |it: &AccountId| known.rooms().membership(room, *it).is_some();
-            let members = BTreeSet::from_iter(users.filter(was_member));
+            let members: BTreeSet<_> = users.filter(was_member).collect();
             let is_whole =
                 members.iter().all(|it| is_gone(it) || known.rooms().is_member(room, *it));
             let is_same = self.model.users.iter().any(|(_, it)| is_gone(&it.0))

@@ -61,7 +61,7 @@ impl Explorer {
                 && plan.by.kind == Kind::Guest
                 && !plan.was_ever_barred
         });
-        let promised = Vec::from_iter(promised.map(|plan| plan.message));
+        let promised: Vec<_> = promised.map(|plan| plan.message).collect();
         if promised.is_empty() {
             return;
         }

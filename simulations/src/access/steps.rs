@@ -253,7 +253,7 @@ impl Explorer {
                 && !known.has_lapsed(*account)
                 && !known.is_owner(*account)
         };
-        let due = Vec::from_iter(self.model.users.iter().map(|(_, user)| user.0).filter(is_due));
+        let due: Vec<_> = self.model.users.iter().map(|(_, user)| user.0).filter(is_due).collect();
         self.cluster.operate(server, |replica, now| replica.provider_checked(now, true));
         let event = self.cluster.position(server);
         for account in due.into_iter().filter(|_| event != before) {

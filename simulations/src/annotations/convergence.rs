@@ -33,7 +33,7 @@ impl World {
             let disk = &server.disk;
             let what = self.pages_differ(disk, &model).or_else(|| self.unerased(disk, &model));
             let what = what.or_else(|| self.forgotten_conversation(disk, &model))?;
-            Some(format!("{} {what}", server.slot))
+            Some(format!("{} {what}", server.server_name))
         });
         (differs.or_else(|| self.ineffective_annotation(&model)))
             .or_else(|| self.users.iter().find_map(|user| user.program_differs(&model)))
@@ -64,8 +64,9 @@ impl World {
             let messages = messages
                 .iter()
                 .filter(|message| self.ledger.actions.contains_key(&message.event.mid));
-            let shown = Vec::from_iter(messages.map(|it| (it.key(), MessageState::of(&it.event))));
-            let expected = Vec::from_iter(expected.into_iter().map(|it| (it.0, it.2.clone())));
+            let shown: Vec<_> =
+                messages.map(|it| (it.key(), MessageState::of(&it.event))).collect();
+            let expected: Vec<_> = expected.into_iter().map(|it| (it.0, it.2.clone())).collect();
             let at =
                 (0..shown.len().max(expected.len())).find(|n| shown.get(*n) != expected.get(*n))?;
             Some(format!("shows {:?} in place of {:?}", shown.get(at), expected.get(at)))

@@ -82,7 +82,7 @@ impl Model {
     /// A room's messages in order.
     pub(crate) fn timeline(&self, room: RoomId) -> Vec<(Key, Identity, &MessageState)> {
         let all = self.live.iter().filter(|(message, _)| message.room == room);
-        let mut all = Vec::from_iter(all.map(|(message, (key, state))| (*key, *message, state)));
+        let mut all: Vec<_> = all.map(|(message, (key, state))| (*key, *message, state)).collect();
         all.sort_by_key(|(key, ..)| *key);
         all
     }

@@ -181,7 +181,7 @@ impl Command {
         let entries = shrunk.schedule.entries.len();
         let reason = format!("seed {seed}: {}", shrunk.failure.what);
         let fails = Some(shrunk.failure.kind());
-        let written = ScheduleFile { schedule: shrunk.schedule, why: reason, fails };
+        let written = ScheduleFile { schedule: shrunk.schedule, reason, fails };
         let file = self.out.join(format!("seed-{seed}.toml"));
         let page = self.out.join(format!("seed-{seed}.html"));
         write(&file, &written.write())?;
@@ -242,11 +242,11 @@ impl Command {
             .collect();
         println!("scenes played to their end: {}", played.join(", "));
         let written = total.annotations.iter().map(|(kind, count)| format!("{count} {kind}"));
-        let written = Vec::from_iter(written).join(", ");
+        let written = written.collect::<Vec<_>>().join(", ");
         let compared = total.compared;
         println!("{written}; {compared} messages on screens compared with the model");
         let files = total.files.iter().map(|(what, count)| format!("{count} {what}"));
-        println!("files: {}", Vec::from_iter(files).join(", "));
+        println!("files: {}", files.collect::<Vec<_>>().join(", "));
         let failed = total.failed.len() as u64;
         println!("{} seeds passed, {failed} failed", total.seeds - failed);
         let rare = counts.iter().filter(|(fault, count)| **count < self.required_count(**fault));

@@ -25,7 +25,8 @@ impl World {
             !file.replicated_in.contains(&era)
                 && self.file_state(n, message) == Some(FileState::Replicated)
         };
-        let new = Vec::from_iter(self.files.all.iter().filter(is_new).map(|(message, _)| *message));
+        let new: Vec<_> =
+            self.files.all.iter().filter(is_new).map(|(message, _)| *message).collect();
         for message in &new {
             self.files.all.entry(*message).and_modify(|file| _ = file.replicated_in.insert(era));
         }
@@ -81,12 +82,13 @@ impl World {
         event: EventId,
     ) -> Result<(), String> {
         let had = |it: &&Server| it.disk.upto(event.log).max(it.lost_upto(event.log)) >= event.seq;
-        let disks = BTreeSet::from_iter(self.servers.iter().filter(had).map(|it| it.index)).len();
+        let disks =
+            self.servers.iter().filter(had).map(|it| it.index).collect::<BTreeSet<_>>().len();
         let is_replicated = disks * 2 > self.current_voters(n) || self.is_forked(event.log);
         if is_replicated && self.may_be_removed(message) {
             return Ok(());
         }
-        let name = &self.servers[n].slot;
+        let name = &self.servers[n].server_name;
         let mid = message.mid;
         Err(format!("{name} deleted a file too early: the deletion of {mid} is on {disks} disks"))
     }
@@ -116,13 +118,17 @@ impl World {
                 }
             };
             if let Some((name, what)) =
-                self.originals().find_map(|it| Some((&it.slot, problem(it)?)))
+                self.originals().find_map(|it| Some((&it.server_name, problem(it)?)))
             {
                 return Some(format!("{name} {what} a file: that of message {}", message.mid));
             }
         }
         let counted = |server: &Server| Some(server.replica.as_ref()?.files().totals().files);
         let server = self.originals().find(|server| counted(server) != Some(live))?;
-        Some(format!("{} counts {:?} files in place of {live}", server.slot, counted(server)))
+        Some(format!(
+            "{} counts {:?} files in place of {live}",
+            server.server_name,
+            counted(server)
+        ))
     }
 }

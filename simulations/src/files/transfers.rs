@@ -58,7 +58,7 @@ impl World {
         if self.files.all.is_empty() {
             return Ok(());
         }
-        for message in Vec::from_iter(self.files.all.keys().copied()) {
+        for message in self.files.all.keys().copied().collect::<Vec<_>>() {
             self.continue_upload(message);
         }
         for n in 0..self.servers.len() {
@@ -143,7 +143,7 @@ impl World {
     fn fetch_files(&mut self, n: usize) {
         let Some(replica) = &self.servers[n].replica else { return };
         let wanted = replica.files().all_wanted(self.time).filter(|it| self.can_fetch(n, it));
-        for WantedFile { message, .. } in Vec::from_iter(wanted.take(FETCHES_MAX)) {
+        for WantedFile { message, .. } in wanted.take(FETCHES_MAX).collect::<Vec<_>>() {
             if self.store_piece(n, message)
                 && let Some(replica) = &mut self.servers[n].replica
             {
@@ -157,7 +157,7 @@ impl World {
     fn can_fetch(&self, n: usize, WantedFile { message, sources, .. }: &WantedFile) -> bool {
         let disk = &self.servers[n].disk;
         let serves = |(m, source): (usize, &Server)| {
-            sources.contains(&source.slot)
+            sources.contains(&source.server_name)
                 && self.is_running(m)
                 && !self.is_blocked(n, m)
                 && !self.is_blocked(m, n)

@@ -204,7 +204,7 @@ fn deleted_message_is_judged_until_its_deletion() {
         history.ops.insert(22, page);
         let deleted = DeletedMessage { since: Time::from_micros(since), is_final, was };
         history.deleted.insert(line(2).identity(ROOM), deleted);
-        BTreeSet::from_iter(check(&history).into_iter().map(|violation| violation.rule))
+        check(&history).into_iter().map(|violation| violation.rule).collect::<BTreeSet<_>>()
     };
     assert_eq!(broken(22_000, true, Some(line(2))), [].into());
     let too_early = [Rule::ReadYourWrites, Rule::MonotonicReads];
@@ -584,7 +584,7 @@ fn unanswered_message_may_exist_but_refused_may_not() {
         before
     };
     assert_valid(END, there(vec![sent(EVE, 4)]));
-    let refused = did(EVE, ClientOp::Refused { ticket: 4, why: "too long".into() });
+    let refused = did(EVE, ClientOp::Refused { ticket: 4, reason: "too long".into() });
     assert_violates(Rule::Invented, "refused", END, there(vec![sent(EVE, 4), refused]));
 }
 

@@ -40,7 +40,7 @@ impl Program {
     /// The requests that read these stale messages again.
     fn stale(&self, stale: MessagesStale) -> Vec<ReadMessages> {
         let is_stale = |message: &&Identity| stale.room.is_none_or(|room| room == message.room);
-        let messages = Vec::from_iter(self.messages.keys().filter(is_stale).copied());
+        let messages: Vec<_> = self.messages.keys().filter(is_stale).copied().collect();
         let rooms = messages.chunk_by(|one, other| one.room == other.room);
         let read = |chunk: &[Identity]| {
             let these = chunk.iter().map(|message| (*message).into()).collect();

@@ -29,7 +29,11 @@ fn add(table: &mut Table<'_>, parents: &str, command: &Command) {
     let name = format!("{parents}{}", command.get_name());
     let positionals = command.get_positionals().map(|argument| format!(" {}", usage(argument)));
     let about = command.get_long_about().or(command.get_about());
-    table.row(&[&format!("`{name}{}`", String::from_iter(positionals)), "", &sentences(about)]);
+    table.row(&[
+        &format!("`{name}{}`", positionals.into_iter().collect::<String>()),
+        "",
+        &sentences(about),
+    ]);
     for argument in arguments(command).filter(|argument| !argument.is_global_set()) {
         table.row(&["", &format!("`{}`", usage(argument)), &description(argument)]);
     }

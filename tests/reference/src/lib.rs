@@ -64,7 +64,7 @@ impl<'a> Table<'a> {
 
     /// Adds a row. Line breaks in a cell become spaces.
     pub fn row(&mut self, cells: &[&str]) {
-        let cell = |text: &&str| Vec::from_iter(text.split_whitespace()).join(" ");
+        let cell = |text: &&str| text.split_whitespace().collect::<Vec<_>>().join(" ");
         self.rows.push(cells.iter().map(|text| cell(text).replace('|', "\\|")).collect());
     }
 
@@ -73,7 +73,7 @@ impl<'a> Table<'a> {
     /// A list item such as `- Cost: 20` fills the column of that name. The text before the first such
     /// item fills the column after `cells`.
     pub fn documented_row(&mut self, cells: &[&str], doc: &[&str]) {
-        let mut row = Vec::from_iter(cells.iter().map(|cell| (*cell).to_owned()));
+        let mut row: Vec<_> = cells.iter().map(|cell| (*cell).to_owned()).collect();
         row.resize(self.columns.len(), String::new());
         let mut column = cells.len();
         for mut line in doc.iter().map(|line| line.trim()) {
@@ -86,7 +86,7 @@ impl<'a> Table<'a> {
             }
             row[column] += &format!(" {line}");
         }
-        self.row(&Vec::from_iter(row.iter().map(String::as_str)));
+        self.row(&row.iter().map(String::as_str).collect::<Vec<_>>());
     }
 }
 

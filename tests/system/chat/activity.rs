@@ -35,7 +35,7 @@ fn wait_for_activity(user: &TestUser, expected: &[&str]) -> Vec<Value> {
     };
     eventually(&format!("the Activity of {user:?} is {expected:?}"), LONG, || {
         let items = user.ok(&["activity"]);
-        let found = Vec::from_iter(items.iter().map(describe));
+        let found: Vec<_> = items.iter().map(describe).collect();
         if found == expected { Ok(items) } else { Err(format!("{found:?}")) }
     })
 }
@@ -52,7 +52,7 @@ fn activity_is_the_same_everywhere_and_outlives_later_messages_a_crash_and_a_res
         bob.ok(&["send", ROOM, reply, "--reply-to", &root, "--thread-only"]);
     }
     bob.send(ROOM, "@ann bring cups");
-    let later = String::from_iter((0..150).map(|nth| format!("message {nth}\n")));
+    let later: String = (0..150).map(|nth| format!("message {nth}\n")).collect();
     assert!(bob.run_with_input(&["send", ROOM, "--stdin"], later.as_bytes()).status.success());
 
     let mut expected = [
@@ -124,7 +124,8 @@ fn urgent_message_names_who_must_acknowledge_it() {
         let message = ann.ok(&["history", conversation]).pop().expect("a message");
         assert_eq!(message["urgent"], true, "{message}");
         let recipients = message["urgent_for"].as_array().expect("a list").iter();
-        let mut all = Vec::from_iter(recipients.map(|it| json!([it["nick"], it["acknowledged"]])));
+        let mut all: Vec<_> =
+            recipients.map(|it| json!([it["nick"], it["acknowledged"]])).collect();
         all.sort_by_key(Value::to_string);
         Value::from(all)
     };
@@ -169,8 +170,8 @@ async fn library_pages_through_activity_saves_and_marks_all_as_read() {
     bob.say_with(room, "@ann 120", Level::Replicated, extras).await.unwrap();
 
     let unread = list(ActivityFilter::Unread).await;
-    let texts = Vec::from_iter(unread.iter().map(|entry| entry.message.text.clone()));
-    assert_eq!(texts, Vec::from_iter((0..=120).rev().map(|nth| format!("@ann {nth}"))));
+    let texts: Vec<_> = unread.iter().map(|entry| entry.message.text.clone()).collect();
+    assert_eq!(texts, (0..=120).rev().map(|nth| format!("@ann {nth}")).collect::<Vec<_>>());
     assert!(unread[0].message.attention.is_urgent());
     ann.mark_activity_read(&unread[..110]).await.unwrap();
     assert_eq!(list(ActivityFilter::Unread).await, unread[110..]);
@@ -181,6 +182,6 @@ async fn library_pages_through_activity_saves_and_marks_all_as_read() {
     for (is_saved, expected) in [(true, &[&unread[7].message][..]), (false, &[])] {
         ann.set_saved(unread[7].message.id(), is_saved).await.unwrap();
         let saved = list(ActivityFilter::Saved).await;
-        assert_eq!(Vec::from_iter(saved.iter().map(|entry| &entry.message)), expected);
+        assert_eq!(saved.iter().map(|entry| &entry.message).collect::<Vec<_>>(), expected);
     }
 }

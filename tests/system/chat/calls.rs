@@ -72,7 +72,7 @@ async fn run_until(callers: &mut [Caller], what: &str, is_done: impl Fn(&[Caller
         assert!(
             Instant::now() < end,
             "not {what}: {:?}",
-            Vec::from_iter(callers.iter().map(|it| (&it.media.heard, it.end)))
+            callers.iter().map(|it| (&it.media.heard, it.end)).collect::<Vec<_>>()
         );
         for caller in callers.iter_mut() {
             caller.signal().await;
@@ -102,8 +102,8 @@ async fn voices_cross_servers_outlast_malformed_packets_and_end_with_a_ban() {
 
     let stranger = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
     for first in (0..64).chain(128..192) {
-        let bytes =
-            Vec::from_iter((0..first + 2).map(|at: u8| first.wrapping_add(at.wrapping_mul(37))));
+        let bytes: Vec<_> =
+            (0..first + 2).map(|at: u8| first.wrapping_add(at.wrapping_mul(37))).collect();
         stranger.send_to(&bytes, cluster.address("s1")).unwrap();
         callers[2].media.socket().send_to(&bytes, cluster.address("s3")).unwrap();
     }

@@ -258,6 +258,6 @@ mod long {
         assert_eq!([" mention ", " was "].map(|it| text.matches(it).count()), [5, 0], "{text}");
         let ids =
             smtp.received().into_iter().skip(1).map(|it| it["headers"]["message-id"].to_string());
-        assert_eq!(BTreeSet::from_iter(ids).len(), 1);
+        assert_eq!(ids.collect::<BTreeSet<_>>().len(), 1);
     }
 }

@@ -25,8 +25,8 @@ fn imported(servers: usize) -> (TestCluster, TestUser) {
 }
 
 fn strings(objects: &[Value], key: &str) -> Vec<String> {
-    let mut all =
-        Vec::from_iter(objects.iter().filter_map(|it| Some(it[key].as_str()?.to_owned())));
+    let mut all: Vec<_> =
+        objects.iter().filter_map(|it| Some(it[key].as_str()?.to_owned())).collect();
     all.sort();
     all
 }

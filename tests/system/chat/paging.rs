@@ -62,9 +62,8 @@ impl Team {
     #[track_caller]
     fn wait_for_states(&self, expected: &[&str]) {
         eventually(&format!("the alerts are {expected:?}"), LONG, || {
-            let states = Vec::from_iter(
-                self.messages().iter().map(|message| message["alert"]["state"].clone()),
-            );
+            let states: Vec<_> =
+                self.messages().iter().map(|message| message["alert"]["state"].clone()).collect();
             if states == expected { Ok(()) } else { Err(format!("{states:?}")) }
         });
     }

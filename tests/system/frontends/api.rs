@@ -242,7 +242,7 @@ fn form_upload_stores_only_its_file() {
         "--edge\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a b.txt\"\r\n\r\n";
     let piece = chatty_core::types::file::PIECE_BYTES;
     for size in [0, 5, piece - 3, piece, piece + 1, 2 * piece] {
-        let file = String::from_iter("\r\n--edg".chars().cycle().take(size));
+        let file: String = "\r\n--edg".chars().cycle().take(size).collect();
         let receipt = form
             .request("POST /rooms/tea/files", format!("{head}{file}\r\n--edge--\r\n").as_bytes())
             .ok();

@@ -99,7 +99,7 @@ fn long_text_is_split_and_a_multiline_batch_is_one_message() {
     let text = "é😃".repeat(300);
     ann.send("tea", &text);
     let lines = bob.sync();
-    assert_eq!(String::from_iter(lines.iter().map(IrcLine::text)), text);
+    assert_eq!(lines.iter().map(IrcLine::text).collect::<String>(), text);
     assert!(lines.iter().skip(1).all(|line| line.raw.len() <= 510 && line.tag("msgid").is_none()));
 
     in_tea(&cluster, "s1", "cat", MODERN).command(
@@ -170,10 +170,10 @@ fn rate_limit_slows_a_paste_down_without_losing_or_reordering_lines() {
     bob.sync();
     // Tagged and plain messages are different requests.
     let line = |n| format!("{}PRIVMSG #tea :{n}", if n % 7 == 0 { "@+a=b " } else { "" });
-    assert_eq!(bob.command(&Vec::from_iter((0..300).map(line)).join("\r\n")), []);
-    let received =
-        Vec::from_iter(cat.sync().iter().map(|line| line.text().parse::<u32>().unwrap()));
-    assert_eq!(received, Vec::from_iter(0..300));
+    assert_eq!(bob.command(&(0..300).map(line).collect::<Vec<_>>().join("\r\n")), []);
+    let received: Vec<_> =
+        cat.sync().iter().map(|line| line.text().parse::<u32>().unwrap()).collect();
+    assert_eq!(received, (0..300).collect::<Vec<_>>());
 }
 
 #[test]
@@ -182,7 +182,7 @@ fn message_to_another_room_is_refused_and_creates_none() {
     let ann = founder(&cluster);
     let replies = cluster.irc("s1", "bob").command("PRIVMSG #tea,#typo,nobody,ann :hi");
     assert_eq!(
-        Vec::from_iter(replies.iter().map(|line| &*line.command)),
+        replies.iter().map(|line| &*line.command).collect::<Vec<_>>(),
         ["404", "403", "401", "301"]
     );
     assert!(ann.history("tea").is_empty());
@@ -214,6 +214,6 @@ fn apps_private_reply_is_a_notice_and_its_stream_has_a_start_and_an_end() {
         call(method, &format!("ts={}&markdown_text=b", ts.as_str().unwrap()));
     }
     let lines = bob.read_until("the end", |line| line.text().ends_with("abb"));
-    let texts = Vec::from_iter(lines.iter().map(IrcLine::text));
+    let texts: Vec<_> = lines.iter().map(IrcLine::text).collect();
     assert_eq!(texts, ["(only you can see this) psst", "a", "edited their message: abb"]);
 }

@@ -109,7 +109,7 @@ fn private_room_looks_like_a_missing_one_to_outsiders_and_former_members() {
     eve.sync();
     let seen =
         eve.transcript.iter().chain(&bob.transcript[removed_at..]).chain(&returned.transcript);
-    let leaks = Vec::from_iter(seen.map(|line| &line.raw).filter(|raw| raw.contains("Secret")));
+    let leaks: Vec<_> = seen.map(|line| &line.raw).filter(|raw| raw.contains("Secret")).collect();
     assert!(leaks.is_empty(), "{leaks:#?}");
     assert!(eve.transcript.iter().any(|line| line.text() == "public"));
 }

@@ -41,7 +41,9 @@ fn quit(mut client: IrcClient) {
 }
 
 fn numbered(numbers: std::ops::Range<u32>, padding: usize) -> String {
-    Vec::from_iter(numbers.map(|n| format!("PRIVMSG #tea :{n} {}", "x".repeat(padding))))
+    numbers
+        .map(|n| format!("PRIVMSG #tea :{n} {}", "x".repeat(padding)))
+        .collect::<Vec<_>>()
         .join("\r\n")
 }
 
@@ -88,7 +90,7 @@ fn nothing_is_missing_after_a_server_is_killed() {
     bob.command(&numbered(0..5, 0));
     cluster.signal("s1", Signal::SIGKILL);
     bob.command(&numbered(5..10, 0));
-    assert_eq!(numbers(&connect(&cluster, "s2", "laptop", "").1), Vec::from_iter(0..10));
+    assert_eq!(numbers(&connect(&cluster, "s2", "laptop", "").1), (0..10).collect::<Vec<_>>());
 }
 
 #[test]
@@ -99,13 +101,13 @@ fn long_absence_gives_the_latest_messages_and_a_note() {
     quit(connect(&cluster, "s1", "laptop", "").0);
     bob.command(&numbered(0..400, 200));
     let (laptop, replayed) = connect(&cluster, "s1", "laptop", "");
-    assert_eq!((numbers(&replayed), replayed.len()), (Vec::from_iter(0..400), 400));
+    assert_eq!((numbers(&replayed), replayed.len()), ((0..400).collect::<Vec<_>>(), 400));
     quit(laptop);
 
     bob.command(&numbered(400..1000, 200));
     let (_, replayed) = connect(&cluster, "s1", "laptop", "");
     assert!(replayed[0].text().contains("were skipped"), "{:?}", replayed[0]);
-    assert_eq!(numbers(&replayed), Vec::from_iter(500..1000));
+    assert_eq!(numbers(&replayed), (500..1000).collect::<Vec<_>>());
 }
 
 #[test]
@@ -114,7 +116,7 @@ fn slow_reader_gets_each_message_at_most_once_in_order_and_is_told_of_skipped_on
     let cluster = TestCluster::up_with_irc_and(1, "", &queue);
     let (ann, mut bob) = ann_and_bob(&cluster, "s1");
     let send = |numbers: std::ops::Range<u32>| {
-        let lines = String::from_iter(numbers.map(|n| format!("{n} {}\n", "x".repeat(16_000))));
+        let lines: String = numbers.map(|n| format!("{n} {}\n", "x".repeat(16_000))).collect();
         assert!(ann.run_with_input(&["send", "tea", "--stdin"], lines.as_bytes()).status.success());
     };
     send(0..500);
@@ -122,8 +124,8 @@ fn slow_reader_gets_each_message_at_most_once_in_order_and_is_told_of_skipped_on
         scope.spawn(|| send(500..600));
         bob.read_until("the last message", |line| line.text().starts_with("599 "))
     });
-    let parts =
-        Vec::from_iter(lines.split(|line| line.text().contains("were skipped")).map(numbers));
+    let parts: Vec<_> =
+        lines.split(|line| line.text().contains("were skipped")).map(numbers).collect();
     assert!(parts.len() > 1 && parts.concat().is_sorted_by(|one, next| one < next), "{parts:?}");
     assert!(parts.iter().all(|part| part.is_sorted_by(|one, next| one + 1 == *next)), "{parts:?}");
 }
@@ -163,7 +165,7 @@ mod long {
         bob.command(&numbered(5..10, 0));
         cluster.signal("s1", Signal::SIGKILL);
         bob.command(&numbered(10..15, 0));
-        assert_eq!(numbers(&connect(&cluster, "s2", "laptop", "").1), Vec::from_iter(5..15));
+        assert_eq!(numbers(&connect(&cluster, "s2", "laptop", "").1), (5..15).collect::<Vec<_>>());
     }
 }
 

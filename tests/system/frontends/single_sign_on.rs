@@ -63,7 +63,7 @@ impl Drop for Provider {
 
 /// Runs `chatty-server` for s1 in the test's folder, and returns its output or its error.
 fn operate(cluster: &TestCluster, command: &str) -> Result<String, String> {
-    let arguments = Vec::from_iter(command.split_whitespace());
+    let arguments: Vec<_> = command.split_whitespace().collect();
     let output =
         cluster.server("s1").command(&arguments).current_dir(cluster.folder()).output().unwrap();
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();

@@ -100,8 +100,8 @@ fn users_export_only_what_they_can_read() {
     ann.ok(&["room", "crew", "--listed"]);
     ann.ok(&["dm", "bob", "direct"]);
     let sorted = |export: &Path, kind, key| {
-        let mut values =
-            Vec::from_iter(records(export, kind).iter().map(|it| text(&it[key]).to_owned()));
+        let mut values: Vec<_> =
+            records(export, kind).iter().map(|it| text(&it[key]).to_owned()).collect();
         values.sort();
         values
     };

@@ -212,8 +212,8 @@ fn repairing_and_purging_the_database_keep_the_files() {
 #[test]
 fn wiped_server_fetches_the_files_that_nobody_asks_for() {
     let cluster = TestCluster::up(3);
-    let uploads =
-        Vec::from_iter((1..=10).map(|n| Upload::new(&cluster, &format!("{n}"), n * 70_000)));
+    let uploads: Vec<_> =
+        (1..=10).map(|n| Upload::new(&cluster, &format!("{n}"), n * 70_000)).collect();
     cluster.wait_for_files("s2", uploads.len());
     cluster.wipe("s1");
     cluster.wait_linked();

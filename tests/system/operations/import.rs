@@ -221,7 +221,7 @@ fn files_are_checked_copied_and_resumed() {
     cluster.wait_converged();
     assert_eq!(["s1", "s2"].map(|it| import(&cluster, it, &export)["files"].clone()), [1, 0]);
     let history = cluster.history("s2", ROOM);
-    let late = Vec::from_iter(history.iter().filter(|it| text(it) == "[file: d.bin, 10 B]"));
+    let late: Vec<_> = history.iter().filter(|it| text(it) == "[file: d.bin, 10 B]").collect();
     let [late] = late[..] else { panic!("{history:?}") };
     cluster.user("bob").assert_downloads(ROOM, late["mid"].as_str().expect("an ID"), &found);
 }
@@ -232,7 +232,7 @@ fn limits_and_retention_are_reported() {
     let cluster =
         TestCluster::up_with(1, &[limits[0], limits[1], ("# messages = 0", "messages = 2")]);
     random_file(&write_export(&cluster, &[]).join("files"), "large", 10);
-    let mut messages = Vec::from_iter((0..3).map(|id| message(id, "hello", &Value::Null)));
+    let mut messages: Vec<_> = (0..3).map(|id| message(id, "hello", &Value::Null)).collect();
     messages.extend([
         message(3, "ancient", &json!({"time": "1999-01-01T00:00:00Z"})),
         message(4, "prophecy", &json!({"time": "2999-01-01T00:00:00Z"})),
@@ -333,7 +333,7 @@ mod long {
         // The import waits for the other servers twenty times, so it takes two seconds at least.
         let long = |id| format!("@bob {id} {}", "x".repeat(10_000));
         let reactions = json!({"reactions": [{"emoji": "👍", "users": ["ann"]}]});
-        let messages = Vec::from_iter((0..1000).map(|id| message(id, &long(id), &reactions)));
+        let messages: Vec<_> = (0..1000).map(|id| message(id, &long(id), &reactions)).collect();
         let export = write_export(&cluster, &messages);
 
         let mut first = start_import(&cluster, "s1", &export);

@@ -293,7 +293,7 @@ fn commands_follow_the_roster_from_the_first_url_or_a_servers_folder() {
     let on_server = ann.at(&cluster.server(2).home().to_string_lossy());
     for user in [&ann, &on_server] {
         assert_eq!(
-            Vec::from_iter(user.ok(&["status"]).iter().map(|it| it["server"].clone())),
+            user.ok(&["status"]).iter().map(|it| it["server"].clone()).collect::<Vec<_>>(),
             ["s1", "s2", "s3"]
         );
     }

@@ -68,7 +68,11 @@ fn metrics_are_valid_count_messages_and_cover_the_rules_and_the_dashboard() {
         let text = fs::read_to_string(shipped(name)).expect("it is shipped");
         let named = metric_names(&text);
         assert!(named.len() > 3, "{name}");
-        assert_eq!(Vec::from_iter(named.difference(&served)), [] as [&&str; 0], "{name}");
+        assert_eq!(
+            named.difference(&served).into_iter().collect::<Vec<_>>(),
+            [] as [&&str; 0],
+            "{name}"
+        );
     }
 }
 

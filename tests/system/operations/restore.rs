@@ -73,9 +73,10 @@ fn scheduled_backups_keep_the_last_few_and_are_reported_when_they_stop() {
     let set = |words: &str| drop(config(&cluster, "s1", &format!("set backup.{words}")).unwrap());
     let wait_for = |count: usize| {
         eventually("the backups are there", LONG, || {
-            let mut files = Vec::from_iter(
-                fs::read_dir(&folder).unwrap().map(|it| it.unwrap().path().display().to_string()),
-            );
+            let mut files: Vec<_> = fs::read_dir(&folder)
+                .unwrap()
+                .map(|it| it.unwrap().path().display().to_string())
+                .collect();
             files.sort();
             if files.len() == count && !files.concat().contains("part") {
                 Ok(files)

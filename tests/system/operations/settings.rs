@@ -6,7 +6,7 @@ use chatty_tests::{
 
 /// Runs `chatty-server config` on a server.
 pub(super) fn config(cluster: &TestCluster, server: &str, words: &str) -> Result<String, String> {
-    let words = Vec::from_iter(["config"].into_iter().chain(words.split(' ')));
+    let words: Vec<_> = ["config"].into_iter().chain(words.split(' ')).collect();
     system::output(&mut cluster.server(server).command(&words)).map(|it| it.trim().to_owned())
 }
 

@@ -134,7 +134,7 @@ fn access_that_a_release_allowed_by_mistake_has_ended() {
     let dana = cluster.user("dana");
     let members = dana.ok(&["who", "vault"]);
     let founders = members.iter().filter(|member| member["rank"] == "founder");
-    assert_eq!(Vec::from_iter(founders.map(|member| &member["nick"])), ["dana"]);
+    assert_eq!(founders.map(|member| &member["nick"]).collect::<Vec<_>>(), ["dana"]);
 
     let app = std::fs::read_to_string(cluster.folder().join("app.json")).unwrap();
     let token = app.split('"').find(|text| text.starts_with("xoxb-")).unwrap();
@@ -157,7 +157,7 @@ fn assert_format_6_opens(sample: ReleaseFixture) {
     cluster.assert_recorded_queries(sample, "s3");
 
     let ann = cluster.user("ann").on("s3");
-    assert_eq!(Vec::from_iter(ann.ok(&["scheduled"]).iter().map(text)), ["mind the step"]);
+    assert_eq!(ann.ok(&["scheduled"]).iter().map(text).collect::<Vec<_>>(), ["mind the step"]);
     let token = ann.ok(&["token", "create", "reader"]).remove(0);
     let header = format!("Authorization: Bearer {}", token["token"].as_str().expect("a token"));
     let get = |path: &str| -> Value {

@@ -17,18 +17,18 @@ fn export(cluster: &TestCluster) -> (String, Vec<String>) {
         cluster.server("s1").command(&["export", folder.to_str().unwrap()]).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     let text = fs::read_to_string(folder.join("export.jsonl")).unwrap();
-    let mut records = Vec::from_iter(
-        text.lines().skip(1).map(|line| serde_json::from_str::<Value>(line).unwrap()),
-    );
+    let mut records: Vec<_> =
+        text.lines().skip(1).map(|line| serde_json::from_str::<Value>(line).unwrap()).collect();
     // A webhook's name loses its mark, because the import has the key `bot`.
     let label = |record: &Value| {
         format!("{} {}", record["name"], record["time"])
             .replace("~hook", "")
             .replace(['"', '~', '-'], "")
     };
-    let labels = BTreeMap::from_iter(
-        records.iter().map(|record| (record["id"].as_str().unwrap().to_owned(), label(record))),
-    );
+    let labels: BTreeMap<_, _> = records
+        .iter()
+        .map(|record| (record["id"].as_str().unwrap().to_owned(), label(record)))
+        .collect();
     for record in &mut records {
         record.as_object_mut().unwrap().retain(|key, _| key != "left_out" && key != "name");
         // The import adds missing thumbnails, and can't follow a forward whose original was deleted.
@@ -40,7 +40,7 @@ fn export(cluster: &TestCluster) -> (String, Vec<String>) {
         }
         replace_ids(record, &labels);
     }
-    let mut lines = Vec::from_iter(records.iter().map(|record| normalize(&record.to_string())));
+    let mut lines: Vec<_> = records.iter().map(|record| normalize(&record.to_string())).collect();
     lines.sort();
     (String::from_utf8(output.stderr).unwrap(), lines)
 }

@@ -111,7 +111,7 @@ fn normalize(text: &str) -> String {
         .split_inclusive('>')
         .map(|part| part.trim_start_matches(|c: char| c.is_ascii_digit()))
         .collect();
-    let lines = text.lines().map(|line| Vec::from_iter(line.split_whitespace()).join(" "));
+    let lines = text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" "));
     lines.filter(|line| !line.is_empty()).map(|line| line + "\n").collect()
 }
 
@@ -152,13 +152,16 @@ async fn sample_team_is_the_same_through_every_way_out() {
     let notifications = || {
         let pushes = push.requests_to("/accept/bob").into_iter();
         let payloads = pushes.map(|mut request| request["payload"].take());
-        Vec::from_iter(payloads.filter(|payload| payload["title"] != "pager (bot) in kinds"))
+        payloads.filter(|payload| payload["title"] != "pager (bot) in kinds").collect::<Vec<_>>()
     };
     findings.wait("each notification is pushed", || notifications().len() == NOTIFICATIONS);
     findings.for_people("push", &["(bot)", "(app)", "(external)"], || {
-        let mut lines = Vec::from_iter(notifications().iter().map(|push| {
-            format!("{} {} {}\n", push["title"], push["body"], push["body_text"]["code"])
-        }));
+        let mut lines: Vec<_> = notifications()
+            .iter()
+            .map(|push| {
+                format!("{} {} {}\n", push["title"], push["body"], push["body_text"]["code"])
+            })
+            .collect();
         lines.sort();
         lines.concat()
     });
@@ -167,7 +170,7 @@ async fn sample_team_is_the_same_through_every_way_out() {
     let email = smtp.wait_for(2);
     findings.for_people("email", &["(Bot)", "(App)", "(extern)"], || {
         let parts = email["html"].as_str().unwrap().split('<');
-        Vec::from_iter(parts.filter_map(|part| Some(part.split_once('>')?.1))).join("\n")
+        parts.filter_map(|part| Some(part.split_once('>')?.1)).collect::<Vec<_>>().join("\n")
     });
 
     let app = team.app.clone();

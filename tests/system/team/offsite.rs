@@ -74,9 +74,11 @@ mod long {
                 "{}",
                 "+",
             ]);
-            std::collections::BTreeSet::from_iter(
-                system::output(&mut find).unwrap().lines().map(str::to_owned),
-            )
+            system::output(&mut find)
+                .unwrap()
+                .lines()
+                .map(str::to_owned)
+                .collect::<std::collections::BTreeSet<_>>()
         };
         let files_before = files();
         let history_before = history(&bob);

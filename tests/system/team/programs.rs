@@ -102,11 +102,10 @@ pub fn check_irc(findings: &Findings, cluster: &TestCluster) {
     let history = ROOMS
         .into_iter()
         .flat_map(|room| irc.command(&format!("CHATHISTORY LATEST #{room} * 100")));
-    let text = String::from_iter(
-        history
-            .filter(|line| line.command != "BATCH")
-            .map(|line| format!("{}: {}\n", line.nick(), line.text().escape_debug())),
-    );
+    let text: String = history
+        .filter(|line| line.command != "BATCH")
+        .map(|line| format!("{}: {}\n", line.nick(), line.text().escape_debug()))
+        .collect();
     findings.for_programs("irc", || text.clone());
     for (nick, label) in [("xan", "is an external member"), ("deploy", "is a bot")] {
         let lines = irc.command(&format!("WHOIS {nick}"));

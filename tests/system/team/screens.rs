@@ -73,8 +73,8 @@ pub fn check_terminals(findings: &Findings, bob: &TestUser) {
         terminal.send(&format!("/join {room}"));
         findings.for_people(&format!("terminal-{room}"), labels, || {
             let screen = terminal.screen();
-            let rows =
-                Vec::from_iter(screen.lines().skip(1).take(136).filter(|row| !row.contains('─')));
+            let rows: Vec<_> =
+                screen.lines().skip(1).take(136).filter(|row| !row.contains('─')).collect();
             // A call's link is wrapped.
             let mut text = String::new();
             for row in rows {
@@ -103,11 +103,12 @@ pub fn check_terminals(findings: &Findings, bob: &TestUser) {
             || {
                 let screen = plain.screen();
                 let rows = screen.rsplit(&format!("/join {room}\n")).next().unwrap().lines();
-                Vec::from_iter(rows.filter(|row| {
+                rows.filter(|row| {
                     !row.ends_with(" joined")
                         && !row.starts_with("New activity")
                         && !row.starts_with("Pinned")
-                }))
+                })
+                .collect::<Vec<_>>()
                 .join("\n")
             },
         );

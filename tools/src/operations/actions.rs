@@ -192,7 +192,7 @@ impl World {
     }
 
     fn restore_main(&mut self, copies: usize) -> Result<(), String> {
-        let mut lost = Vec::from_iter(self.machines.extract_if(.., |it| !it.is_ship));
+        let mut lost: Vec<_> = self.machines.extract_if(.., |it| !it.is_ship).collect();
         lost.iter_mut().try_for_each(Machine::lose_disk)?;
         let first = self.machines.len();
         if copies == 1 && self.rng.one_in(2) {
@@ -220,14 +220,16 @@ impl World {
     }
 
     fn recover_everywhere(&mut self) -> Result<(), String> {
-        let ashore =
-            Vec::from_iter((0..self.machines.len()).filter(|n| is_ashore(&self.machines[*n])));
+        let ashore: Vec<_> =
+            (0..self.machines.len()).filter(|n| is_ashore(&self.machines[*n])).collect();
         ashore.iter().try_for_each(|n| self.machines[*n].cut_off(true))?;
         for machine in ashore.iter().map(|n| &self.machines[*n]) {
             let voters = machine.view().into_iter().flat_map(|it| it.roster.voters.clone());
-            let lost =
-                Vec::from_iter(voters.map(|it| it.to_string()).filter(|it| *it != machine.name()))
-                    .join(",");
+            let lost = voters
+                .map(|it| it.to_string())
+                .filter(|it| *it != machine.name())
+                .collect::<Vec<_>>()
+                .join(",");
             // The links take a few seconds to end.
             (0..8).find(|_| {
                 lost.is_empty() || machine.operate(&format!("recover --lost {lost}")).is_ok()

@@ -40,11 +40,15 @@ impl World {
                 green_since = None;
                 // A link that is coming back needs no command.
                 let may_act = acted_at.elapsed() >= NOTICE_LIMIT;
-                let listed = BTreeSet::from_iter(
-                    problems.iter().map(|(_, it)| format!("{} of {}", it.code, it.server)),
-                );
+                let listed: BTreeSet<_> = problems
+                    .iter()
+                    .map(|(_, it)| format!("{} of {}", it.code, it.server))
+                    .collect();
                 if may_act && listed != printed {
-                    println!("  health: {}", Vec::from_iter(listed.clone()).join(", "));
+                    println!(
+                        "  health: {}",
+                        listed.clone().into_iter().collect::<Vec<_>>().join(", ")
+                    );
                     printed = listed;
                 }
                 if may_act
@@ -87,7 +91,8 @@ impl World {
     fn problems(&self) -> Result<Vec<(usize, Problem)>, String> {
         let mut all = Vec::new();
         std::thread::scope(|scope| {
-            let calls = Vec::from_iter(self.machines.iter().map(|it| scope.spawn(|| it.health())));
+            let calls: Vec<_> =
+                self.machines.iter().map(|it| scope.spawn(|| it.health())).collect();
             calls.into_iter().enumerate().try_for_each(|(n, call)| {
                 all.extend(call.join().expect("it doesn't panic")?.into_iter().map(|it| (n, it)));
                 Ok::<_, String>(())
@@ -101,7 +106,7 @@ impl World {
 
     /// A machine that is not in one cluster with the others, or doesn't have each message once.
     fn first_fault(&self, expected: &Messages) -> Option<(&Machine, String)> {
-        let mut machines = Vec::from_iter(&self.machines);
+        let mut machines: Vec<_> = self.machines.iter().collect();
         machines.sort_by_key(|it| it.is_ship);
         let first = *machines.first()?;
         machines.into_iter().find_map(|machine| {
@@ -165,10 +170,10 @@ impl World {
 
     /// Goes on without the voters that are lost, or in another cluster.
     fn recover(&self, at: &Machine) -> Option<()> {
-        let voters = Vec::from_iter(at.view()?.roster.voters.iter().map(ToString::to_string));
+        let voters: Vec<_> = at.view()?.roster.voters.iter().map(ToString::to_string).collect();
         let is_here =
             |name: &String| self.machines.iter().any(|it| it.name() == *name && it.is_with(at));
-        let lost = Vec::from_iter(voters.into_iter().filter(|name| !is_here(name))).join(",");
+        let lost = voters.into_iter().filter(|name| !is_here(name)).collect::<Vec<_>>().join(",");
         (!lost.is_empty() && at.operate(&format!("recover --lost {lost}")).is_ok()).then_some(())
     }
 

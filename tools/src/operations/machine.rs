@@ -78,7 +78,7 @@ impl Machine {
             "    {} ({}): {}{}",
             self.host,
             self.name(),
-            Vec::from_iter(shown).join(" "),
+            shown.into_iter().collect::<Vec<_>>().join(" "),
             outcome.unwrap_or_default().trim_end()
         );
         done

@@ -80,7 +80,8 @@ impl World {
 
     /// The index of a random machine that fits.
     fn pick(&mut self, fits: impl Fn(&Machine) -> bool) -> Result<usize, String> {
-        let fitting = Vec::from_iter((0..self.machines.len()).filter(|n| fits(&self.machines[*n])));
+        let fitting: Vec<_> =
+            (0..self.machines.len()).filter(|n| fits(&self.machines[*n])).collect();
         let nth = self.rng.below(fitting.len().max(1) as u64) as usize;
         fitting.get(nth).copied().ok_or_else(|| "there is no such machine".into())
     }

@@ -176,7 +176,8 @@ impl Pixels {
         // Eight bits for each of four channels. Each row starts with the filter "none".
         let header = [&width[..], &height, &[8, 6, 0, 0, 0]].concat();
         let rows = self.bytes.chunks(self.size.0 * RGBA).flat_map(|row| [&[0], row].concat());
-        let data = miniz_oxide::deflate::compress_to_vec_zlib(&Vec::from_iter(rows), DEFLATE_LEVEL);
+        let data =
+            miniz_oxide::deflate::compress_to_vec_zlib(&rows.collect::<Vec<_>>(), DEFLATE_LEVEL);
         let mut image = b"\x89PNG\r\n\x1a\n".to_vec();
         for (kind, contents) in [(b"IHDR", header), (b"IDAT", data), (b"IEND", Vec::new())] {
             image.extend(PngChunk::new(*kind, contents.into()).encoder().bytes());

@@ -29,7 +29,7 @@ fn jpeg(width: u16, height: u16, orientation: u8, is_progressive: bool) -> Bytes
         encoder.add_app_segment(number, SECRET.to_vec()).unwrap();
     }
     encoder.add_icc_profile(PROFILE).unwrap();
-    encoder.encode(&Vec::from_iter(rows), width, height, ColorType::Luma).unwrap();
+    encoder.encode(&rows.collect::<Vec<_>>(), width, height, ColorType::Luma).unwrap();
     let end = image.split_off(image.len() - 2);
     let comment = [&[0xff, 0xfe, 0, 2 + SECRET.len() as u8][..], SECRET].concat();
     [&image[..], &comment, &end, b"\xff\xd8", SECRET, &end].concat().into()

@@ -61,7 +61,7 @@ pub(super) fn usernames(object: &Value, key: &str) -> BTreeSet<String> {
 /// The texts of those of these fields that have one.
 fn joined(object: &Value, keys: [&str; 2], separator: &str) -> String {
     let texts = keys.into_iter().map(|key| text(object, key).trim());
-    Vec::from_iter(texts.filter(|text| !text.is_empty())).join(separator)
+    texts.filter(|text| !text.is_empty()).collect::<Vec<_>>().join(separator)
 }
 
 impl Directory {
@@ -188,7 +188,7 @@ impl Directory {
     /// gets its team's name if another team has a channel with the same name. Returns the channels that it made private.
     fn merge_teams(&mut self) -> BTreeSet<String> {
         let mut closed = BTreeSet::new();
-        let everyone = BTreeSet::from_iter(self.teams.values().flat_map(|team| &team.members));
+        let everyone: BTreeSet<_> = self.teams.values().flat_map(|team| &team.members).collect();
         let is_closed = |team: &Team| !team.is_open && team.members.len() < everyone.len();
         let mut teams_by_name: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         for Channel { team, room } in &self.channels {

@@ -29,7 +29,7 @@ pub(super) fn channel_id(team: &str, channel: &str) -> String {
 }
 
 pub(super) fn direct_id(members: &BTreeSet<String>) -> String {
-    let names = Vec::from_iter(members.iter().map(String::as_str)).join(",");
+    let names = members.iter().map(String::as_str).collect::<Vec<_>>().join(",");
     if names.len() <= MEMBERS_BYTES_MAX && !members.iter().any(|name| name.contains([',', '/'])) {
         format!("direct:{names}")
     } else {
@@ -44,7 +44,7 @@ fn plain_id(post: &Value) -> String {
 
 /// Tells apart posts with the same [`plain_id`].
 fn content(thread: &Thread<'_>, post: &Value) -> u64 {
-    let files = Vec::from_iter(list(post, "attachments").iter().map(|file| text(file, "path")));
+    let files: Vec<_> = list(post, "attachments").iter().map(|file| text(file, "path")).collect();
     let cards = post["props"]["attachments"].to_string();
     hash(&(plain_id(thread.root), text(post, "message"), files, cards))
 }
@@ -90,7 +90,8 @@ impl Survey {
             catalog.source = source(name);
             return Ok(());
         }
-        let posts = BTreeSet::from_iter(self.first_posts.values()).into_iter().take(SOURCES_MAX);
+        let posts =
+            self.first_posts.values().collect::<BTreeSet<_>>().into_iter().take(SOURCES_MAX);
         let mut sources = posts.map(|post| source(&format!("{:016x}", hash(post))));
         catalog.source = sources
             .next()

@@ -154,11 +154,14 @@ fn find_lines(source: &mut Source, path: &Path) -> Result<String, Error> {
     if source.list_single_file(&name, &[DATA_FOLDER, EMOJI_FOLDER])? {
         return Ok(name.into_owned());
     }
-    let mut candidates = Vec::from_iter(source.names().filter_map(|path| {
-        let name = path.rsplit('/').next().filter(|name| !name.starts_with('.'))?;
-        let ending = FILE_ENDINGS.iter().position(|ending| name.ends_with(ending))?;
-        Some(((path.matches('/').count(), ending), path, name))
-    }));
+    let mut candidates: Vec<_> = source
+        .names()
+        .filter_map(|path| {
+            let name = path.rsplit('/').next().filter(|name| !name.starts_with('.'))?;
+            let ending = FILE_ENDINGS.iter().position(|ending| name.ends_with(ending))?;
+            Some(((path.matches('/').count(), ending), path, name))
+        })
+        .collect();
     candidates.sort_unstable();
     let name = match candidates.as_slice() {
         [] => {

@@ -51,7 +51,7 @@ fn users_and_channels_are_described() {
     let rooms =
         catalog.rooms.values().map(|it| (&*it.name, it.kind, it.members.join(" "), it.archived));
     assert_eq!(
-        Vec::from_iter(rooms),
+        rooms.collect::<Vec<_>>(),
         [
             ("", RoomKind::Direct, "ann".into(), false),
             ("", RoomKind::Direct, "ann bob".into(), false),
@@ -83,7 +83,7 @@ fn every_post_is_converted_or_counted() {
     assert_eq!(question.mentions, ["bob"]);
     let reactions =
         question.reactions.iter().map(|it| format!("{} {}", it.emoji, it.users.join(" ")));
-    assert_eq!(Vec::from_iter(reactions), ["👍 cleo.m bob", ":parrot_dance: bob"]);
+    assert_eq!(reactions.collect::<Vec<_>>(), ["👍 cleo.m bob", ":parrot_dance: bob"]);
     assert_eq!((question.edited, answer.edited), (None, Some(Timestamp(1_700_000_180_000))));
     for (part, name) in [(answer, "tides.txt"), (second_file, "winds.txt")] {
         assert_eq!((part.reply_to.as_ref(), part.thread_only), (Some(&question.id), true));
@@ -130,7 +130,7 @@ fn markup_is_converted_outside_code_and_addresses() {
 
 #[test]
 fn identities_survive_edits_and_later_posts() {
-    let ids = |messages: Vec<Message>| Vec::from_iter(messages.into_iter().map(|it| it.id));
+    let ids = |messages: Vec<Message>| messages.into_iter().map(|it| it.id).collect::<Vec<_>>();
     let (first, messages) = with_posts(&[post(5, "one"), post(5, "two"), post(5, "one")]);
     assert_eq!(ids(messages), ["5-ann", "5-ann/2"]);
     assert_eq!(counts(&first.skipped), [("repeats an earlier ID", 1)]);
@@ -185,7 +185,7 @@ fn bad_lines_and_replies_cost_only_themselves() {
 
 #[test]
 fn long_thread_is_sorted_among_other_posts() {
-    let mut posts = Vec::from_iter((0..20).map(|n| post(2 * n + 1, "post")));
+    let mut posts: Vec<_> = (0..20).map(|n| post(2 * n + 1, "post")).collect();
     posts[0]["replies"] = (1..=20).rev().map(|n| post(2 * n, "reply")).collect();
     assert!(with_posts(&posts).1.iter().map(|it| it.time.0).eq(1..=40));
 }
@@ -225,7 +225,7 @@ fn channels_are_chosen_by_name() {
         assert!(messages.iter().all(|it| catalog.rooms.contains_key(&it.room)));
         assert!(catalog.notes.iter().all(|(note, ..)| !note.contains("nothing refers")));
         Ok::<_, Error>((
-            Vec::from_iter(catalog.rooms.into_keys()).join(" "),
+            catalog.rooms.into_keys().collect::<Vec<_>>().join(" "),
             catalog.skipped.total(),
         ))
     };

@@ -274,7 +274,7 @@ impl Archive {
                 .iter()
                 .try_for_each(|at| spool.read(*at).map(|line| visit(*at, &line)));
         }
-        for file in BTreeSet::from_iter(positions.iter().map(|position| position.file)) {
+        for file in positions.iter().map(|position| position.file).collect::<BTreeSet<_>>() {
             self.input.split(file, |position, record| {
                 if positions.contains(&position) {
                     visit(position, record);

@@ -100,9 +100,8 @@ impl<'a> Scan<'a> {
                 ));
             }
             for what in parsed.additions.left_out.iter().take(LOSSES_MAX) {
-                let what = String::from_iter(
-                    what.chars().filter(|c| !c.is_control()).take(DETAIL_CHARS_MAX),
-                );
+                let what: String =
+                    what.chars().filter(|c| !c.is_control()).take(DETAIL_CHARS_MAX).collect();
                 if self.losses.len() < LOSSES_MAX {
                     self.losses.insert(what.clone());
                 }

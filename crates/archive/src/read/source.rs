@@ -203,7 +203,7 @@ impl Source {
     pub(super) fn note_unused(&self, notes: &mut Tally) {
         notes.merge(&self.unlisted);
         let unused = self.files.iter().filter(|(_, file)| !file.is_used.load(Ordering::Relaxed));
-        let paths = Vec::from_iter(unused.map(|(path, _)| path.as_str()));
+        let paths: Vec<_> = unused.map(|(path, _)| path.as_str()).collect();
         notes.add_paths("file left out, because nothing refers to it", &paths);
     }
 

@@ -192,8 +192,8 @@ fn lines_are_sorted_across_windows_without_repeats() {
     let (catalog, messages) = read(text.as_bytes(), Format::Chatty);
     assert_eq!(counts(&catalog.skipped), [("repeats an earlier ID", 20)]);
     assert_eq!(
-        Vec::from_iter(messages.iter().map(|it| it.time.0)),
-        Vec::from_iter((0..100).map(|id| id / 2))
+        messages.iter().map(|it| it.time.0).collect::<Vec<_>>(),
+        (0..100).map(|id| id / 2).collect::<Vec<_>>()
     );
     assert_eq!(catalog.rooms["r"].name, "main-deck");
     let utf16 = format!("\u{feff}{}", text.replace('\n', "\r\n"));
@@ -217,7 +217,7 @@ fn long_text_is_split_without_loss() {
     let (catalog, parts) = read(lines([huge, message(1, 5, &text)]).as_bytes(), Format::Chatty);
     assert_eq!((catalog.entries, catalog.messages), (2, 3));
     assert_eq!(
-        Vec::from_iter(catalog.skipped.iter()),
+        catalog.skipped.iter().collect::<Vec<_>>(),
         [("larger than 8 MiB", 1, "export.jsonl, line 3")]
     );
     assert!(parts.iter().all(|part| part.text.len() <= TEXT_BYTES_MAX));
@@ -233,7 +233,7 @@ fn file_keeps_its_id_whichever_others_are_missing() {
         let mut files = vec![(RECORDS_FILE.to_owned(), lines([record]).into_bytes())];
         files.extend(present.iter().map(|name| ((*name).to_owned(), vec![0])));
         let describe = |it: Message| [it.id, it.text, it.file.unwrap_or_default().name];
-        Vec::from_iter(read(&zipped(&files), Format::Chatty).1.into_iter().map(describe))
+        read(&zipped(&files), Format::Chatty).1.into_iter().map(describe).collect::<Vec<_>>()
     };
     assert_eq!(parts(&["a", "b"]), [["1", "", "a"], ["1#file2", "", "b"]]);
     assert_eq!(parts(&["b"]), [["1", "📎 a", ""], ["1#file2", "", "b"]]);

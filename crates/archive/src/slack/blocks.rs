@@ -60,8 +60,8 @@ pub fn unpack(packed: &[u8]) -> Value {
 
 /// Gives each object that lacks this key a value that none of the others has.
 fn assign<'a>(objects: impl IntoIterator<Item = &'a mut Value>, key: &str) {
-    let objects = Vec::from_iter(objects.into_iter().filter(|object| object.is_object()));
-    let taken = BTreeSet::from_iter(objects.iter().map(|object| text(object, key).to_owned()));
+    let objects: Vec<_> = objects.into_iter().filter(|object| object.is_object()).collect();
+    let taken: BTreeSet<_> = objects.iter().map(|object| text(object, key).to_owned()).collect();
     let mut free = (0..).map(|number| format!("_{number}")).filter(|id| !taken.contains(id));
     for object in objects.into_iter().filter(|object| text(object, key).is_empty()) {
         object[key] = free.next().into();
@@ -114,9 +114,8 @@ pub fn draw(
     let mut drawing = Drawing { converter: Converter::new(&names), directory, surface };
     let mut blocks = drawing.blocks(payload, "")?;
     if surface != Surface::Message {
-        let ids = BTreeSet::from_iter(
-            list(payload, "blocks").iter().map(|block| text(block, "block_id")),
-        );
+        let ids: BTreeSet<_> =
+            list(payload, "blocks").iter().map(|block| text(block, "block_id")).collect();
         require(ids.len() == list(payload, "blocks").len(), "block_id must be unique", "/blocks")?;
         return Ok(vec![Part { bar: None, blocks }]);
     }
@@ -175,7 +174,7 @@ fn colour(name: &str) -> u32 {
         "warning" => 0xda_a0_38,
         "danger" => 0xd0_1e_1e,
         _ if digits.len() == 3 => {
-            colour(&String::from_iter(digits.chars().flat_map(|digit| [digit; 2])))
+            colour(&digits.chars().flat_map(|digit| [digit; 2]).collect::<String>())
         }
         _ => u32::from_str_radix(digits, 16).ok().filter(|_| digits.len() == 6).unwrap_or(GREY),
     }
@@ -270,7 +269,8 @@ impl Drawing<'_> {
         };
         let drawn_apart = ["pretext", "color", "fields", "blocks", "actions", "footer", "fallback"];
         main.retain(|key, _| !drawn_apart.contains(&key.as_str()));
-        let mut blocks = Vec::from_iter(paragraph(self.converter.attachment(&main.into(), true)));
+        let mut blocks: Vec<_> =
+            paragraph(self.converter.attachment(&main.into(), true)).into_iter().collect();
         for run in
             list(attachment, "fields").chunk_by(|a, b| a["short"] == true && b["short"] == true)
         {
@@ -366,7 +366,7 @@ mod tests {
             drawn(json!({ "text": "Alert", "attachments": [attachment] }), Surface::Message)
                 .unwrap();
         assert_eq!(
-            Vec::from_iter(parts.iter().map(|part| part.bar)),
+            parts.iter().map(|part| part.bar).collect::<Vec<_>>(),
             [None, None, Some(0xff_00_00)]
         );
         assert_eq!(

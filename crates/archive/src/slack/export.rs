@@ -67,8 +67,8 @@ impl Workspace {
                 "its users.json is missing or lists no users; download the export again",
             ));
         }
-        let days =
-            Vec::from_iter(source.names().filter(|path| is_day(path, &folders)).map(str::to_owned));
+        let days: Vec<_> =
+            source.names().filter(|path| is_day(path, &folders)).map(str::to_owned).collect();
         let (channels, rooms) = Channels::load(source, &folders, &days, catalog)?;
         rooms.iter().flat_map(|room| &room.owner).for_each(|user| users.count_channel_of(user));
         let names = Names { emoji: custom_emoji::load(source, catalog)?, ..Names::default() };
@@ -98,10 +98,13 @@ impl Workspace {
 
     fn note_unread_days(&self, source: &Source, catalog: &mut Catalog) {
         let skipped = self.days.iter().filter(|day| self.channels.room_of(day).is_err());
-        let folders = BTreeSet::from_iter(skipped.map(|day| folder_of(day)));
-        catalog.notes.add_paths("folder whose messages are skipped", &Vec::from_iter(folders));
+        let folders: BTreeSet<_> = skipped.map(|day| folder_of(day)).collect();
+        catalog.notes.add_paths(
+            "folder whose messages are skipped",
+            &folders.into_iter().collect::<Vec<_>>(),
+        );
         let empty = self.days.iter().filter(|day| source.size(day) == Some(0));
-        catalog.notes.add_paths(EMPTY_FILE, &Vec::from_iter(empty.map(String::as_str)));
+        catalog.notes.add_paths(EMPTY_FILE, &empty.map(String::as_str).collect::<Vec<_>>());
     }
 }
 

@@ -261,7 +261,7 @@ impl Converter<'_> {
         let lines = rows.map(|row| {
             let cells =
                 row.iter().map(|cell| self.element(cell).replace('\n', " ").replace('|', "\\|"));
-            let mut cells = Vec::from_iter(cells);
+            let mut cells: Vec<_> = cells.collect();
             cells.resize(width.max(row.len()), String::new());
             cells.join(" | ")
         });

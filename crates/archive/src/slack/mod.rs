@@ -78,7 +78,7 @@ fn letters(text: &str) -> impl Iterator<Item = char> {
 
 /// Whether a text repeats part of another, apart from punctuation and case.
 fn is_within(part: &str, whole: &str) -> bool {
-    let bare = |text| String::from_iter(letters(text)).to_lowercase();
+    let bare = |text| letters(text).collect::<String>().to_lowercase();
     part.is_empty() || bare(whole).contains(&bare(part))
 }
 

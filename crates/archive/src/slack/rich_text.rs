@@ -99,7 +99,7 @@ impl Converter<'_> {
             typed => typed.to_owned(),
         });
         // Markdown has no escapes here, and three backticks would end the block.
-        let mut code = String::from_iter(code);
+        let mut code: String = code.collect();
         while code.contains("```") {
             code = code.replace("```", &format!("`{WORD_JOINER}`{WORD_JOINER}`"));
         }

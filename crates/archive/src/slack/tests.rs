@@ -163,7 +163,7 @@ fn every_block_is_shown_or_noted() {
         let names = mrkdwn::Names::default();
         let mut converter = mrkdwn::Converter::new(&names);
         assert_eq!(converter.message(&json!({"text": "fallback", "blocks": [block]})), shown);
-        let notes = String::from_iter(converter.notes);
+        let notes: String = converter.notes.into_iter().collect();
         assert!(notes.contains(note) && notes.is_empty() == note.is_empty(), "{block}: {notes}");
     }
 }

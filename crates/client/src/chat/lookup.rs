@@ -153,7 +153,7 @@ impl Chat {
         let [first, _, ..] = messages.as_slice() else { return Ok(messages.pop()) };
         let authors =
             messages.iter().map(|message| format!("{} ({})", message.nick, message.account));
-        let authors = Vec::from_iter(authors).join(", ");
+        let authors = authors.collect::<Vec<_>>().join(", ");
         let reason = format!("several authors have a message {}: {authors}", first.mid);
         Err(Failure::Refused(Code::Conflict, reason))
     }

@@ -54,7 +54,7 @@ impl Cluster {
         // unless this machine's server uses it for a peer.
         let folders = server_folders().chain(self.folder.clone());
         let local = folders.filter_map(|folder| Self::of_server(&folder));
-        let peers = Vec::from_iter(local.flat_map(|cluster| cluster.seeds));
+        let peers: Vec<_> = local.flat_map(|cluster| cluster.seeds).collect();
         let is_of_one_server = |addr: &String| {
             addr.parse::<SocketAddr>().is_ok() || !self.seeds.contains(addr) || peers.contains(addr)
         };

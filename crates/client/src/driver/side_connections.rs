@@ -45,7 +45,7 @@ impl SideConnections {
     /// Sends the waiting requests, and returns the next frame of any connection, or why that has ended. Cancel-safe.
     pub(super) async fn next_frame(&mut self) -> (Conn, Result<RawFrame, String>) {
         let waits = self.open.iter_mut().map(|side| Box::pin(side.next_frame()));
-        let mut waits = Vec::from_iter(waits);
+        let mut waits: Vec<_> = waits.collect();
         std::future::poll_fn(|context| {
             let mut polled = waits.iter_mut().map(|wait| wait.as_mut().poll(context));
             polled.find(Poll::is_ready).unwrap_or(Poll::Pending)

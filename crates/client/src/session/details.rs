@@ -44,13 +44,12 @@ impl Details {
         }
 
         let hits = snapshot.search.iter().flat_map(|search| &search.hits).map(|hit| &hit.author);
-        let authors = BTreeSet::from_iter(
-            entries
-                .flat_map(|entry| &entry.author)
-                .chain(hits)
-                .map(|author| author.account)
-                .chain(notifications.iter().filter_map(|notification| notification.account)),
-        );
+        let authors: BTreeSet<_> = entries
+            .flat_map(|entry| &entry.author)
+            .chain(hits)
+            .map(|author| author.account)
+            .chain(notifications.iter().filter_map(|notification| notification.account))
+            .collect();
         if !authors.is_subset(&self.authors) {
             let accounts = authors.iter().map(AccountId::to_string).collect();
             actions.push(Action::People(PeopleAction::Show { accounts, nicks: Vec::new() }));

@@ -125,7 +125,7 @@ impl<'a> Failover<'a> {
             || lacks_majority && self.servers.patience != Duration::MAX
         {
             let reasons = failures.iter().map(|(server, refusal)| format!("{server}: {refusal}"));
-            return Err(TransferFailure::NoServer(Vec::from_iter(reasons).join("; ")));
+            return Err(TransferFailure::NoServer(reasons.collect::<Vec<_>>().join("; ")));
         }
         self.rounds += 1;
         Ok(())

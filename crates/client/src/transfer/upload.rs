@@ -119,7 +119,8 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
         let batch_parts = (1 + pieces / PIECES_PER_BATCH_PART).min(WINDOW_PARTS - 1);
         while unacknowledged.iter().flatten().count() < WINDOW_PARTS {
             let is_unsent = |part: &Part| !unacknowledged.iter().flatten().any(|sent| sent == part);
-            let batch = Vec::from_iter(missing.iter().copied().filter(is_unsent).take(batch_parts));
+            let batch: Vec<_> =
+                missing.iter().copied().filter(is_unsent).take(batch_parts).collect();
             if batch.is_empty() && !unacknowledged.is_empty() {
                 break;
             }

@@ -166,7 +166,7 @@ impl<H: Host> Connection<H> {
 
     pub(super) async fn kick(&mut self, line: &Line) -> Outcome {
         // One channel applies to all nicks. Several pair up with them.
-        let channels = Vec::from_iter(line.list(0));
+        let channels: Vec<_> = line.list(0).into_iter().collect();
         for (nick, channel) in line.list(1).zip(channels.iter().cycle()) {
             let outcome = self.kick_user(channel, nick, line.param(2)).await;
             self.client.report("KICK", outcome)?;
@@ -225,14 +225,16 @@ impl Client {
         is_hidden: bool,
         members: impl Iterator<Item = (&'a User, Privileges)>,
     ) {
-        let entries = Vec::from_iter(members.map(|(user, privileges)| {
-            let name = if self.has(Cap::UserhostInNames) {
-                names::source(&user.nick, user.account)
-            } else {
-                names::nick(&user.nick)
-            };
-            format!("{}{name}", self.prefix(privileges))
-        }));
+        let entries: Vec<_> = members
+            .map(|(user, privileges)| {
+                let name = if self.has(Cap::UserhostInNames) {
+                    names::source(&user.nick, user.account)
+                } else {
+                    names::nick(&user.nick)
+                };
+                format!("{}{name}", self.prefix(privileges))
+            })
+            .collect();
         let start = self.numeric(RPL_NAMREPLY).params([if is_hidden { "@" } else { "=" }, channel]);
         self.reply_list(&start, ' ', entries);
     }

@@ -53,7 +53,7 @@ impl<H: Host> Connection<H> {
         let client = &mut self.client;
         let changes = client.own_modes.take().unwrap_or_default();
         for changes in changes.chunk_by(|one, other| one.0 == other.0) {
-            let modes = Vec::from_iter(changes.iter().map(|(_, mode)| mode.clone()));
+            let modes: Vec<_> = changes.iter().map(|(_, mode)| mode.clone()).collect();
             client.show_modes(client.account, &name, login.as_deref(), changes[0].0, &modes);
         }
         outcome

@@ -57,9 +57,9 @@ impl<H: Host> Connection<H> {
     }
 
     async fn report_presence(&mut self, mut nicks: Vec<String>) -> Outcome {
-        let found = self.find_nicks(&Vec::from_iter(nicks.iter().map(String::as_str))).await?;
-        let online =
-            Vec::from_iter(found.iter().map(|found| &found.user).filter(|user| user.online));
+        let found = self.find_nicks(&nicks.iter().map(String::as_str).collect::<Vec<_>>()).await?;
+        let online: Vec<_> =
+            found.iter().map(|found| &found.user).filter(|user| user.online).collect();
         nicks.retain(|nick| !online.iter().any(|user| names::same(&names::nick(&user.nick), nick)));
         let client = &mut self.client;
         let sources = online.iter().map(|user| names::source(&user.nick, user.account));

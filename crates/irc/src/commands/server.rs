@@ -136,9 +136,10 @@ impl Client {
              TARGMAX=JOIN:,KICK:,NAMES:,NOTICE:{TARGETS_MAX},PART:,PRIVMSG:{TARGETS_MAX},TAGMSG:{TARGETS_MAX},WHOIS:1 \
              TOPICLEN={TEXT_BYTES} UTF8ONLY WHOX",
             ROOM_CHARS_MAX + 1,
-            String::from_iter(network),
+            network.into_iter().collect::<String>(),
         );
-        for tokens in Vec::from_iter(tokens.split(' ')).chunks(TOKENS_PER_LINE_MAX) {
+        for tokens in tokens.split(' ').into_iter().collect::<Vec<_>>().chunks(TOKENS_PER_LINE_MAX)
+        {
             self.reply(RPL_ISUPPORT, tokens, "are supported by this server");
         }
     }

@@ -43,7 +43,7 @@ impl<H: Host> Connection<H> {
         self.synchronize().await?;
         let (command, rest) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
         let command = command.to_ascii_uppercase();
-        let words = Vec::from_iter(rest.split_whitespace());
+        let words: Vec<_> = rest.split_whitespace().collect();
         let answer = match service {
             NICKSERV => Box::pin(self.handle_nickserv(&command, &words)).await,
             _ => Box::pin(self.handle_chanserv(&command, &words)).await,
@@ -137,9 +137,10 @@ impl<H: Host> Connection<H> {
             }
             _ => {
                 let DeviceList { devices } = self.request(&ListDevices {}).await?.update()?;
-                let listed = Vec::from_iter(
-                    devices.iter().filter_map(|device| device.name.strip_prefix(DEVICE_PREFIX)),
-                );
+                let listed: Vec<_> = devices
+                    .iter()
+                    .filter_map(|device| device.name.strip_prefix(DEVICE_PREFIX))
+                    .collect();
                 format!("Certificates: {}\n{}", listed.len(), listed.join("\n"))
             }
         })
@@ -162,8 +163,8 @@ impl<H: Host> Connection<H> {
                 let moderators = members
                     .iter()
                     .filter(|member| member.rooms.iter().any(|room| room.1.moderator));
-                let moderators =
-                    Vec::from_iter(moderators.map(|moderator| names::nick(&moderator.user.nick)));
+                let moderators: Vec<_> =
+                    moderators.map(|moderator| names::nick(&moderator.user.nick)).collect();
                 let channel = names::channel(&modes.name);
                 let created = timestamp(modes.created_ms);
                 format!("{channel} was created at {created}.\nModerators: {}", moderators.join(" "))

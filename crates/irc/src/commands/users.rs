@@ -81,7 +81,7 @@ impl<H: Host> Connection<H> {
         if line.params.len() == 1 {
             let letters =
                 modes(&before).into_iter().filter_map(|(letter, is_on)| is_on.then_some(letter));
-            let letters = String::from_iter(['+'].into_iter().chain(letters));
+            let letters: String = ['+'].into_iter().chain(letters).collect();
             self.client.out.reply(&self.client.numeric(RPL_UMODEIS).param(letters));
             return Ok(());
         }
@@ -102,9 +102,9 @@ impl<H: Host> Connection<H> {
         if profile != before {
             self.change(&SetProfile(profile.clone())).await?;
             let changed = modes(&profile).into_iter().filter(|mode| !modes(&before).contains(mode));
-            let letters = String::from_iter(
-                changed.flat_map(|(letter, is_on)| [if is_on { '+' } else { '-' }, letter]),
-            );
+            let letters: String = changed
+                .flat_map(|(letter, is_on)| [if is_on { '+' } else { '-' }, letter])
+                .collect();
             self.client.profile = profile;
             self.client
                 .out
@@ -114,18 +114,19 @@ impl<H: Host> Connection<H> {
     }
 
     pub(super) async fn ison(&mut self, line: &Line) -> Outcome {
-        let nicks = Vec::from_iter(line.params.iter().flat_map(|param| param.split_whitespace()));
+        let nicks: Vec<_> = line.params.iter().flat_map(|param| param.split_whitespace()).collect();
         let found = self.find_nicks(&nicks).await?;
         let online = found
             .iter()
             .filter(|found| found.user.online)
             .map(|found| names::nick(&found.user.nick));
-        self.client.reply(RPL_ISON, &[], Vec::from_iter(online).join(" "));
+        self.client.reply(RPL_ISON, &[], online.collect::<Vec<_>>().join(" "));
         Ok(())
     }
 
     pub(super) async fn userhost(&mut self, line: &Line) -> Outcome {
-        let nicks = Vec::from_iter(line.params.iter().take(USERHOST_NICKS_MAX).map(String::as_str));
+        let nicks: Vec<_> =
+            line.params.iter().take(USERHOST_NICKS_MAX).map(String::as_str).collect();
         let entries =
             self.find_nicks(&nicks).await?.into_iter().map(|FoundUser { user, .. }| {
                 let sign = if away_text(&user).is_some() { '-' } else { '+' };
@@ -136,7 +137,7 @@ impl<H: Host> Connection<H> {
                     mask::host(user.account)
                 )
             });
-        self.client.reply(RPL_USERHOST, &[], Vec::from_iter(entries).join(" "));
+        self.client.reply(RPL_USERHOST, &[], entries.collect::<Vec<_>>().join(" "));
         Ok(())
     }
 
@@ -173,7 +174,7 @@ impl<H: Host> Connection<H> {
         let channels = rooms.iter().map(|(room, membership)| {
             format!("{}{}", client.prefix(*membership), names::channel(room))
         });
-        let channels = Vec::from_iter(channels);
+        let channels: Vec<_> = channels.collect();
         client.reply_list(&client.numeric(RPL_WHOISCHANNELS).param(&nick), ' ', channels);
         client.reply(RPL_WHOISSERVER, &[&nick, &settings.server_name], &settings.network);
         if let Some(login) = &user.login {

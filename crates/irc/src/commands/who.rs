@@ -34,7 +34,10 @@ impl<H: Host> Connection<H> {
             }
             Err(_) => {
                 let found = self.find_nick(mask).await?;
-                Vec::from_iter(found.map(|found| FoundUser { rooms: Vec::new(), ..found }))
+                found
+                    .map(|found| FoundUser { rooms: Vec::new(), ..found })
+                    .into_iter()
+                    .collect::<Vec<_>>()
             }
         };
         found.iter().for_each(|found| self.client.show_who(found, fields));

@@ -85,7 +85,7 @@ pub(super) fn to_stored(text: &str) -> String {
     if text.chars().all(is_safe) {
         return text.to_owned();
     }
-    Vec::from_iter(text.split('\n').map(line_to_markdown)).join("\n")
+    text.split('\n').map(line_to_markdown).collect::<Vec<_>>().join("\n")
 }
 
 fn line_to_markdown(mut rest: &str) -> String {

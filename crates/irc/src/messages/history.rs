@@ -169,7 +169,7 @@ impl<H: Host> Connection<H> {
             };
             (from.min(to) < ms && ms < from.max(to)).then_some((name, ms))
         });
-        let latest = Vec::from_iter(latest);
+        let latest: Vec<_> = latest.collect();
         let skipped = if to < from { latest.len().saturating_sub(limit as usize) } else { 0 };
         let (start, batch) = self.client.open_batch(&["draft/chathistory-targets"]);
         for (name, ms) in latest.into_iter().skip(skipped).take(limit as usize) {

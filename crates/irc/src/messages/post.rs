@@ -71,11 +71,13 @@ impl Post {
     /// The posts of an item.
     pub(crate) fn all_of(item: &Item, user: &impl Fn(AccountId) -> User) -> Vec<Self> {
         match item {
-            Item::Event(shown) => Vec::from_iter(Self::of_message(&shown.line, user)),
+            Item::Event(shown) => {
+                Self::of_message(&shown.line, user).into_iter().collect::<Vec<_>>()
+            }
             Item::Page(page) => {
                 page.lines.iter().filter_map(|line| Self::of_message(line, user)).collect()
             }
-            Item::Fact(update) => Vec::from_iter(Self::of_update(update, user)),
+            Item::Fact(update) => Self::of_update(update, user).into_iter().collect::<Vec<_>>(),
             _ => Vec::new(),
         }
     }

@@ -116,7 +116,9 @@ impl Post {
             Content::Tags(Some(notice)) => {
                 vec![self.line(client, "NOTICE").param(target).text(notice)]
             }
-            Content::Deletion(..) => Vec::from_iter(self.deletion_line(client, target, "")),
+            Content::Deletion(..) => {
+                self.deletion_line(client, target, "").into_iter().collect::<Vec<_>>()
+            }
             Content::Tags(None) | Content::DeletionReason(..) => Vec::new(),
         }
     }
@@ -251,8 +253,8 @@ mod tests {
     #[test]
     fn long_line_is_split_after_a_space() {
         let text = format!("{} {}\n\nend\rs", "a".repeat(60), "b".repeat(10));
-        let parts =
-            Vec::from_iter(split(&text, 64).iter().map(|part| (part.text.len(), part.continues)));
+        let parts: Vec<_> =
+            split(&text, 64).iter().map(|part| (part.text.len(), part.continues)).collect();
         assert_eq!(parts, [(61, false), (10, true), (0, false), (3, false), (1, true)]);
     }
 

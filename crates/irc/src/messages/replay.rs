@@ -198,7 +198,7 @@ impl<H: Host> Connection<H> {
     /// Shows the messages that the server dropped, because the client was slow or had been away long.
     pub(super) async fn fill_gaps(&mut self) -> Outcome {
         // Gaps that appear meanwhile wait, so that a slow client's commands still run.
-        for room in Vec::from_iter(self.messages.replay.gaps.keys().copied()) {
+        for room in self.messages.replay.gaps.keys().copied().collect::<Vec<_>>() {
             let Some((gap, seen)) = self.messages.replay.gaps.remove(&room) else { continue };
             self.session.held = Some(VecDeque::new());
             let seen = self.fill_gap(gap, seen).await?;

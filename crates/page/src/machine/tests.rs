@@ -249,13 +249,13 @@ fn stays_at_a_cut_off_server_with_a_notice_until_another_has_a_majority() {
     let mut page = Page { dead: vec![S2], ..Page::default() }.open();
     page.cut_off();
     page.advance(1000.0);
-    assert_eq!(Vec::from_iter(page.conns.values()), [S1]);
+    assert_eq!(page.conns.values().collect::<Vec<_>>(), [S1]);
     assert_eq!(page.screen()["connection"], "connected");
     assert_eq!(page.screen()["is_cut_off"], true);
 
     page.dead.clear();
     page.advance(5000.0);
-    assert_eq!(Vec::from_iter(page.conns.values()), [S2]);
+    assert_eq!(page.conns.values().collect::<Vec<_>>(), [S2]);
     assert_eq!(page.screen()["connection"], "connected");
     assert_eq!(page.screen()["is_cut_off"], false);
 }
@@ -480,7 +480,7 @@ fn unsent_file_is_listed_again_after_a_reload() {
     let mut page = page.close();
     page.silent.push(S1);
     let snapshot = page.open().machine().view.snapshot(&Viewport::new(9, None));
-    assert_eq!(Vec::from_iter(snapshot.uploads.iter().map(|it| &it.hash)), [&hash]);
+    assert_eq!(snapshot.uploads.iter().map(|it| &it.hash).collect::<Vec<_>>(), [&hash]);
     assert_eq!(snapshot.uploads[0].name, "a.jpg");
 }
 

@@ -112,7 +112,7 @@ mod tests {
             seen.insert(&timeline_entry_of(seq + 1, &left), 4, &Vector::new());
         }
         assert_eq!(seen.order.len(), SEEN_MAX);
-        assert_eq!(Vec::from_iter(seen.sources.values().map(VecDeque::len)), [SEEN_MAX / 2; 2]);
+        assert_eq!(seen.sources.values().map(VecDeque::len).collect::<Vec<_>>(), [SEEN_MAX / 2; 2]);
     }
 
     #[test]

@@ -444,9 +444,8 @@ impl AppSetup {
     pub fn parse(commands: &str, url: &str) -> Self {
         let words =
             commands.split(|c: char| c == ',' || c.is_whitespace()).filter(|word| !word.is_empty());
-        let commands = std::collections::BTreeSet::from_iter(
-            words.map(|word| word.trim_start_matches('/').to_lowercase()),
-        );
+        let commands: std::collections::BTreeSet<_> =
+            words.map(|word| word.trim_start_matches('/').to_lowercase()).collect();
         Self::new(commands.into_iter().collect(), url.trim().to_owned())
     }
 }

@@ -53,7 +53,7 @@ fn first_release_requests_keep_their_numbers() {
         Open::NUMBER,
         Close::NUMBER,
     ];
-    assert_eq!(Vec::from(numbers), Vec::from_iter(101..=109));
+    assert_eq!(Vec::from(numbers), (101..=109).collect::<Vec<_>>());
     assert!(with_requests!(declared).iter().all(|request| !numbers.contains(&request.number)));
 }
 

@@ -105,7 +105,7 @@ pub fn is_link(url: &str) -> bool {
 
 /// A text as code on one line, in which nothing is markup or a mention.
 fn as_code(text: &str) -> String {
-    let words = Vec::from_iter(text.split_whitespace());
+    let words: Vec<_> = text.split_whitespace().collect();
     format!("`{}`", words.join(" ").replace('`', "'"))
 }
 
@@ -150,11 +150,11 @@ impl AlertContent {
             lines.push(as_code(description));
         }
         if !labels.is_empty() {
-            lines.push(as_code(&Vec::from_iter(labels.iter().map(Label::to_string)).join(" ")));
+            lines.push(as_code(&labels.iter().map(Label::to_string).collect::<Vec<_>>().join(" ")));
         }
         let links = [("Source", source), ("Runbook", runbook)].into_iter();
         let links = links.filter(|(_, url)| !url.is_empty());
-        let links = Vec::from_iter(links.map(|(name, url)| format!("[{name}]({url})")));
+        let links: Vec<_> = links.map(|(name, url)| format!("[{name}]({url})")).collect();
         if !links.is_empty() {
             lines.push(links.join(" · "));
         }

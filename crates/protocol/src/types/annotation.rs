@@ -92,7 +92,9 @@ impl Event {
         };
         let Some((message, nick, Annotation { access, kind, .. })) = self.annotation() else {
             let reply = self.details().reply;
-            return Vec::from_iter(reply.map(|reply| of_root(reply.root, self.besides().access)));
+            return reply
+                .map(|reply| of_root(reply.root, self.besides().access))
+                .collect::<Vec<_>>();
         };
         let (action, root) = match kind {
             AnnotationKind::Edit { .. } => (Some(MessageAction::Edited), None),

@@ -104,7 +104,7 @@ impl RoomMention {
             true => line.replace('@', " "),
             false => line.to_owned(),
         };
-        let text = String::from_iter(text.split_inclusive('\n').map(unquoted));
+        let text: String = text.split_inclusive('\n').map(unquoted).collect();
         let matcher = MentionMatcher::new("", [], Self::NAMES.map(|(name, _)| name));
         let meaning = |span: Span| {
             let Span::Name(word) = span else { return None };

@@ -253,7 +253,7 @@ mod tests {
                 is_required: true,
                 ..Control::default()
             };
-            let values = Vec::from_iter(values.iter().map(ToString::to_string));
+            let values: Vec<_> = values.iter().map(ToString::to_string).collect();
             assert_eq!(control.allows(&values), is_allowed, "{kind:?} {values:?}");
             assert_eq!(
                 is_allowed && control.is_complete(&values),

@@ -263,8 +263,8 @@ enum Style {
 }
 
 fn inline(lines: &[Line<'_>]) -> Vec<TextSpan> {
-    let text = Vec::from_iter(lines.iter().map(|line| line.text)).join("\n");
-    let mask = LEAD.to_owned() + &Vec::from_iter(lines.iter().map(|line| line.mask)).join(" ");
+    let text = lines.iter().map(|line| line.text).collect::<Vec<_>>().join("\n");
+    let mask = LEAD.to_owned() + &lines.iter().map(|line| line.mask).collect::<Vec<_>>().join(" ");
     let events = Parser::new_ext(&mask, Options::ENABLE_STRIKETHROUGH).into_offset_iter();
     let styled = events.filter_map(|(event, range)| match event {
         Event::Start(tag) => {

@@ -16,7 +16,8 @@ pub fn host(account: AccountId) -> String {
 
 /// Whether a text matches a pattern in which `*` is any text and `?` is any character. Case is ignored.
 pub fn matches(pattern: &str, text: &str) -> bool {
-    let [pattern, text] = [pattern, text].map(|original| Vec::from_iter(fold(original).chars()));
+    let [pattern, text] =
+        [pattern, text].map(|original| fold(original).chars().collect::<Vec<_>>());
     let mut p = 0;
     let mut t = 0;
     let mut star = None;

@@ -51,10 +51,12 @@ impl<'a> Poll<'a> {
     /// # Errors
     /// It lacks a question, or has too few or too many different options.
     pub fn text(question: &str, options: &[String], is_multiple: bool) -> Result<String, Text> {
-        let one_line = |text: &str| Vec::from_iter(text.split_whitespace()).join(" ");
-        let options = Vec::from_iter(
-            options.iter().map(|option| one_line(option)).filter(|option| !option.is_empty()),
-        );
+        let one_line = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let options: Vec<_> = options
+            .iter()
+            .map(|option| one_line(option))
+            .filter(|option| !option.is_empty())
+            .collect();
         let has_twins = (1..options.len()).any(|nth| options[..nth].contains(&options[nth]));
         if question.trim().is_empty() || has_twins || !(2..=OPTIONS_MAX).contains(&options.len()) {
             return Err(text!(

@@ -75,7 +75,7 @@ mod tests {
             summary: "€".repeat(1000),
             ..Problem::new("disk_full", &n.to_string(), "", "")
         };
-        let merged = Problem::merge(&Vec::from_iter((0..100).map(long)));
+        let merged = Problem::merge(&(0..100).map(long).collect::<Vec<_>>());
         assert_eq!((merged.len(), merged[0].summary.len()), (PROBLEMS_MAX, 399));
     }
 }

@@ -66,7 +66,7 @@ impl Secret {
 
     /// The secret in groups of four characters, for a person to copy.
     pub(crate) fn in_groups(&self) -> String {
-        Vec::from_iter(self.0.as_bytes().chunks(4).map(String::from_utf8_lossy)).join("-")
+        self.0.as_bytes().chunks(4).map(String::from_utf8_lossy).collect::<Vec<_>>().join("-")
     }
 
     /// A code that a person has copied, without separators, case and width, and with digits for look-alike letters.

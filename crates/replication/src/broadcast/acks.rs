@@ -254,7 +254,7 @@ impl Broadcast {
             })
         };
         // Logs sort by the start of their run.
-        let remote = Vec::from_iter(lacking(true).filter(|(log, _)| !log.origin.is_import()));
+        let remote: Vec<_> = lacking(true).filter(|(log, _)| !log.origin.is_import()).collect();
         lacking(false).chain(remote.into_iter().rev().take(TOKEN_SITE_LOGS_MAX)).collect()
     }
 

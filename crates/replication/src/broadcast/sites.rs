@@ -56,7 +56,7 @@ impl Broadcast {
         });
         let best = best.map(|(id, _)| *id).filter(|_| is_first);
         let changed = uplinks().filter(|(id, link)| link.is_carrier != (Some(**id) == best));
-        for link in Vec::from_iter(changed.map(|(id, _)| *id)) {
+        for link in changed.map(|(id, _)| *id).collect::<Vec<_>>() {
             self.send_control(link, Frame::Carrier(Some(link) == best));
             self.set_carrier(now, link, Some(link) == best);
         }

@@ -58,10 +58,15 @@ impl Members {
         Self {
             me,
             all: view.servers(),
-            for_clients: Vec::from_iter(view.roster.members.iter().map(|member| ServerAddr {
-                name: member.name.clone(),
-                addr: view.client_address(member).to_owned(),
-            })),
+            for_clients: view
+                .roster
+                .members
+                .iter()
+                .map(|member| ServerAddr {
+                    name: member.name.clone(),
+                    addr: view.client_address(member).to_owned(),
+                })
+                .collect(),
             stages: view.roster.members.iter().map(|member| member.stage).collect(),
             voters: list(&view.roster.voters),
             next_voters: view.roster.next_voters.as_ref().map(list),

@@ -195,16 +195,15 @@ impl Drift {
         majority: usize,
     ) -> Option<u64> {
         let own_sample = is_voter.then_some(Sample { readings: own, error_ms: 0, at });
-        let all =
-            Vec::from_iter(self.samples.values().map(|sample| sample.aged(at)).chain(own_sample));
+        let all: Vec<_> =
+            self.samples.values().map(|sample| sample.aged(at)).chain(own_sample).collect();
         self.has_reference = all.len() >= if is_voter { majority } else { 1 };
         if !self.has_reference {
             return None;
         }
         let nth = |nth: usize, of: fn(Readings) -> u64| {
-            let mut values = Vec::from_iter(
-                all.iter().map(|sample| sample.nearest(of(sample.readings), own.time_ms)),
-            );
+            let mut values: Vec<_> =
+                all.iter().map(|sample| sample.nearest(of(sample.readings), own.time_ms)).collect();
             *values.select_nth_unstable(nth).1
         };
         // Of two servers, the one with the older disk must not set the other back.

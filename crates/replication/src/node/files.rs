@@ -417,7 +417,7 @@ impl FileLedger {
                 .peers
                 .iter()
                 .filter(|(link, (_, held))| self.remote.get(link) == kind && has(held));
-            let sources = Vec::from_iter(peers.map(|(_, (peer, _))| peer.slot.clone()));
+            let sources: Vec<_> = peers.map(|(_, (peer, _))| peer.slot.clone()).collect();
             (!sources.is_empty()).then_some(WantedFile {
                 message,
                 sources,

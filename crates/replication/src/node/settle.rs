@@ -313,7 +313,7 @@ mod tests {
         }
         node.frame(at(0), link(2), Frame::Settle(Settle { event: event(2, 1) })).unwrap();
         node.poll_settled(at(0));
-        assert_eq!(Vec::from_iter(node.confirmed_unapplied().iter()), [(event(2, 1).log, 1)]);
+        assert_eq!(node.confirmed_unapplied().iter().collect::<Vec<_>>(), [(event(2, 1).log, 1)]);
 
         finish_tick(&mut node, at(1));
         node.poll_settled(at(1));

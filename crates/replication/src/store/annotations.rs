@@ -103,7 +103,7 @@ impl AnnotationRecord {
                 Some((held_mid, held_key)) if !beats(mid, key, held_mid, held_key) => {
                     vec![(key, held_key)]
                 }
-                _ => Vec::from_iter(self.edit.replace((mid, key)).map(|(_, lost)| (lost, key))),
+                _ => self.edit.replace((mid, key)).map(|(_, lost)| (lost, key)).collect::<Vec<_>>(),
             },
         }
     }

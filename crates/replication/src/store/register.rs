@@ -509,7 +509,7 @@ mod tests {
         let kinds: Vec<u16> = (2..=u16::MAX).filter(says_something).collect();
         let reason = "make what is new a `Change` that merges as others do: see `types/event.rs`";
         assert_eq!(merges, [true, true, false], "{reason}");
-        assert_eq!(kinds, Vec::from_iter(2..=Change::KIND), "{reason}");
+        assert_eq!(kinds, (2..=Change::KIND).collect::<Vec<_>>(), "{reason}");
     }
 
     proptest! {

@@ -156,8 +156,8 @@ fn first_unread<V: View>(
     for _ in 0..UNREAD_STEPS_MAX {
         let keys = view.keys_before(room, below, UNREAD_STEP)?;
         below = keys.last().copied().unwrap_or(Key::MIN);
-        let mut unread =
-            Vec::from_iter(keys.into_iter().rev().filter(|key| *key > since && is_unread(*key)));
+        let mut unread: Vec<_> =
+            keys.into_iter().rev().filter(|key| *key > since && is_unread(*key)).collect();
         if unread.is_empty() {
             break;
         }

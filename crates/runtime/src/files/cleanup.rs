@@ -41,7 +41,7 @@ impl Files {
             self.0.services.inbox.request(|replica, _| replica.take_removed_files()).await;
         orphans.extend(removed.unwrap_or_default());
         let mut result = Ok(());
-        for message in Vec::from_iter(orphans.iter().copied()) {
+        for message in orphans.iter().copied().collect::<Vec<_>>() {
             match self.settle(message).await {
                 Ok(true) => _ = orphans.remove(&message),
                 Ok(false) => {}

@@ -279,7 +279,7 @@ async fn fetch(
     let ticket = FileTicket::new(Bearer::Server, message, unix_ms(SystemTime::now()));
     let mut stream = Requester::over_quic(connection).await?;
     let status = stream.open(&ticket.seal(&files.0.services.token_key)).await?;
-    let lacking = BTreeSet::from_iter(status.missing);
+    let lacking: BTreeSet<_> = status.missing.into_iter().collect();
 
     let mut requested = VecDeque::new();
     loop {

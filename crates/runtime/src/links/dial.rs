@@ -60,9 +60,8 @@ pub async fn dial_all(endpoint: Endpoint, greeter: Greeter, hints: Announcements
     let mut running: BTreeMap<ServerAddr, AbortHandle> = BTreeMap::new();
     loop {
         let members = cluster.borrow_and_update().members.clone();
-        let others = Vec::from_iter(
-            members.others().filter(|server| members.relies_on(&server.name)).cloned(),
-        );
+        let others: Vec<_> =
+            members.others().filter(|server| members.relies_on(&server.name)).cloned().collect();
         running.extract_if(.., |to, _| !others.contains(to)).for_each(|(_, task)| task.abort());
         while tasks.try_join_next().is_some() {}
         for to in others {

@@ -269,7 +269,7 @@ fn read_step(
 /// Durably copies the current state of the rows that have changed, and returns their number.
 fn copy_changes(tables: &Tables, copy: &Tables) -> Result<usize, PurgeError> {
     let changed: ChangedRows = tables.changes.take().ok_or(PurgeError::Overtaken)?;
-    let changed = Vec::from_iter(changed);
+    let changed: Vec<_> = changed.into_iter().collect();
     for rows in changed.chunks(BATCH_ROWS) {
         copy.make_room().map_err(write_error)?;
         let mut batch = copy.db.batch();

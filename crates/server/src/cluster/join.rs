@@ -307,13 +307,14 @@ fn confirm_leaving(
     };
     let running: Vec<ServerId> = std::thread::scope(|scope| {
         let voters = own.members.iter().filter(|member| own.voters.contains(&member.name));
-        let calls = Vec::from_iter(voters.map(|member| scope.spawn(|| answers(member))));
+        let calls: Vec<_> = voters.map(|member| scope.spawn(|| answers(member))).collect();
         calls.into_iter().filter_map(|call| call.join().ok().flatten()).collect()
     });
     if !own.has_majority(&own.voters, |disk| running.contains(&disk)) {
         return Ok(());
     }
-    let names = Vec::from_iter(own.members.iter().map(|member| member.name.as_str())).join(", ");
+    let names =
+        own.members.iter().map(|member| member.name.as_str()).collect::<Vec<_>>().join(", ");
     let warning = format!(
         "{} is in a cluster that still has a majority ({names}). It leaves that one for the link's, and brings its messages.",
         config.name

@@ -50,17 +50,18 @@ pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
         control::ready(&config)?;
     }
     let servers =
-        Vec::from_iter(config.servers.iter().map(|server| server.name.as_str())).join(", ");
+        config.servers.iter().map(|server| server.name.as_str()).collect::<Vec<_>>().join(", ");
     let address = config.address();
     let file = file.display();
     let url = members::url(&config)?;
     let versions = control::links(&config).map(|links| links.versions).unwrap_or_default();
     let versions = match versions.is_empty() {
         true => format!("{name} runs an older version than this program"),
-        false => {
-            Vec::from_iter(versions.iter().map(|(server, version)| format!("{server} {version}")))
-                .join(", ")
-        }
+        false => versions
+            .iter()
+            .map(|(server, version)| format!("{server} {version}"))
+            .collect::<Vec<_>>()
+            .join(", "),
     };
     Ok(print_out(format!(
         "{name} is running at {address}.\nConfiguration: {file}\nServers: {servers}\nVersions: {versions}\nURL: {url}"
@@ -134,7 +135,7 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
             let settled = control::links(&config)?;
             let read_only = settled.is_read_only.then(|| "is read only".to_owned());
             let failures =
-                Vec::from_iter(read_only.into_iter().chain(settled.bind_failures)).join("; ");
+                read_only.into_iter().chain(settled.bind_failures).collect::<Vec<_>>().join("; ");
             if !failures.is_empty() {
                 return Err(format!("{name} is running, but {failures}; restart no other server until `chatty health` passes").into());
             }
@@ -169,7 +170,7 @@ fn silent_voters(config: &config::Config, members: Option<&Members>) -> Vec<Slot
 }
 
 fn list(names: &[Slot]) -> String {
-    Vec::from_iter(names.iter().map(Slot::as_str)).join(", ")
+    names.iter().map(Slot::as_str).collect::<Vec<_>>().join(", ")
 }
 
 pub(crate) fn stop(file: &Path) -> Outcome {

@@ -709,7 +709,11 @@ mod tests {
             super::help::GROUPS.iter().flat_map(|(_, commands)| *commands).map(|(name, _)| *name);
         let all =
             program.get_subcommands().map(clap::Command::get_name).filter(|name| *name != "help");
-        assert_eq!(BTreeSet::from_iter(names.clone()), all.collect(), "each command is in a group");
+        assert_eq!(
+            names.clone().into_iter().collect::<BTreeSet<_>>(),
+            all.collect(),
+            "each command is in a group"
+        );
         let commands =
             command_line::commands(names.map(|name| program.find_subcommand(name).unwrap()));
         assert_current("server-commands.md", "commands", format!("{about}\n\n{commands}"));

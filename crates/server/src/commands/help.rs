@@ -82,11 +82,11 @@ pub(super) fn template() -> String {
         let lines = commands
             .iter()
             .map(|(name, summary)| format!("  {literal}{name:16}{literal:#}{summary}\n"));
-        format!("\n{header}{heading}:{header:#}\n{}", String::from_iter(lines))
+        format!("\n{header}{heading}:{header:#}\n{}", lines.collect::<String>())
     };
     format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{}\n{header}Options:{header:#}\n{{options}}\n\n\
          Run `chatty-server help COMMAND` for details on a command, and `chatty health` if something is wrong.",
-        String::from_iter(GROUPS.iter().map(group))
+        GROUPS.iter().map(group).collect::<String>()
     )
 }

@@ -100,7 +100,7 @@ impl SetupOptions {
         ];
         values.retain(|(_, value)| value.is_some());
         let list = |items: Vec<String>| {
-            let escaped = Vec::from_iter(items.iter().map(|item| item.replace(',', "\\,")));
+            let escaped: Vec<_> = items.iter().map(|item| item.replace(',', "\\,")).collect();
             (!escaped.is_empty()).then(|| escaped.join(","))
         };
         let admission = [

@@ -216,7 +216,7 @@ impl<'a> ImportRun<'a> {
         self.summary.source = source;
         self.server.call(&Request::Options { source: source.to_owned(), is_repair })?;
         users::send(archive, &mut self.server, &mut self.summary)?;
-        let mut rooms = Vec::from_iter(catalog.rooms.values());
+        let mut rooms: Vec<_> = catalog.rooms.values().collect();
         rooms.sort_by_key(|room| convert_kind(room.kind));
         // Version 0.2.0 created these too, without marking them as direct.
         let empty = catalog.empty_direct_rooms.iter();
@@ -241,7 +241,7 @@ impl<'a> ImportRun<'a> {
         for source in iter::once(&catalog.source).chain(&catalog.other_sources) {
             let empty = catalog.empty_direct_rooms.iter().map(|room| &room.id);
             let ids = catalog.rooms.keys().chain(&catalog.unselected_rooms).chain(empty);
-            let rooms = Vec::from_iter(ids.map(|id| RoomId::imported(source, id)));
+            let rooms: Vec<_> = ids.map(|id| RoomId::imported(source, id)).collect();
             let mut existing = HashSet::new();
             for some in rooms.chunks(ROOMS_PER_REQUEST) {
                 match self.server.call(&Request::FindRooms(some.to_vec()))? {

@@ -72,7 +72,7 @@ impl StateSender<'_, '_> {
     }
 
     pub(super) fn add_emoji(&mut self, archive: &Archive) -> io::Result<()> {
-        for some in Vec::from_iter(archive.catalog().emoji.values()).chunks(EMOJI_PER_REQUEST) {
+        for some in archive.catalog().emoji.values().collect::<Vec<_>>().chunks(EMOJI_PER_REQUEST) {
             let mut readable = Vec::new();
             for emoji in some {
                 let label = format!(":{}:", emoji.name);

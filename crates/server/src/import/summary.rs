@@ -104,9 +104,9 @@ impl<'a> Summary<'a> {
     pub(super) fn to_json(&self) -> Value {
         let list = |tallies: [&Tally; 2]| {
             let lines = tallies.into_iter().flat_map(Tally::iter);
-            Vec::from_iter(lines.map(|(reason, count, example)| {
+            lines.map(|(reason, count, example)| {
                 json!({ "reason": reason, "count": count, "example": example })
-            }))
+            }).collect::<Vec<_>>()
         };
         let rooms = self.rooms.iter().map(|(room, outcome)| {
             let (status, name, reason) = match outcome {

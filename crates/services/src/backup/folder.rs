@@ -30,7 +30,7 @@ pub fn backups_in(folder: &Path) -> Vec<FoundBackup> {
     let complete = files.filter(|path| {
         path.is_file() && path.extension().is_none_or(|extension| extension != "part")
     });
-    let mut found = Vec::from_iter(complete.filter_map(read_head));
+    let mut found: Vec<_> = complete.filter_map(read_head).collect();
     found.sort_by_key(|backup| std::cmp::Reverse(backup.taken_ms));
     found
 }

@@ -79,7 +79,7 @@ impl Series {
     /// This server's backups, newest first. It deletes what an interrupted one has left.
     pub(super) fn own(&self) -> Result<Vec<Saved>, FileError> {
         let prefix = self.prefix_of(&self.server);
-        let mut own = Vec::from_iter(self.all()?.filter(|saved| saved.prefix == prefix));
+        let mut own: Vec<_> = self.all()?.filter(|saved| saved.prefix == prefix).collect();
         own.extract_if(.., |saved| saved.is_unfinished)
             .try_for_each(|saved| delete(&saved.file))?;
         own.sort_by(|one, other| other.file.cmp(&one.file));
@@ -103,7 +103,7 @@ impl Series {
 
     /// The starts of the names of this chat's backups that none of these servers rotates.
     pub(super) fn orphans(&self, servers: &[Slot]) -> Result<BTreeSet<String>, FileError> {
-        let mut prefixes = BTreeSet::from_iter(self.all()?.map(|saved| saved.prefix));
+        let mut prefixes: BTreeSet<_> = self.all()?.map(|saved| saved.prefix).collect();
         prefixes.retain(|prefix| {
             prefix.starts_with(&self.cluster_prefix())
                 && servers.iter().all(|server| *prefix != self.prefix_of(server))
@@ -133,7 +133,7 @@ mod tests {
             let file = series.path(1000 * second, is_partial, true);
             fs::write(&file, "").unwrap();
             series.rotate(&file, 1).unwrap();
-            Vec::from_iter(series.own().unwrap().iter().map(|saved| saved.is_partial))
+            series.own().unwrap().iter().map(|saved| saved.is_partial).collect::<Vec<_>>()
         };
         for second in 0..6 {
             save(second, second > 0);

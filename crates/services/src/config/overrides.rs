@@ -93,7 +93,7 @@ impl Config {
         values.set(PUSH_CONTACT, push.contact.clone());
         values.set(
             PUSH_EXTRA_HOSTS,
-            Some(Vec::from_iter(push.extra_hosts.iter().map(Authority::to_string)).join(",")),
+            Some(push.extra_hosts.iter().map(Authority::to_string).collect::<Vec<_>>().join(",")),
         );
         values
     }

@@ -92,8 +92,8 @@ pub(super) fn message(email: &Email, from: &Address) -> Result<Message, SmtpErro
             builder = builder
                 .raw_header(header("List-Unsubscribe", one_click))
                 .raw_header(header("List-Unsubscribe-Post", "List-Unsubscribe=One-Click".into()));
-            let mut blocks =
-                Vec::from_iter(messages.iter().map(|message| missed(texts, web, message)));
+            let mut blocks: Vec<_> =
+                messages.iter().map(|message| missed(texts, web, message)).collect();
             let more = texts.get("mail-missed-more", &[("count", &unlisted.to_string())]);
             blocks.extend((*unlisted > 0).then_some(Block::Paragraph(more)));
             blocks.extend([

@@ -14,7 +14,7 @@ pub(super) enum Block {
 
 /// A name or a subject, without line breaks and control characters.
 pub(super) fn one_line(text: &str) -> String {
-    Vec::from_iter(plain(text).split_whitespace()).join(" ")
+    plain(text).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 fn escape(text: &str) -> String {
@@ -28,7 +28,7 @@ impl Block {
             Self::Paragraph(text) | Self::Footer(text, None) => one_line(text),
             Self::Message(heading, text, link) => {
                 let text = plain(text.as_deref().unwrap_or_default());
-                let quoted = String::from_iter(text.lines().map(|line| format!("> {line}\n")));
+                let quoted: String = text.lines().map(|line| format!("> {line}\n")).collect();
                 format!("{}\n{quoted}{link}", one_line(heading))
             }
             Self::Button(label, link) | Self::Footer(label, Some(link)) => {
@@ -64,12 +64,12 @@ impl Block {
 }
 
 pub(super) fn to_plain(blocks: &[Block]) -> String {
-    Vec::from_iter(blocks.iter().map(Block::to_plain)).join("\n\n") + "\n"
+    blocks.iter().map(Block::to_plain).collect::<Vec<_>>().join("\n\n") + "\n"
 }
 
 pub(super) fn to_html(language: &str, title: &str, blocks: &[Block]) -> String {
     let title = escape(title);
-    let body = Vec::from_iter(blocks.iter().map(Block::to_html)).join("\n");
+    let body = blocks.iter().map(Block::to_html).collect::<Vec<_>>().join("\n");
     format!(
         r#"<!doctype html>
 <html lang="{language}">

@@ -174,9 +174,8 @@ impl IdleConnections {
         let all = self.clone();
         tokio::spawn(async move {
             tokio::time::sleep(IDLE_LIMIT).await;
-            let expired = Vec::from_iter(
-                all.lock().extract_if(.., |idle| idle.since.elapsed() >= IDLE_LIMIT),
-            );
+            let expired: Vec<_> =
+                all.lock().extract_if(.., |idle| idle.since.elapsed() >= IDLE_LIMIT).collect();
             for mut idle in expired {
                 _ = timeout(CHECK_LIMIT, idle.connection.abort()).await;
             }

@@ -180,7 +180,7 @@ impl Peers {
                     .map(|voter| view.address(voter))
                     .filter(|address| !answers.contains_key(*address))
             });
-        let mut further = self.ask_each(BTreeSet::from_iter(further), &caller).await;
+        let mut further = self.ask_each(further.collect::<BTreeSet<_>>(), &caller).await;
         answers.append(&mut further);
         answers
     }

@@ -65,11 +65,10 @@ impl PeerWatch {
             self.inbox.request(|replica, _| {
                 let members =
                     replica.membership().roster().into_iter().flat_map(|roster| &roster.members);
-                Vec::from_iter(
-                    members
-                        .map(|member| member.disk)
-                        .filter(|disk| !replica.membership().is_linked(*disk)),
-                )
+                members
+                    .map(|member| member.disk)
+                    .filter(|disk| !replica.membership().is_linked(*disk))
+                    .collect::<Vec<_>>()
             })
         };
         while let Some(disks) = unlinked().await {
@@ -98,19 +97,19 @@ impl PeerWatch {
             let view = &stored.view;
             let missing = self.missing.borrow().clone();
             // Another site may be away for months, or behind a metered link.
-            let linked = Vec::from_iter(
-                view.roster
-                    .members
-                    .iter()
-                    .filter(|member| {
-                        !missing.contains_key(&member.disk)
-                            || view.site_name(member.disk) != view.site_name(self.disk)
-                    })
-                    .map(|member| view.address(member).to_owned()),
-            );
+            let linked: Vec<_> = view
+                .roster
+                .members
+                .iter()
+                .filter(|member| {
+                    !missing.contains_key(&member.disk)
+                        || view.site_name(member.disk) != view.site_name(self.disk)
+                })
+                .map(|member| view.address(member).to_owned())
+                .collect();
             let mut strangers = BTreeSet::new();
             let unlinked = self.peers.list.iter().filter(|peer| !linked.contains(peer));
-            let unlinked = Vec::from_iter(unlinked.map(String::as_str));
+            let unlinked: Vec<_> = unlinked.map(String::as_str).collect();
             for (address, answer) in self.peers.ask_each(unlinked, &Caller::default()).await {
                 let Ok(PeerState::Member(peer)) = answer else { continue };
                 if peer.authority != self.authority {

@@ -92,7 +92,7 @@ impl Settings {
     pub fn proxies(&self) -> Vec<String> {
         let value = self.own_web.get("trusted_proxies");
         let list = value.and_then(toml::Value::as_array).into_iter().flatten();
-        Vec::from_iter(list.chain(value).filter_map(|item| Some(item.as_str()?.to_owned())))
+        list.chain(value).filter_map(|item| Some(item.as_str()?.to_owned())).collect()
     }
 
     /// Reads them from a server's configuration file.

@@ -196,7 +196,7 @@ impl Session<'_> {
                     return Err(io::Error::other(reason));
                 }
                 Obstacle::Blocked(ImportBlocked::Servers(names)) => {
-                    Vec::from_iter(names.iter().map(Slot::as_str)).join(" and ")
+                    names.iter().map(Slot::as_str).collect::<Vec<_>>().join(" and ")
                 }
                 Obstacle::Blocked(ImportBlocked::Quorum) => "a majority of the servers".into(),
                 Obstacle::Blocked(_) => "this server to catch up".into(),

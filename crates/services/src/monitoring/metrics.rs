@@ -278,12 +278,12 @@ mod tests {
     fn reference_lists_every_metric() {
         let mut table = Table::new(&["Metric", "Type", "Labels", "Meaning"]);
         for metric in full_scrape().split("# HELP ").skip(1) {
-            let lines = Vec::from_iter(metric.lines());
+            let lines: Vec<_> = metric.lines().into_iter().collect();
             let (name, help) = lines[0].split_once(' ').unwrap();
             let kind = lines[1].rsplit(' ').next().unwrap();
             let labels = lines[2].split(['{', ',']).filter_map(|label| label.split_once('='));
             let own = labels.filter(|(label, _)| *label != "server");
-            let own = Vec::from_iter(own.map(|(label, _)| format!("`{label}`")));
+            let own: Vec<_> = own.map(|(label, _)| format!("`{label}`")).collect();
             table.row(&[&format!("`{name}`"), kind, &own.join(", "), help]);
         }
         assert_current("monitoring.md", "metrics", table);

@@ -262,8 +262,8 @@ pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
         Some(findings) => findings.version.clone(),
         None => peer.minor.map_or_else(|| "unknown".into(), release_of),
     };
-    let mut versions =
-        BTreeMap::from_iter(server.peers.iter().map(|peer| (peer.name.clone(), version(peer))));
+    let mut versions: BTreeMap<_, _> =
+        server.peers.iter().map(|peer| (peer.name.clone(), version(peer))).collect();
     versions.insert(server.name.clone(), env!("CARGO_PKG_VERSION").into());
     let (up, down): (Vec<_>, Vec<_>) =
         server.peers.iter().partition(|peer| peer.link == LinkState::Up);
@@ -272,8 +272,8 @@ pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
     });
     LinkSummary {
         is_ready: server.state != ServerState::CatchingUp,
-        linked: Vec::from_iter(up.into_iter().map(|peer| peer.name.clone())),
-        missing: Vec::from_iter(needed.map(|peer| peer.name.clone())),
+        linked: up.into_iter().map(|peer| peer.name.clone()).collect(),
+        missing: needed.map(|peer| peer.name.clone()).collect(),
         is_away: server.may_be_away && !server.has_quorum,
         is_rolled_back: server.disk_health == Standing::RolledBack,
         has_forks: server.has_forks,
@@ -289,7 +289,7 @@ pub(super) fn summary(view: &ClusterView) -> String {
         view.site_name(member.disk)
             .map_or_else(|| member.name.to_string(), |site| format!("{} ({site})", member.name))
     };
-    let names = Vec::from_iter(view.roster.members.iter().map(name));
+    let names: Vec<_> = view.roster.members.iter().map(name).collect();
     let tolerance = match view.roster.voters.len().saturating_sub(1) / 2 {
         0 if view.roster.voters.len() == 2 => {
             "Chat goes on if one fails, but new messages are then on one disk until it returns."

@@ -123,7 +123,8 @@ fn list(values: &ClusterSettings, context: &OperatorContext) -> Result<String, S
             description: setting.description.into(),
         }
     };
-    serde_json::to_string(&Vec::from_iter(ALL.iter().map(row))).map_err(|error| error.to_string())
+    serde_json::to_string(&ALL.iter().map(row).collect::<Vec<_>>())
+        .map_err(|error| error.to_string())
 }
 
 async fn preview(

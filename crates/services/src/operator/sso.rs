@@ -14,9 +14,8 @@ pub(super) async fn execute(
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<String, String> {
     let sso = context.web.single_sign_on();
-    let redirects = String::from_iter(
-        sso.redirects().iter().map(|redirect| format!("\n  {}", redirect.as_str())),
-    );
+    let redirects: String =
+        sso.redirects().iter().map(|redirect| format!("\n  {}", redirect.as_str())).collect();
     let note =
         Reply::Progress(format!("Redirect addresses to register at the provider:{redirects}"));
     note.send(caller).await.map_err(|error| error.to_string())?;

@@ -76,7 +76,7 @@ fn encoding_in(content_type: &str) -> Option<&'static Encoding> {
 /// A text on one line, and cut to a length.
 fn line(text: &str, max: usize) -> String {
     let words = text.split(|c: char| c.is_whitespace() || c.is_control() || is_layout_control(c));
-    let line = Vec::from_iter(words.filter(|word| !word.is_empty()).take(max)).join(" ");
+    let line = words.filter(|word| !word.is_empty()).take(max).collect::<Vec<_>>().join(" ");
     line.char_indices()
         .nth(max)
         .map_or_else(|| line.clone(), |(end, _)| format!("{}…", &line[..end]))

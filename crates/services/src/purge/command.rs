@@ -65,7 +65,10 @@ impl PurgeCommand {
         if incomplete.is_empty() {
             return Ok(format!("Deleted text is gone from {}{skipped}.", list(&servers)));
         }
-        Err(format!("the purge is incomplete on {}{skipped}", list(&Vec::from_iter(incomplete))))
+        Err(format!(
+            "the purge is incomplete on {}{skipped}",
+            list(&incomplete.into_iter().collect::<Vec<_>>())
+        ))
     }
 
     /// Has a server execute a step, and waits for the outcome.

@@ -41,9 +41,8 @@ pub(crate) async fn follow(config: Config, mut cluster: ClusterWatch) {
             .iter()
             .filter(|warning| !logged.contains(warning))
             .for_each(|warning| tracing::warn!("{warning}"));
-        let copy = BTreeMap::from_iter(
-            ALL.iter().filter_map(|setting| Some((setting.key, new.shown(*setting)?))),
-        );
+        let copy: BTreeMap<_, _> =
+            ALL.iter().filter_map(|setting| Some((setting.key, new.shown(*setting)?))).collect();
         file.save(&copy).await;
         old = new;
     }

@@ -73,7 +73,7 @@ impl Admission {
         }
         let groups = self.groups.iter().map(|group| format!("the group {group}"));
         let domains = self.domains.iter().map(|domain| format!("verified addresses at {domain}"));
-        Vec::from_iter(groups.chain(domains)).join(", ")
+        groups.chain(domains).collect::<Vec<_>>().join(", ")
     }
 }
 

@@ -46,7 +46,7 @@ impl Claims {
 
     pub(super) fn identity(&self, issuer: &str) -> ProviderIdentity {
         let texts =
-            |names: &[&str]| Vec::from_iter(names.iter().filter_map(|name| self.text(name)));
+            |names: &[&str]| names.iter().filter_map(|name| self.text(name)).collect::<Vec<_>>();
         let mut identity = ProviderIdentity::new(issuer, self.text("sub").unwrap_or_default());
         let user_names = texts(&["preferred_username", "nickname", "email"]);
         identity.user_name = user_names.first().copied().unwrap_or_default().into();

@@ -15,7 +15,7 @@ fn budget_under(root: &Path) -> u64 {
         Some(kib.parse::<u64>().ok()? * 1024 / 2)
     });
     let groups = read("proc/self/cgroup".as_ref());
-    let mut limits = Vec::from_iter(half_machine);
+    let mut limits: Vec<_> = half_machine.into_iter().collect();
     for (controllers, group) in
         groups.lines().filter_map(|line| line.split_once(':')?.1.split_once(":/"))
     {

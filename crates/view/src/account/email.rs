@@ -69,7 +69,7 @@ impl Account {
 
 /// Replaces the addresses of a page of accounts.
 pub(super) fn load_addresses(state: &mut AccountState, page: &AccountPage, session: &mut Session) {
-    let accounts = Vec::from_iter(page.accounts.iter().map(|info| info.account));
+    let accounts: Vec<_> = page.accounts.iter().map(|info| info.account).collect();
     state.email_addresses.retain(|(account, _)| !accounts.contains(account));
     if state.email.is_some() && !accounts.is_empty() {
         let request = GetEmailAddresses::new(accounts);

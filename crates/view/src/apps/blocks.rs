@@ -141,7 +141,7 @@ pub(super) fn targets(entry: &RawEntry) -> Vec<Target> {
     }
     all.sort_by_key(|target| target.choice.is_some());
     all.truncate(usize::from(u8::MAX));
-    let words = Vec::from_iter(all.iter().map(|target| target.words.to_lowercase()));
+    let words: Vec<_> = all.iter().map(|target| target.words.to_lowercase()).collect();
     for (at, target) in all.iter_mut().enumerate() {
         let same = |others: &[String]| others.iter().filter(|other| **other == words[at]).count();
         if same(&words) > 1 {
@@ -160,7 +160,7 @@ fn control_text(control: &Control, index: usize, targets: &[Target]) -> String {
         .iter()
         .filter(|target| target.index == index)
         .map(|target| format!("[{}]", target.label));
-    let mut labels = Vec::from_iter(labels.take(LISTED_MAX + 1));
+    let mut labels: Vec<_> = labels.take(LISTED_MAX + 1).collect();
     if labels.len() > LISTED_MAX {
         labels[LISTED_MAX] = "…".into();
     }
@@ -201,9 +201,12 @@ pub(super) fn text(layout: &Layout, targets: &[Target], names: &MentionMatcher) 
         let mut line = match block {
             Block::Header(text) => vec![TextSpan::Bold(vec![TextSpan::Text(plain(text))])],
             Block::Section { text, fields, .. } => {
-                let texts = Vec::from_iter(
-                    [text].into_iter().chain(fields).filter(|text| !text.is_empty()).cloned(),
-                );
+                let texts: Vec<_> = [text]
+                    .into_iter()
+                    .chain(fields)
+                    .filter(|text| !text.is_empty())
+                    .cloned()
+                    .collect();
                 parsed(&texts.join("\n"), names, Tables::None)
             }
             Block::Context(text) => parsed(text, names, Tables::None),
@@ -211,7 +214,7 @@ pub(super) fn text(layout: &Layout, targets: &[Target], names: &MentionMatcher) 
             Block::Actions(_) | Block::Divider | Block::Unsupported(_) => Vec::new(),
         };
         let labels =
-            plain(&Vec::from_iter(controls.by_ref().take(block.controls().len())).join(" "));
+            plain(&controls.by_ref().take(block.controls().len()).collect::<Vec<_>>().join(" "));
         if !labels.is_empty() {
             let is_in_line = line.last().is_some_and(|span| !span.is_block());
             line.push(TextSpan::Text(if is_in_line { format!(" {labels}") } else { labels }));

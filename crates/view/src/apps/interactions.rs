@@ -216,9 +216,9 @@ impl Apps {
         }
         self.confirming = None;
         if let Some(layout) = &entry.layout {
-            let mut values =
-                Vec::from_iter(layout.controls().map(|control| control.initial.clone()));
-            values[target.index] = Vec::from_iter(target.choice);
+            let mut values: Vec<_> =
+                layout.controls().map(|control| control.initial.clone()).collect();
+            values[target.index] = target.choice.into_iter().collect::<Vec<_>>();
             return self.use_in_entry(
                 conv,
                 entry,
@@ -331,7 +331,7 @@ impl Apps {
         session: &mut Session,
     ) -> Result<(), String> {
         let Some((top, lower)) = self.views.forms.split_last_mut() else { return Ok(()) };
-        let below = Vec::from_iter(lower.iter().map(|form| form.modal.id));
+        let below: Vec<_> = lower.iter().map(|form| form.modal.id).collect();
         let origin = Origin::Form(top.modal.id);
         let view = top.view.clone();
         if matches!(gesture, Gesture::Close | Gesture::CloseAll) {

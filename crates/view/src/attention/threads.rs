@@ -92,7 +92,7 @@ impl Summaries {
             })
         };
         let roots = open.into_iter().chain(shown.filter(|root| Some(*root) != open));
-        let mut roots = Vec::from_iter(roots.filter(is_outdated).take(ITEMS_MAX));
+        let mut roots: Vec<_> = roots.filter(is_outdated).take(ITEMS_MAX).collect();
         // A request is about one room.
         let room =
             roots.first().map_or(RoomId::cluster(), |root| session.identity(conv, *root).room);

@@ -81,7 +81,8 @@ fn explained(row: &Command) -> String {
     if row.also.is_empty() {
         return help;
     }
-    let aliases = Vec::from_iter(row.also.iter().map(|(word, _)| format!("/{word}"))).join(", ");
+    let aliases =
+        row.also.iter().map(|(word, _)| format!("/{word}")).collect::<Vec<_>>().join(", ");
     format!("{help}\n{}", tr!("view-command-aliases", "Aliases: {aliases}", aliases))
 }
 
@@ -90,7 +91,11 @@ fn description(usage: &str, english: &str) -> Text {
     let first = usage.trim_start_matches('/').split(',').next().unwrap_or_default();
     let words =
         first.split(' ').filter(|word| word.chars().all(|c| c.is_ascii_lowercase() || c == '-'));
-    Text::new(&format!("view-help-{}", Vec::from_iter(words).join("-")), english, &[])
+    Text::new(
+        &format!("view-help-{}", words.into_iter().collect::<Vec<_>>().join("-")),
+        english,
+        &[],
+    )
 }
 
 fn to_rows(commands: impl Iterator<Item = &'static Command>) -> Vec<HelpRow> {

@@ -134,7 +134,7 @@ impl RawEntry {
     /// The start of its summary, on one line.
     pub(crate) fn preview(&self) -> String {
         let line =
-            Vec::from_iter(self.summary().split_whitespace().take(PREVIEW_CHARS_MAX)).join(" ");
+            self.summary().split_whitespace().take(PREVIEW_CHARS_MAX).collect::<Vec<_>>().join(" ");
         shorten(line, PREVIEW_CHARS_MAX)
     }
 

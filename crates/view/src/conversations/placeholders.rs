@@ -30,7 +30,7 @@ impl Conversation {
         let entries = self.timeline.newest_first();
         let entries =
             entries.filter(|entry| entry.stands_for.is_some_and(|root| is_unneeded(self, root)));
-        let ids = Vec::from_iter(entries.map(|entry| entry.id));
+        let ids: Vec<_> = entries.map(|entry| entry.id).collect();
         for id in &ids {
             self.timeline.remove(*id);
         }
@@ -58,7 +58,8 @@ impl Conversations {
         let Some(conversation) = self.get_mut(&conv) else { return };
         let has_removed = conversation.remove_placeholders(|c, root| c.message(root).is_some());
         let timeline = &conversation.timeline;
-        let standing = Vec::from_iter(timeline.newest_first().filter_map(|entry| entry.stands_for));
+        let standing: Vec<_> =
+            timeline.newest_first().filter_map(|entry| entry.stands_for).collect();
         let mut missing: Vec<(Key, RawEntry)> = Vec::new();
         for reply in timeline.newest_first() {
             let (Some(root), Some(key)) = (reply.only_in_thread(), reply.key) else { continue };

@@ -250,7 +250,7 @@ mod tests {
         let inside = |piece: &'_ String| {
             piece.strip_prefix("```\n").unwrap().strip_suffix("\n```").unwrap().to_owned()
         };
-        assert_eq!(Vec::from_iter(pieces.iter().map(inside)).join("\n"), code);
+        assert_eq!(pieces.iter().map(inside).collect::<Vec<_>>().join("\n"), code);
     }
 
     #[test]

@@ -366,7 +366,7 @@ impl Timeline {
         let notes = self.positioned.values();
         let notes =
             notes.filter(|note| note.state == DeliveryState::Replicated && !note.has_unsaved_text);
-        for id in Vec::from_iter(notes.map(|note| note.id)) {
+        for id in notes.map(|note| note.id).collect::<Vec<_>>() {
             self.remove(id);
         }
         self.insert(key, entry);

@@ -166,7 +166,7 @@ impl Files {
         if tickets.checked == Some(active) || tickets.is_requesting || !session.has_annotations() {
             return;
         }
-        let mut wanted = Vec::from_iter(self.uploads.messages().chain(quoted));
+        let mut wanted: Vec<_> = self.uploads.messages().chain(quoted).collect();
         if let Some(conversation) = conversations.get(&active) {
             let loaded = conversation.timelines().flat_map(Timeline::newest_first);
             let all = loaded.chain(conversation.referenced.values().flatten());

@@ -90,9 +90,7 @@ impl Conversation {
     /// All stored messages of which it has a copy.
     pub(crate) fn held(&self) -> BTreeSet<MessageRef> {
         let loaded = self.timelines().flat_map(Timeline::newest_first);
-        BTreeSet::from_iter(
-            loaded.filter_map(RawEntry::message).chain(self.referenced.keys().copied()),
-        )
+        loaded.filter_map(RawEntry::message).chain(self.referenced.keys().copied()).collect()
     }
 }
 
@@ -226,7 +224,7 @@ impl Messages {
             let theirs = conversation.held().into_iter().filter(|held| held.author == account);
             theirs.map(|message| (*conv, message))
         });
-        for (conv, message) in Vec::from_iter(held) {
+        for (conv, message) in held.collect::<Vec<_>>() {
             remove_copies(conv, message, navigation, conversations, session);
         }
     }

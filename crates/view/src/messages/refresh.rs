@@ -95,9 +95,8 @@ impl Conversation {
         let in_thread = root.and_then(|root| Some(self.thread_drafts.get(root)?.reply?.parent));
         let hidden = self.timeline.newest_first().filter_map(RawEntry::only_in_thread);
         let all = parents.chain(hidden).chain(answered).chain(in_thread).chain(root).chain(pins);
-        BTreeSet::from_iter(all.filter(|message| {
-            self.timelines().all(|timeline| timeline.message(*message).is_none())
-        }))
+        all.filter(|message| self.timelines().all(|timeline| timeline.message(*message).is_none()))
+            .collect()
     }
 
     /// Marks the messages that it holds now as outdated.
@@ -122,7 +121,7 @@ impl Messages {
             self.on_erased(account, navigation, search, conversations, session);
         }
         let affected = match stale.room {
-            Some(room) => Vec::from_iter(conversations.in_room(room, session)),
+            Some(room) => conversations.in_room(room, session).into_iter().collect::<Vec<_>>(),
             None => conversations.iter().map(|(conv, _)| *conv).collect(),
         };
         affected.into_iter().for_each(|conv| self.mark_all_stale(conv, conversations));
@@ -238,7 +237,7 @@ impl Messages {
         let lines = page.map_or(&[][..], |page| page.lines.as_slice());
         let entries = self.entries_of(conv, lines, files, conversations, session);
         let Some(conversation) = conversations.get_mut(&conv) else { return };
-        let mut missing = BTreeSet::from_iter(requested.iter().copied());
+        let mut missing: BTreeSet<_> = requested.iter().copied().collect();
         for (_, entry) in entries {
             let Some(message) = entry.message().filter(|message| missing.remove(message)) else {
                 continue;

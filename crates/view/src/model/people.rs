@@ -79,7 +79,11 @@ impl Profile {
             &status.unwrap_or_default(),
             &self.time_zone,
         ];
-        Vec::from_iter(parts.iter().map(|part| part.trim()).filter(|part| !part.is_empty()))
+        parts
+            .iter()
+            .map(|part| part.trim())
+            .filter(|part| !part.is_empty())
+            .collect::<Vec<_>>()
             .join(" · ")
     }
 }

@@ -281,7 +281,7 @@ impl Cache {
             Change::removal_if(changed.annotations.is_deleted, Change::Replacement)
         } else if let Some(MessagesStale { room, erased, .. }) = MessagesStale::read(update) {
             let affected = match room {
-                Some(room) => Vec::from_iter(conversations.in_room(room, session)),
+                Some(room) => conversations.in_room(room, session).into_iter().collect::<Vec<_>>(),
                 None => self.pages.all.keys().copied().collect(),
             };
             affected.into_iter().for_each(|conv| self.pages.mark_outdated(conv));
@@ -326,9 +326,8 @@ impl Cache {
             conversation.listed_at.is_some()
                 && !matches!(conversation.status, ConversationStatus::Removed(_))
         };
-        let mut listed = Vec::from_iter(
-            conversations.iter().filter(|(_, conversation)| is_member(conversation)),
-        );
+        let mut listed: Vec<_> =
+            conversations.iter().filter(|(_, conversation)| is_member(conversation)).collect();
         listed.sort_by_key(|(conv, conversation)| {
             Reverse((
                 conversations.active_id() == Some(**conv),
@@ -337,11 +336,11 @@ impl Cache {
         });
         listed.truncate(LISTED_MAX);
         let shown = listed.iter().filter(|(conv, _)| session.imported.shown_in(**conv).is_none());
-        let cached = Vec::from_iter(shown.take(PAGES_MAX).map(|(conv, _)| **conv));
+        let cached: Vec<_> = shown.take(PAGES_MAX).map(|(conv, _)| **conv).collect();
         self.pages.track(&cached, conversations);
 
         let names = profiles.stored_names();
-        let cached = BTreeSet::from_iter(cached);
+        let cached: BTreeSet<_> = cached.into_iter().collect();
         if self.retained.as_ref() != Some(&cached) || names.is_empty() != self.names.is_empty() {
             let keys = cached.iter().flat_map(|conv| [page_key(*conv), details_key(*conv)]);
             let keys = keys.chain(names.first().map(|_| NAMES_KEY.to_owned()));

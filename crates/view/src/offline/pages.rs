@@ -301,7 +301,7 @@ impl Pages {
             return;
         }
         self.all.retain(|conv, _| conversations.get(conv).is_some());
-        let mut due = Vec::from_iter(self.all.iter().filter(|(_, page)| page.due_at() <= now));
+        let mut due: Vec<_> = self.all.iter().filter(|(_, page)| page.due_at() <= now).collect();
         due.sort_by_cached_key(|(conv, page)| {
             let is_active = conversations.active_id() == Some(**conv);
             let last = conversations.get(conv).and_then(|conversation| conversation.last);
@@ -318,7 +318,7 @@ impl Pages {
             }
             Some((_, page)) if can_compare(page) => {
                 let comparable = due.iter().filter(|(_, page)| can_compare(page));
-                let comparable = Vec::from_iter(comparable.map(|(conv, _)| **conv));
+                let comparable: Vec<_> = comparable.map(|(conv, _)| **conv).collect();
                 self.compare(&comparable, conversations, session)
             }
             Some(&(&conv, _)) => {

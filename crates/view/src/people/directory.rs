@@ -219,7 +219,7 @@ pub(super) fn acquaintances(conversations: &Conversations) -> impl Iterator<Item
 /// One page of the profiles in which each word of the query starts a word. As on a server, an exact nickname is first.
 fn matches(query: &str, profiles: impl Iterator<Item = UserProfile>) -> Vec<UserProfile> {
     let query = query.to_lowercase();
-    let words = Vec::from_iter(query.split_whitespace().map(|word| format!(" {word}")));
+    let words: Vec<_> = query.split_whitespace().map(|word| format!(" {word}")).collect();
     let mut found = Vec::new();
     for profile in profiles {
         let text = format!(" {} {} {}", profile.name, profile.nick, profile.title).to_lowercase();

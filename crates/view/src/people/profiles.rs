@@ -216,14 +216,14 @@ impl Profiles {
         self.start_round();
         let is_new =
             |nick: &&String| !self.requested_nicks.contains(nick) && self.named(nick).is_none();
-        let nicks = Vec::from_iter(self.nicks.iter().filter(is_new).take(PROFILES_MAX).cloned());
+        let nicks: Vec<_> = self.nicks.iter().filter(is_new).take(PROFILES_MAX).cloned().collect();
         let outdated = self.entries.iter().filter(|entry| entry.watched_until <= self.requested);
         let (shown, spare): (Vec<_>, Vec<_>) =
             outdated.partition(|entry| entry.shown_in == self.round);
         self.check_at = spare.first().map(|_| self.spare_at);
         let due = shown.iter().chain(spare.iter().filter(|_| self.spare_at <= now));
-        let accounts =
-            Vec::from_iter(due.map(|entry| entry.account).take(PROFILES_MAX - nicks.len()));
+        let accounts: Vec<_> =
+            due.map(|entry| entry.account).take(PROFILES_MAX - nicks.len()).collect();
         if !(accounts.is_empty() && nicks.is_empty()) {
             self.is_requesting = true;
             self.paused_until = now + PAUSE;
@@ -234,7 +234,7 @@ impl Profiles {
     /// Makes entries for everyone who is shown, and drops those that were shown longest ago.
     fn start_round(&mut self) {
         self.round += 1;
-        for account in Vec::from_iter(self.shown().chain(self.pinned.iter().copied())) {
+        for account in self.shown().chain(self.pinned.iter().copied()).collect::<Vec<_>>() {
             self.entry(account).shown_in = self.round;
         }
         let spare = self.entries.iter().filter(|entry| entry.shown_in < self.round).count();

@@ -192,7 +192,7 @@ impl View {
             if let Some(panel) = panel {
                 panel.on_update(&update);
             }
-            let rooms = Vec::from_iter(update.rooms.iter().map(|activity| activity.room));
+            let rooms: Vec<_> = update.rooms.iter().map(|activity| activity.room).collect();
             attention.items.on_update(update);
             self.reopen_if_unread(&rooms);
         } else if let Some(ThreadSummaries { threads, .. }) = ThreadSummaries::read(update) {

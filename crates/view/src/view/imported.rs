@@ -16,7 +16,7 @@ impl View {
             self.reload_direct(conv);
         }
         self.preferences.identity_holders = self.session.imported.holders();
-        for room in Vec::from_iter(self.session.imported.rooms()) {
+        for room in self.session.imported.rooms().into_iter().collect::<Vec<_>>() {
             if is_member(room, &self.conversations) {
                 self.list_direct(room);
             } else if let Some(lost) = self.conversations.get_mut(&ConversationId::Room(room))
@@ -83,7 +83,9 @@ impl View {
     /// Subscribes to the changes in a direct conversation's history. Open the conversation itself next.
     pub(super) fn open_history(&mut self, conv: ConversationId) {
         let visited = self.conversations.get(&conv).map_or(0, |conversation| conversation.visited);
-        for room in Vec::from_iter(self.session.imported.earlier(conv).map(ConversationId::Room)) {
+        for room in
+            self.session.imported.earlier(conv).map(ConversationId::Room).collect::<Vec<_>>()
+        {
             let Some(earlier) = self.conversations.get_mut(&room) else { continue };
             earlier.visited = visited;
             let has_missed =

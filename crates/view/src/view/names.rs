@@ -90,7 +90,7 @@ fn meaning<'a>(text: &str, users: &'a [Candidate<'a>], knows_all: bool) -> Optio
         Some(((length, user.is_member), user))
     });
     let best @ (length, is_member) = matches.clone().map(|(rank, _)| rank).max()?;
-    let found = Vec::from_iter(matches.filter(|(rank, _)| *rank == best).map(|(_, user)| user));
+    let found: Vec<_> = matches.filter(|(rank, _)| *rank == best).map(|(_, user)| user).collect();
     Some(match found[..] {
         [user]
             if (knows_all && is_member)
@@ -115,7 +115,7 @@ impl View {
             conv == ConversationId::Person(account)
                 || members.people.iter().any(|member| member.account == account)
         };
-        let mut profiles = Vec::from_iter(self.people.known());
+        let mut profiles: Vec<_> = self.people.known().into_iter().collect();
         profiles.sort_by_key(|profile| profile.account);
         profiles.dedup_by_key(|profile| profile.account);
         let is_loaded =
@@ -135,7 +135,7 @@ impl View {
             is_member: is_member(profile.account),
             has_namesake: profile.is_name_ambiguous,
         });
-        let users = Vec::from_iter(loaded.chain(unloaded));
+        let users: Vec<_> = loaded.chain(unloaded).collect();
         let mut question = None;
         let is_group = |after: &str| {
             self.user_groups.names.iter().any(|(name, _)| length_of(name, after).is_some())
@@ -152,7 +152,7 @@ impl View {
                     "view-name-unclear",
                     "@{name} notifies nobody, because it may mean several people. Write one of these instead: {choices}.",
                     name = &after[..length],
-                    choices = Vec::from_iter(choices).join(", ")
+                    choices = choices.collect::<Vec<_>>().join(", ")
                 ));
                     None
                 }
@@ -187,7 +187,7 @@ impl View {
             let current = self.current_nick(conv, account).filter(|nick| fold(nick) != fold(typed));
             (typed.to_owned(), current, account)
         });
-        let users = Vec::from_iter(users);
+        let users: Vec<_> = users.collect();
         if users.iter().any(|(_, current, _)| current.is_some()) {
             let text = replace_names(&entry.text, |after| {
                 users

@@ -59,8 +59,8 @@ impl View {
     pub(super) fn send_poll(&mut self, question: &str, options: &[String], is_multiple: bool) {
         let Some(conv) = self.conversations.active_id() else { return };
         let question = self.prepare_and_warn(conv, question);
-        let options =
-            Vec::from_iter(options.iter().map(|option| self.prepare_and_warn(conv, option)));
+        let options: Vec<_> =
+            options.iter().map(|option| self.prepare_and_warn(conv, option)).collect();
         match Poll::text(&question, &options, is_multiple) {
             Ok(text) => {
                 _ = self.send_with(

@@ -180,7 +180,7 @@ impl View {
                 is_dormant: dormant.contains(conv) && !is_used,
             }
         };
-        let mut list = Vec::from_iter(all.into_iter().map(entry));
+        let mut list: Vec<_> = all.into_iter().map(entry).collect();
         list.sort_by_key(|summary| summary.is_dormant);
         list
     }
@@ -286,14 +286,13 @@ impl View {
         let (entry, pending) = self.session.with_queued_changes(conv, entry);
         let entry = self.with_current_nicks(conv, entry);
         let entry = entry.as_ref();
-        let groups = Vec::from_iter(
-            entry
-                .attention
-                .groups
-                .iter()
-                .map(|group| group.name.clone())
-                .filter(|name| !name.is_empty()),
-        );
+        let groups: Vec<_> = entry
+            .attention
+            .groups
+            .iter()
+            .map(|group| group.name.clone())
+            .filter(|name| !name.is_empty())
+            .collect();
         let with_groups = (!groups.is_empty()).then(|| {
             self.preferences.highlight_names_and(&groups, conv, &self.conversations, &self.session)
         });
@@ -375,7 +374,7 @@ impl View {
         let conversation = self.conversations.get(&conv)?;
         let (_, pinned) = conversation.pins_note.as_ref().filter(|(id, _)| *id == note)?;
         let pinned = pinned.iter().filter_map(|message| conversation.message(*message));
-        Some(crate::commands::format::pinned(&Vec::from_iter(pinned)))
+        Some(crate::commands::format::pinned(&pinned.collect::<Vec<_>>()))
     }
 
     /// The completions for the word before the cursor, most likely first.

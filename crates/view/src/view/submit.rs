@@ -155,7 +155,7 @@ impl View {
 
     /// Executes `/status` with a text, which may start with an emoji.
     fn set_status(&mut self, conv: ConversationId, typed: &str) {
-        let line = Vec::from_iter(typed.split_whitespace()).join(" ");
+        let line = typed.split_whitespace().collect::<Vec<_>>().join(" ");
         let typed = crate::emoji::replace_shortcodes(if line == "clear" { "" } else { &line });
         let (first, rest) = typed.split_once(' ').unwrap_or((&typed, ""));
         let is_emoji = !first.starts_with(':') && check_reaction(first).is_ok();

@@ -127,7 +127,7 @@ impl Inbox {
     ) -> ScenarioResult {
         let held = self.held(context, n);
         let session = self.readers[n].guest.id;
-        let shown = Vec::from_iter(held.iter().map(|(_, key)| (self.room, *key)));
+        let shown: Vec<_> = held.iter().map(|(_, key)| (self.room, *key)).collect();
         if !is_released {
             return context.perform(session, &MarkPosition::new(shown)).map(drop);
         }
@@ -158,8 +158,8 @@ impl Inbox {
             let session = reader.guest.id;
             context.perform(session, &ListActivity::new(0, ActivityFilter::Unread, None, 100))?;
             let items = context.updates::<ActivityPage>(session).last().unwrap_or_default().items;
-            let listed =
-                Vec::from_iter(items.iter().map(|it| (it.kind, it.message, it.new_replies)));
+            let listed: Vec<_> =
+                items.iter().map(|it| (it.kind, it.message, it.new_replies)).collect();
             let state = context
                 .updates::<ActivityUpdate>(session)
                 .flat_map(|it| it.rooms)
@@ -171,7 +171,7 @@ impl Inbox {
                 .map(|it| (it.kind, it.message.in_room(self.room), it.new_replies));
             let (threads, mentions): (Vec<_>, Vec<_>) =
                 listed.iter().copied().partition(|(kind, ..)| *kind == ActivityKind::Thread);
-            let unread = BTreeSet::from_iter(mentions.into_iter().map(|(_, message, _)| message));
+            let unread: BTreeSet<_> = mentions.into_iter().map(|(_, message, _)| message).collect();
             let replies: usize = threads.into_iter().map(|(.., count)| usize::from(count)).sum();
             let server = context.server_name(n);
             context.require(

@@ -56,7 +56,7 @@ pub(super) fn a_member_watches_an_import(context: &mut ScenarioContext<'_>) -> S
     context.import(A, &messages)?;
     expect_nothing_delivered(context, member.id)?;
     let updates = context.updates::<ConversationsUpdate>(member.id);
-    let states = Vec::from_iter(updates.flat_map(|update| update.conversations));
+    let states: Vec<_> = updates.flat_map(|update| update.conversations).collect();
     context
         .require("nothing is unread", states.iter().all(|it| (it.unread, it.mentions) == (0, 0)))?;
     let preview = states.last().and_then(|state| state.newest.as_ref());

@@ -39,7 +39,7 @@ pub(super) fn a_user_changes_messages_across_a_partition(
     replica.import_user(now, "simulation", &user).map_err(|_| ScenarioStop::Inconclusive)?;
     context.wait_for_sync(&[A, B, C])?;
     let mut messages = Import::archive(room, WALL_MS - 60_000, 6);
-    let old = Vec::from_iter(messages.iter().step_by(2).cloned());
+    let old: Vec<_> = messages.iter().step_by(2).cloned().collect();
     context.import(A, &old)?;
     context.perform(ann.id, &AssignIdentity::new(old[0].identity.account, Some(ann.account)))?;
     for pair in messages.chunks_mut(2) {

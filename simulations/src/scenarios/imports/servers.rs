@@ -180,7 +180,7 @@ pub(super) fn imports_resume_after_random_faults(
     let messages = old_messages(context, 40)?;
     for round in 1..=4 {
         let n = context.rng.below(3) as usize;
-        let others = Vec::from_iter([A, B, C].into_iter().filter(|other| *other != n));
+        let others: Vec<_> = [A, B, C].into_iter().filter(|other| *other != n).collect();
         context.eventually("the server is ready", |it| is_ready(it, n))?;
         let mut import = context.begin_import(n)?;
         let count = round * 8 - context.rng.below(8) as usize;

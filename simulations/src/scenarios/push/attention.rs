@@ -31,7 +31,7 @@ fn watch_at(it: &mut PushScenario<'_>, server: usize) -> ScenarioResult {
 /// Requires one push of this round, and that it is the only alert of Bob's session.
 fn expect_round(it: &mut PushScenario<'_>, round: u8) -> ScenarioResult {
     let pushed = it.expect(&["help"])?[0].push.urgent_round;
-    let alerted = Vec::from_iter(it.stage.updates(it.bob.id).map(|alert: Alert| alert.round));
+    let alerted: Vec<_> = it.stage.updates(it.bob.id).map(|alert: Alert| alert.round).collect();
     let what = format!("round {round} notifies, not {pushed:?} and {alerted:?}");
     it.stage.require(&what, pushed == Some(round) && alerted == [round])
 }

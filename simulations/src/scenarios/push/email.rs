@@ -75,9 +75,8 @@ impl PushScenario<'_> {
             EmailContent::Missed { messages, .. } => messages.len(),
             _ => 0,
         };
-        let found = Vec::from_iter(
-            self.run_smtp(ALL_TURNS, EmailOutcome::Accepted)?.into_iter().map(count),
-        );
+        let found: Vec<_> =
+            self.run_smtp(ALL_TURNS, EmailOutcome::Accepted)?.into_iter().map(count).collect();
         self.stage.require(
             &format!("the emails list {counts:?} messages, not {found:?}"),
             found == counts,

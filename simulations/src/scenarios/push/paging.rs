@@ -95,7 +95,7 @@ impl<'a, 'b> Team<'a, 'b> {
         let accepted = attempts.filter(|attempt| attempt.outcome == PushOutcome::Accepted);
         let devices =
             accepted.filter_map(|attempt| attempt.push.subscription.endpoint.rsplit('/').next());
-        let mut devices = Vec::from_iter(devices.map(str::to_owned));
+        let mut devices: Vec<_> = devices.map(str::to_owned).collect();
         devices.sort();
         devices
     }
@@ -197,8 +197,8 @@ pub(super) fn the_network_is_partitioned(world: &mut PushScenario<'_>) -> Scenar
     team.world.recover()?;
     team.expect(PAGED_WITHIN, &[BOB], "after the partition")?;
     for server in [first, last] {
-        let states =
-            Vec::from_iter(team.alerts(server).iter().map(|alert| alert.report.is_resolved()));
+        let states: Vec<_> =
+            team.alerts(server).iter().map(|alert| alert.report.is_resolved()).collect();
         team.world.stage.require(
             &format!("two alerts fire, but resolved are {states:?}"),
             states == [false; 2],

@@ -61,7 +61,7 @@ impl ScenarioContext<'_> {
         let logs = self.world.servers.iter().flat_map(|server| &server.disk.logs);
         let logs =
             logs.filter(|(_, entries)| entries.iter().any(|entry| entry.event.mid == message.mid));
-        BTreeMap::from_iter(logs).len()
+        logs.collect::<BTreeMap<_, _>>().len()
     }
 }
 
@@ -293,7 +293,7 @@ pub(super) fn a_poll_is_closed_on_one_side(it: &mut PushScenario<'_>) -> Scenari
     it.stage.perform(it.bob.id, &Vote::new(poll, 0b10))?;
     it.recover()?;
     let result = it.result(poll)?;
-    let counts = Vec::from_iter(result.votes.iter().map(|option| option.count()));
+    let counts: Vec<_> = result.votes.iter().map(|option| option.count()).collect();
     it.stage.require(
         &format!("both early votes count, not {counts:?}"),
         result.is_closed && counts == [2],

@@ -66,7 +66,10 @@ impl<'a> PushScenario<'a> {
     }
 
     fn enable_push(&mut self, n: usize) {
-        let settings = PushSettings::new(Vec::new(), Vec::from_iter(Authority::parse(SERVICE)));
+        let settings = PushSettings::new(
+            Vec::new(),
+            Authority::parse(SERVICE).into_iter().collect::<Vec<_>>(),
+        );
         if let Some(replica) = &mut self.stage.world.servers[n].replica {
             replica.enable_push(settings);
         }

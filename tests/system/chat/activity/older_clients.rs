@@ -16,7 +16,7 @@ fn released_clients_irc_and_commands_see_every_reply() {
         (release, user.with_programs(&release.programs()))
     });
     let readers = || released.iter().map(|(_, user)| user).chain([&bob]);
-    let tails = Vec::from_iter(readers().map(|user| user.tail(ROOM)));
+    let tails: Vec<_> = readers().map(|user| user.tail(ROOM)).collect();
     let mut irc = cluster.irc("s1", "cid");
     irc.command("JOIN #lobby");
 

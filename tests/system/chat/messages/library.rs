@@ -94,6 +94,6 @@ async fn reply_to_a_direct_message_goes_to_the_other_user_after_a_rename() {
     ann.reply(&sent, "or coffee?").await.unwrap();
     bob.reply(&received, "tea").await.unwrap();
     let thread = bob.thread(&received.conversation, received.thread_root(), 10).await.unwrap();
-    let texts = Vec::from_iter(thread.messages.iter().map(|message| message.text.as_str()));
+    let texts: Vec<_> = thread.messages.iter().map(|message| message.text.as_str()).collect();
     assert_eq!(texts, ["tea?", "or coffee?", "tea"]);
 }

@@ -71,7 +71,11 @@ fn each_credential_opens_only_its_own_listener_and_none_while_its_account_is_sus
             ("webhook", http_request("POST", &hook, &[], br#"{"text":"up"}"#).status == 200),
             ("IRC", logs_in_on_irc(&cluster, secret)),
         ];
-        String::from_iter(results.into_iter().filter(|(_, is_open)| *is_open).map(|(name, _)| name))
+        results
+            .into_iter()
+            .filter(|(_, is_open)| *is_open)
+            .map(|(name, _)| name)
+            .collect::<String>()
     };
     for (name, secret, expected) in &credentials {
         assert_eq!(opened_by(secret), *expected, "{name}");

@@ -126,9 +126,12 @@ fn one_member_of_a_group_acknowledges_for_all() {
     let waiting = || {
         let message = rota.ok(&format!("GET {}", path_of(&alert)));
         assert_eq!(message["groups"], json!(["on-call"]));
-        Vec::from_iter(
-            message["urgent_for"].as_array().unwrap().iter().map(|it| it["waiting"] == true),
-        )
+        message["urgent_for"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|it| it["waiting"] == true)
+            .collect::<Vec<_>>()
     };
     assert_eq!(waiting(), [true, true]);
     bob.ok(&["react", "lobby", alert["mid"].as_str().unwrap(), "✅"]);
@@ -230,10 +233,9 @@ mod long {
         let cluster =
             TestCluster::up_with(1, &[("guest_rate", "100000"), ("guest_burst", "100000")]);
         let ann = cluster.user("ann");
-        let messages = Vec::from_iter((0..100).map(|n| ann.send("lobby", &n.to_string())));
-        let users = Vec::from_iter(
-            (0..1000).map(|n| Api::of(&cluster, &cluster.user(&format!("user{n}")))),
-        );
+        let messages: Vec<_> = (0..100).map(|n| ann.send("lobby", &n.to_string())).collect();
+        let users: Vec<_> =
+            (0..1000).map(|n| Api::of(&cluster, &cluster.user(&format!("user{n}")))).collect();
         let measure = |when: &str| {
             for _ in 0..5 {
                 cluster.ok(&["stop", "s1"]);

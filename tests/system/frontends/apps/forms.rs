@@ -40,7 +40,7 @@ fn use_forms(width: &str, timings: &str) {
     }
     let team = Team::new();
     run_steps(&team, &["--width", width, "--timings", timings], |command| {
-        team.cluster.ok(&Vec::from_iter(command.split(' ')));
+        team.cluster.ok(&command.split(' ').into_iter().collect::<Vec<_>>());
     });
     assert_eq!([team.count("declared"), team.count("chose")], [1, 1]);
 }

@@ -5,7 +5,8 @@ use chatty_tests::{Browser, TestCluster, http_request};
 /// Sends a request to an `http://` URL, and returns the response's status.
 #[track_caller]
 fn status(method: &str, url: &str, headers: &str, body: &str) -> u16 {
-    http_request(method, url, &Vec::from_iter(headers.lines()), body.as_bytes()).status
+    http_request(method, url, &headers.lines().into_iter().collect::<Vec<_>>(), body.as_bytes())
+        .status
 }
 
 #[test]

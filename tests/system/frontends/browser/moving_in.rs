@@ -38,9 +38,9 @@ fn generate(folder: &Path, size: usize) {
         json!({"id": id(n), "team_id": "T1", "name": format!("p{n}"), "tz": "Asia/Tokyo", "profile": profile,
             "is_bot": n == size, "deleted": n > size})
     };
-    list("users", &Vec::from_iter((0..size + 2).map(user)));
+    list("users", &(0..size + 2).map(user).collect::<Vec<_>>());
     write(&format!("__avatars/{}/photo.gif", id(12)), PHOTO);
-    let members = |first: usize, count: usize| Vec::from_iter((first..first + count).map(id));
+    let members = |first: usize, count: usize| (first..first + count).map(id).collect::<Vec<_>>();
     list("channels", &[json!({"id": "C1", "name": "general", "members": members(0, size)})]);
     list("general/2024-05-01", &[message(12, 0, "Welcome aboard")]);
     let squad = |n: usize| {
@@ -56,12 +56,12 @@ fn generate(folder: &Path, size: usize) {
         list(&format!("squad-{n}/2024-05-01"), &messages);
         json!({"id": format!("G{n}"), "name": format!("squad-{n}"), "members": members(first, SQUAD_SIZE)})
     };
-    list("groups", &Vec::from_iter((0..size / SQUAD_SIZE).map(squad)));
+    list("groups", &(0..size / SQUAD_SIZE).map(squad).collect::<Vec<_>>());
     let direct = |n: usize| {
         list(&format!("D{n}/2024-05-01"), &[message(n + 1, 9, &format!("secret note for p{n}"))]);
         json!({"id": format!("D{n}"), "members": members(n, 2)})
     };
-    list("dms", &Vec::from_iter((0..size).step_by(2).map(direct)));
+    list("dms", &(0..size).step_by(2).map(direct).collect::<Vec<_>>());
 }
 
 /// Imports a generated team, and returns the chat's owner.
@@ -97,7 +97,10 @@ mod long {
         // More than fit in one request.
         let olga = import(&cluster, 120);
         let csv = invite(&olga);
-        assert_eq!(BTreeSet::from_iter((1..120).map(|person| link_of(&csv, person))).len(), 119);
+        assert_eq!(
+            (1..120).map(|person| link_of(&csv, person)).collect::<BTreeSet<_>>().len(),
+            119
+        );
         assert_eq!(invite(&olga), csv);
 
         olga.ok(&["identity", "invite", "--revoke", "p21@example.org"]);

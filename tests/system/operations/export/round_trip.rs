@@ -85,7 +85,8 @@ fn profiles_emoji_and_the_state_of_rooms_survive_an_export() {
     let export = export_cluster(&old);
     let by_owner = old.folder().join("by owner");
     ann.ok(&["export", path(&by_owner)]);
-    let [all, readable] = [&export, &by_owner].map(|it| String::from_iter(contents(it)));
+    let [all, readable] =
+        [&export, &by_owner].map(|it| contents(it).into_iter().collect::<String>());
     for expected in [
         r#""full_name":"Ann Lee""#,
         r#""full_name":"Dan Ito""#,
@@ -121,6 +122,6 @@ fn profiles_emoji_and_the_state_of_rooms_survive_an_export() {
     robert.ok(&["identity", "assign", "bob", "robert", "--yes"]);
     assert_eq!(texts(&robert.ok(&["pins", ROOM])), ["@bob look"]);
     assert_eq!(robert.ok(&["activity"]), [Value::Null; 0]);
-    let own = String::from_iter(contents(&export_as(&new, &robert).0));
+    let own: String = contents(&export_as(&new, &robert).0).into_iter().collect();
     assert!(own.contains(r#""favourite_of":["robert"]"#) && own.contains("three of us"), "{own}");
 }

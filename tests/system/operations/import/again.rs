@@ -127,8 +127,8 @@ fn later_export_continues_threads_even_if_their_start_is_missing() {
 #[test]
 fn pins_archiving_and_emoji_are_imported_once() {
     let cluster = TestCluster::up(1);
-    let mut records =
-        Vec::from_iter((0..26).map(|id| message(id, "rule", &json!({"pinned": true}))));
+    let mut records: Vec<_> =
+        (0..26).map(|id| message(id, "rule", &json!({"pinned": true}))).collect();
     records.extend([
         json!({"type": "room", "id": "o", "kind": "public", "name": "old", "archived": true}),
         json!({"type": "room", "id": "x", "kind": "public", "name": "unwanted"}),

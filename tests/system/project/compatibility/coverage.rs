@@ -41,19 +41,19 @@ fn extensions_of(event: &Event) -> Extensions {
 
 #[test]
 fn every_released_kind_of_event_register_and_extension_is_in_a_sample() {
-    let events = Vec::from_iter(SCENARIOS.into_iter().flat_map(recorded_events));
+    let events: Vec<_> = SCENARIOS.into_iter().flat_map(recorded_events).collect();
 
-    let kinds = BTreeSet::from_iter(events.iter().map(|event| event.kind));
+    let kinds: BTreeSet<_> = events.iter().map(|event| event.kind).collect();
     assert!((1..=Change::KIND).all(|kind| kinds.contains(&kind)), "only these events: {kinds:?}");
 
     let changes = events.iter().filter_map(|event| event.change());
-    let numbers = BTreeSet::from_iter(changes.map(|change| change.feature.to_string()));
-    let mut missing = Vec::from_iter(RELEASED_REGISTERS.lines().skip(1));
+    let numbers: BTreeSet<_> = changes.map(|change| change.feature.to_string()).collect();
+    let mut missing: Vec<_> = RELEASED_REGISTERS.lines().skip(1).collect();
     missing.retain(|line| !numbers.contains(line.split(' ').nth(2).expect("a number")));
     assert!(missing.is_empty(), "no scenario in tests/recording stores {missing:?}");
 
-    let extensions = Vec::from_iter(events.iter().map(|event| extensions_of(event)));
-    let marks = Vec::from_iter(extensions.iter().filter_map(Extensions::mark));
+    let extensions: Vec<_> = events.iter().map(|event| extensions_of(event)).collect();
+    let marks: Vec<_> = extensions.iter().filter_map(Extensions::mark).collect();
     for mark in [Kind::Text, Kind::Poll, Kind::Call, Kind::Alert] {
         assert!(marks.contains(&mark), "no message is marked as {mark:?}");
     }

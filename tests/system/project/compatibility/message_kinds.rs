@@ -35,7 +35,7 @@ fn released_scheduled_message_waits_and_checklist_in_an_outbox_stays_text() {
     let _servers = super::start_a_minute_after_the_recording(&cluster);
     let ann = cluster.user("ann");
     let scheduled = format!("{CHECKLIST} @bob");
-    assert_eq!(Vec::from_iter(ann.ok(&["scheduled"]).iter().map(text)), [&scheduled]);
+    assert_eq!(ann.ok(&["scheduled"]).iter().map(text).collect::<Vec<_>>(), [&scheduled]);
 
     let outbox = cluster.folder().join("ann.outbox");
     ann.ok(&["send", "lobby", "--stdin", "--outbox", super::path(&outbox)]);
@@ -66,9 +66,11 @@ mod long {
         cluster.start_all();
         ann.ok(&["send", "lobby", CHECKLIST, "--at", "3s"]);
         ann.wait_for_history("lobby", &[CHECKLIST; 2]);
-        let are_polls = Vec::from_iter(
-            ann.ok(&["history", "lobby"]).iter().map(|message| message["poll"].is_object()),
-        );
+        let are_polls: Vec<_> = ann
+            .ok(&["history", "lobby"])
+            .iter()
+            .map(|message| message["poll"].is_object())
+            .collect();
         assert_eq!(are_polls, [true, false]);
     }
 
@@ -100,13 +102,12 @@ mod long {
         let agreed_polls = || -> Vec<Value> {
             cluster.wait_converged();
             let [first, second, third] = ["s1", "s2", "s3"].map(|server| {
-                Vec::from_iter(
-                    call(server, "GET", "/messages", "").ok()["messages"]
-                        .as_array()
-                        .unwrap()
-                        .iter()
-                        .map(|message| message["poll"].clone()),
-                )
+                call(server, "GET", "/messages", "").ok()["messages"]
+                    .as_array()
+                    .unwrap()
+                    .iter()
+                    .map(|message| message["poll"].clone())
+                    .collect::<Vec<_>>()
             });
             assert!(first == second && first == third, "{first:?}\n{second:?}\n{third:?}");
             first
@@ -146,8 +147,8 @@ mod long {
 
         // 0.4.0 closed the first poll.
         for emoji in ('😀'..).take(66) {
-            let encoded =
-                String::from_iter(emoji.to_string().bytes().map(|byte| format!("%{byte:X}")));
+            let encoded: String =
+                emoji.to_string().bytes().map(|byte| format!("%{byte:X}")).collect();
             change("DELETE", &format!("{}/reactions/{encoded}", polls[0]), "");
         }
         assert_eq!(agreed_polls()[1]["closed"], true);

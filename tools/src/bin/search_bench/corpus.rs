@@ -65,7 +65,7 @@ impl Corpus {
     }
 
     fn phrase(&mut self, words: usize) -> String {
-        format!("\"{}\"", Vec::from_iter((0..words).map(|_| self.word_among(0..10))).join(" "))
+        format!("\"{}\"", (0..words).map(|_| self.word_among(0..10)).collect::<Vec<_>>().join(" "))
     }
 
     fn japanese(&mut self, words: usize) -> String {
@@ -87,6 +87,6 @@ impl Corpus {
             let exponent = self.below(1 << 24) as f64 / f64::from(1 << 24);
             self.word((WORDS as f64).powf(exponent) as usize - 1)
         };
-        Vec::from_iter((0..words).map(word)).join(" ")
+        (0..words).map(word).collect::<Vec<_>>().join(" ")
     }
 }

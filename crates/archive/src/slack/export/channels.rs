@@ -71,7 +71,7 @@ impl Channels {
         days: &[String],
     ) {
         let with_own = days.iter().filter_map(|day| self.room_of(day).ok());
-        let with_own = BTreeSet::from_iter(with_own.map(str::to_owned));
+        let with_own: BTreeSet<_> = with_own.map(str::to_owned).collect();
         for (folder, mut ids) in claims {
             if ids.len() > 1 {
                 ids.retain(|id| !with_own.contains(id));

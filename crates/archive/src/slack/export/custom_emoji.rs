@@ -44,8 +44,8 @@ pub(super) fn load(
             }
         }
     }
-    let mut names =
-        BTreeMap::from_iter(catalog.emoji.keys().map(|name| (name.clone(), format!(":{name}:"))));
+    let mut names: BTreeMap<_, _> =
+        catalog.emoji.keys().map(|name| (name.clone(), format!(":{name}:"))).collect();
     for (alias, target) in aliases {
         let shown =
             names.get(&target).cloned().or_else(|| emoji::by_name(&target).map(str::to_owned));

@@ -135,7 +135,7 @@ fn token_is_only_used_for_downloading() {
     let export =
         Export::of(&json!({"deck/2024-05-01.json": [{"user": "U1", "ts": "1.0", "files": files}]}));
     assert_eq!(export.texts(), ["Tides\n📎 a\n📎 b"]);
-    assert_eq!(Vec::from_iter(export.catalog.downloads.values().map(|it| &it.url)), [url]);
+    assert_eq!(export.catalog.downloads.values().map(|it| &it.url).collect::<Vec<_>>(), [url]);
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn custom_emoji_come_with_their_aliases() {
 #[test]
 fn people_have_distinct_names_and_their_addresses() {
     let sample = Export::sample("names");
-    let names = Vec::from_iter(sample.messages.iter().map(|message| &message.name));
+    let names: Vec<_> = sample.messages.iter().map(|message| &message.name).collect();
     assert_eq!(names, ["Ann-Lee", "Sam-Park", "Sam-Diaz", "Eve-Stone", "Ann-Lee", "U8"]);
     assert_eq!([0, 4].map(|at| sample.texts()[at]), ["hi @Sam-Park @Sam-Diaz", "hi @Eve-Stone"]);
     let diaz = &sample.catalog.users["U3"];
@@ -202,7 +202,7 @@ fn archived_channel_keeps_its_pins() {
             {"user": "U1", "ts": "3.0", "text": "elsewhere", "pinned_to": ["C2"]},
         ],
     }));
-    assert_eq!(Vec::from_iter(export.messages.iter().map(|it| it.pinned)), [true, true, false]);
+    assert_eq!(export.messages.iter().map(|it| it.pinned).collect::<Vec<_>>(), [true, true, false]);
     assert_eq!(counted(&export.catalog.notes, "pin left out").0, 1);
 }
 

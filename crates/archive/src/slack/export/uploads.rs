@@ -15,7 +15,7 @@ impl Uploads {
     pub(super) fn new(source: &Source) -> Self {
         let mut uploads = Self::default();
         for path in source.names().filter(|path| !is_metadata(path)) {
-            if let [_, user, "__avatars", ..] = Vec::from_iter(path.rsplit('/'))[..] {
+            if let [_, user, "__avatars", ..] = path.rsplit('/').collect::<Vec<_>>()[..] {
                 uploads.photos.insert(user.to_owned(), path.to_owned());
             } else if let Some(id) = file_id(path) {
                 uploads.files.entry(id.to_owned()).or_default().push(path.to_owned());

@@ -65,7 +65,7 @@ impl Users {
             value => value,
         };
         let names = ["name", "real_name", "display_name"].map(field).into_iter();
-        let mut other_names = Vec::from_iter(names.filter(|name| !name.is_empty()).map(nick));
+        let mut other_names: Vec<_> = names.filter(|name| !name.is_empty()).map(nick).collect();
         // Everyone else has a generated picture.
         let has_photo = profile["is_custom_image"] == true || !field("image_original").is_empty();
         let photo_url =
@@ -108,7 +108,7 @@ impl Users {
         let own = self.teams.iter().max_by_key(|(_, team)| *team).map_or("", |(id, _)| id);
         catalog.source = format!("slack:{own}");
         // 0.2.0 chose the team with the most users.
-        let mut others = Vec::from_iter(self.teams.iter().filter(|(id, _)| *id != own));
+        let mut others: Vec<_> = self.teams.iter().filter(|(id, _)| *id != own).collect();
         others.sort_by_key(|(id, team)| Reverse((team.users, *id)));
         catalog.other_sources = others.iter().map(|(id, _)| format!("slack:{id}")).collect();
         let mut names = BTreeMap::new();

@@ -160,7 +160,7 @@ impl Rooms {
         account: AccountId,
         mut sources: BTreeSet<DeviceId>,
     ) -> BTreeSet<DeviceId> {
-        let mut next = Vec::from_iter(sources.iter().copied());
+        let mut next: Vec<_> = sources.iter().copied().collect();
         while let Some(source) = next.pop() {
             next.extend(
                 self.device_origin(account, source)

@@ -16,9 +16,8 @@ use crate::types::time::Now;
 pub(crate) fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) {
     chat.calls.watchers.insert(id);
     let now_ms = node.clock.client_time_ms(now);
-    let rooms = Vec::from_iter(
-        chat.calls.shown.keys().copied().filter(|room| sees(chat, now_ms, *room, id)),
-    );
+    let rooms: Vec<_> =
+        chat.calls.shown.keys().copied().filter(|room| sees(chat, now_ms, *room, id)).collect();
     let mut calls = Vec::new();
     for (_, (call, sessions)) in
         chat.calls.shown.iter_mut().filter(|(room, _)| rooms.contains(room))
@@ -33,7 +32,7 @@ pub(crate) fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) {
 pub(crate) fn show_declined(chat: &mut Chat, node: &mut Node, room: RoomId, account: AccountId) {
     chat.calls.endings.on_declined(room);
     if let Some((_, sessions)) = chat.calls.shown.get(&room) {
-        let sessions = Vec::from_iter(sessions.iter().copied());
+        let sessions: Vec<_> = sessions.iter().copied().collect();
         chat.send_update(node, sessions, &CallDeclined::new(room, account));
     }
 }
@@ -95,9 +94,8 @@ pub(super) fn send_changes(chat: &mut Chat, node: &mut Node, now_ms: u64) {
     }
     let calls =
         chat.calls.table.iter().filter_map(|(room, seats)| describe(chat, node, *room, seats));
-    let current = BTreeMap::from_iter(
-        calls.map(|call| (call.room, (audience(chat, now_ms, call.room), call))),
-    );
+    let current: BTreeMap<_, _> =
+        calls.map(|call| (call.room, (audience(chat, now_ms, call.room), call))).collect();
     let mut before = std::mem::take(&mut chat.calls.shown);
     for (room, (sessions, call)) in current {
         let (old, informed) = before.remove(&room).unzip();
@@ -114,6 +112,11 @@ pub(super) fn send_changes(chat: &mut Chat, node: &mut Node, now_ms: u64) {
         chat.calls.shown.insert(room, (call, sessions));
     }
     for (room, (_, informed)) in before {
-        send(chat, node, Vec::from_iter(informed), vec![Call::new(room, 0, Vec::new())]);
+        send(
+            chat,
+            node,
+            informed.into_iter().collect::<Vec<_>>(),
+            vec![Call::new(room, 0, Vec::new())],
+        );
     }
 }

@@ -112,7 +112,11 @@ impl Calls {
             .filter_map(|connection| connection.seat.as_ref())
             .filter(|(of, _)| *of == room);
         let seats = self.present(room).chain(here.map(|(_, seat)| seat));
-        BTreeSet::from_iter(seats.map(|seat| seat.account).filter(|other| *other != account)).len()
+        seats
+            .map(|seat| seat.account)
+            .filter(|other| *other != account)
+            .collect::<BTreeSet<_>>()
+            .len()
     }
 
     pub(crate) fn is_on_other_device(&self, room: RoomId, account: AccountId, device: u32) -> bool {

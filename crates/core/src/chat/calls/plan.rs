@@ -24,8 +24,8 @@ pub(super) fn derive(
         plan.connections.insert(connection.id, own);
     }
     for (&room, seats) in &calls.table {
-        let routes =
-            BTreeMap::from_iter(streams(room, seats).map(|(stream, _, route)| (stream, route)));
+        let routes: BTreeMap<_, _> =
+            streams(room, seats).map(|(stream, _, route)| (stream, route)).collect();
         for link in &calls.links {
             // A server gets nothing unless someone behind it is allowed to listen.
             let asked = calls.received.get(&(room, *link)).filter(|announcement| {
@@ -45,7 +45,7 @@ pub(super) fn derive(
             let wanted = routes
                 .iter()
                 .filter(|(stream, route)| **route == Route::Link(link) && needed.contains(stream));
-            let wanted = BTreeSet::from_iter(wanted.map(|(stream, _)| *stream));
+            let wanted: BTreeSet<_> = wanted.map(|(stream, _)| *stream).collect();
             plan.incoming.extend(wanted.iter().map(|stream| (*stream, link)));
             let seats = seats_for(calls, node, seats, link);
             if !seats.is_empty() {
@@ -97,7 +97,7 @@ fn connection_plan(calls: &Calls, connection: &Connection) -> ConnectionPlan {
     let slots = [(viewing.screen, Track::Screen)]
         .into_iter()
         .chain(viewing.cameras.map(|account| (account, camera)));
-    let slots = Vec::from_iter(slots);
+    let slots: Vec<_> = slots.collect();
     plan.videos = vec![None; slots.len()];
     for (stream, seat, _) in streams(*room, seats) {
         if seat.account == own.account {

@@ -132,7 +132,7 @@ impl Calls {
             current.iter().filter(|(key, announcement)| self.sent.get(key) != Some(announcement));
         for (&(room, link), announcement) in changed.chain(withdrawn) {
             let connecting = announcement.seats.iter().filter(|seat| seat.is_connecting);
-            let connecting = BTreeSet::from_iter(connecting.map(|seat| seat.account));
+            let connecting: BTreeSet<_> = connecting.map(|seat| seat.account).collect();
             let event = RawEphemeral {
                 account: AccountId::new(0),
                 room,

@@ -75,10 +75,10 @@ impl Chat {
 
     /// Ends the sessions of an account and its apps that the gate would not admit now.
     pub(crate) fn review_sessions(&mut self, node: &mut Node, now_ms: u64, account: AccountId) {
-        for app in Vec::from_iter(self.rooms.apps_of(account)) {
+        for app in self.rooms.apps_of(account).collect::<Vec<_>>() {
             self.review_sessions(node, now_ms, app);
         }
-        for id in Vec::from_iter(self.sessions.index.of(account)) {
+        for id in self.sessions.index.of(account).into_iter().collect::<Vec<_>>() {
             let Some(credential) = self.sessions.credential(id) else { continue };
             match check_credential(&self.rooms, now_ms, account, credential) {
                 Ok(()) if self.rooms.can_only_post(account) && self.sessions.is_listening(id) => {

@@ -40,9 +40,13 @@ fn row<R>(name: &str, access: Access<R>) -> [String; 4] {
     };
     [
         format!("`{}`", name.rsplit(':').next().unwrap().trim()),
-        Vec::from_iter(scopes.map(|(_, name)| *name)).join(", "),
+        scopes.map(|(_, name)| *name).collect::<Vec<_>>().join(", "),
         needs,
-        Vec::from_iter(actions.iter().map(|action| format!("`{}`", action.code()))).join(separator),
+        actions
+            .iter()
+            .map(|action| format!("`{}`", action.code()))
+            .collect::<Vec<_>>()
+            .join(separator),
     ]
 }
 

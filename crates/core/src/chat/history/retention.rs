@@ -113,7 +113,7 @@ impl RetentionState {
                 broadcast.held_by(*link).filter(|(log, _)| !broadcast.is_forked(*log)).collect();
             (peer.slot.clone(), events.without_imports())
         });
-        let held = BTreeMap::from_iter(held);
+        let held: BTreeMap<_, _> = held.collect();
         let awaited = std::mem::take(&mut self.awaited);
         let is_caught_up = node.members().is_quorum(|server| {
             let mut targets = held.get(server).into_iter().chain(awaited.get(server));
@@ -402,7 +402,7 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
             && chat.is_cutoff_setter(node, now, *room)
     };
     let expired = chat.rooms.features_everywhere(registers::PROFILE).filter(is_expired);
-    for user in Vec::from_iter(expired.map(|(.., by)| by)) {
+    for user in expired.map(|(.., by)| by).collect::<Vec<_>>() {
         let by = Author::without_session(user);
         let status = registers::status(user);
         // After a failure, the next check tries again.
@@ -431,8 +431,8 @@ fn clear_deleted_rooms(chat: &mut Chat, node: &mut Node, now: Now) {
         if has_section(&chat.rooms, room) {
             changes.push(chat.write_change(node, now, by, registers::section(room), &""));
         }
-        let mut writes =
-            Vec::from_iter(changes.into_iter().map(|change| change.map_err(|(_, reason)| reason)));
+        let mut writes: Vec<_> =
+            changes.into_iter().map(|change| change.map_err(|(_, reason)| reason)).collect();
         if had_topic && let Some(old) = chat.rooms.written_by(&RegisterKey::Topic(room)) {
             let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
             writes.push(node.append(now, old.hlc, (room, nobody, Mid::new(0)), &empty));

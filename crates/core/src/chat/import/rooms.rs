@@ -223,7 +223,7 @@ impl Importer<'_> {
     fn candidate_names(&self, room: &ImportedRoom, id: RoomId) -> impl Iterator<Item = String> {
         let is_direct = room.kind == ImportedRoomKind::Direct;
         let wanted = if is_direct {
-            let mut names = Vec::from_iter(room.members.iter().map(|user| user.name.clone()));
+            let mut names: Vec<_> = room.members.iter().map(|user| user.name.clone()).collect();
             names.sort_unstable();
             name_of(&names, 1)
         } else {

@@ -144,7 +144,7 @@ impl Rooms {
             held.entry(holder).or_default().insert(identity, key);
         }
         previous.into_iter().chain(holder).for_each(|who| self.reindex_profile(who));
-        for room in Vec::from_iter(self.identity_rooms(identity)) {
+        for room in self.identity_rooms(identity).collect::<Vec<_>>() {
             previous.into_iter().chain(holder).for_each(|who| self.reindex_member(room, who));
             self.choose_heir(room);
         }

@@ -194,7 +194,7 @@ impl Rooms {
             return BTreeSet::new();
         }
         if about == DELETED {
-            for account in Vec::from_iter(self.members(room)) {
+            for account in self.members(room).into_iter().collect::<Vec<_>>() {
                 self.reindex_member(room, account);
             }
         }

@@ -48,8 +48,8 @@ pub(crate) fn searchable(text: &str) -> String {
 
 /// The letters and digits of a name, with one form for all that look alike (Unicode Technical Standard 39).
 pub(crate) fn skeleton(name: &str) -> String {
-    let simplify = |text: &str| String::from_iter(unicode_security::skeleton(text));
-    let simple = simplify(&simplify(&String::from_iter(name.nfkc())).to_lowercase());
+    let simplify = |text: &str| unicode_security::skeleton(text).into_iter().collect::<String>();
+    let simple = simplify(&simplify(&name.nfkc().into_iter().collect::<String>()).to_lowercase());
     // A capital I has already become an l.
     simple.replace('i', "l").replace(|c: char| !c.is_alphanumeric(), "")
 }
@@ -107,7 +107,11 @@ impl Rooms {
             let names = [&name, nick].into_iter().filter(|name| !name.is_empty());
             IndexEntry {
                 text: searchable(format!("{name}\n{nick}\n{title}").trim()).into(),
-                appearances: BTreeSet::from_iter(names.flat_map(appearances)).into_iter().collect(),
+                appearances: names
+                    .flat_map(appearances)
+                    .collect::<BTreeSet<_>>()
+                    .into_iter()
+                    .collect(),
             }
         });
         self.profiles.replace(account, entry);
@@ -127,9 +131,9 @@ impl Rooms {
         let name = searchable(name);
         let starting_with = |start: String| {
             let from = self.directory(Some((&start, AccountId::new(0))));
-            Vec::from_iter(
-                from.take_while(|(text, _)| text.starts_with(&start)).map(|(_, account)| account),
-            )
+            from.take_while(|(text, _)| text.starts_with(&start))
+                .map(|(_, account)| account)
+                .collect::<Vec<_>>()
         };
         let full = starting_with(format!("{name}\n"));
         if full.is_empty() { starting_with(format!("{name} ")) } else { full }

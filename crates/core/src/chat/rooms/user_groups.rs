@@ -34,9 +34,9 @@ impl Rooms {
     pub(crate) fn user_group_names(&self) -> Option<Vec<&str>> {
         let mut all = self.features(USER_GROUP, RoomId::cluster()).peekable();
         all.peek()?;
-        let mut names = Vec::from_iter(
-            all.filter_map(|(_, value, _)| Some(registers::user_group("").decode(value)??.0)),
-        );
+        let mut names: Vec<_> = all
+            .filter_map(|(_, value, _)| Some(registers::user_group("").decode(value)??.0))
+            .collect();
         names.sort_unstable();
         Some(names)
     }

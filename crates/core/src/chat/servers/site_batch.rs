@@ -65,9 +65,8 @@ impl SiteBatch {
             return;
         }
         let Self { presence, markers, events, .. } = std::mem::take(self);
-        let links = Vec::from_iter(
-            node.links.keys().copied().filter(|link| node.broadcast.is_remote(*link)),
-        );
+        let links: Vec<_> =
+            node.links.keys().copied().filter(|link| node.broadcast.is_remote(*link)).collect();
         if links.is_empty() {
             return;
         }

@@ -77,7 +77,7 @@ fn write(servers: &mut Servers, n: usize) -> Key {
 
 #[track_caller]
 fn assert_right(servers: &Servers, which: &[usize]) {
-    let errors = Vec::from_iter(which.iter().map(|n| error_ms(servers, *n)));
+    let errors: Vec<_> = which.iter().map(|n| error_ms(servers, *n)).collect();
     assert!(errors.iter().all(|ms| ms.abs() <= 1000), "{errors:?}");
 }
 

@@ -66,7 +66,7 @@ fn fetched_bytes_are_reported_at_most_once_a_second() {
     let reported = [2, 500, 1002].map(|ms| {
         replica.on_file_fetch(&message(0), 10);
         replica.flush(at(ms));
-        Vec::from_iter(claims(&mut replica).into_iter().flat_map(|it| it.fetched))
+        claims(&mut replica).into_iter().flat_map(|it| it.fetched).collect::<Vec<_>>()
     });
     let key = FileKey::of(&message(0));
     assert_eq!(reported, [vec![(key, 10)], vec![], vec![(key, 20)]]);
@@ -82,10 +82,10 @@ fn drain_waits_for_a_majority_to_have_an_upload_even_without_links() {
     assert_eq!(replica.drain().files_not_replicated, 1);
 
     replica.handle(at(1), Input::LinkUp(LINK, peer(2)));
-    assert_eq!(replica.drain().missing_files, [(slot(2), 2)]);
+    assert_eq!(replica.drain().missing_files, [(nth_name(2), 2)]);
     let whole = vec![FileKey::of(&message(1))];
     receive(&mut replica, FileClaims { whole, ..FileClaims::default() });
-    assert_eq!(replica.drain().missing_files, [(slot(2), 1)]);
+    assert_eq!(replica.drain().missing_files, [(nth_name(2), 1)]);
     replica.handle(at(3), Input::LinkDown(LINK));
     assert_eq!(replica.drain().files_not_replicated, 0);
     assert_eq!(replica.file_state(at(3), &message(1)), Some((FileState::Stored, 1)));

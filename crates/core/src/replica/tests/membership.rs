@@ -59,7 +59,7 @@ impl Cluster {
     fn voters(&self, n: usize) -> String {
         let roster = self.replica(n).membership().roster().unwrap();
         assert_eq!(roster.next_voters, None);
-        Vec::from_iter(roster.voters.iter().map(|voter| voter.as_str())).join(", ")
+        roster.voters.iter().map(|voter| voter.as_str()).collect::<Vec<_>>().join(", ")
     }
 
     fn run(&mut self, time: Duration) {
@@ -220,7 +220,7 @@ fn site_outlasts_a_recovery_without_it_and_both_sides_say_that_it_should_join() 
     assert_eq!(cluster.status(3), MemberStatus::Member(Stage::Full));
     let verdicts = [0, 3].map(|n| {
         let rivals = cluster.0.replicas[n].as_mut().unwrap().membership_mut().take_rivals();
-        Vec::from_iter(rivals.into_iter().map(|it| (it.name.to_string(), it.should_join)))
+        rivals.into_iter().map(|it| (it.name.to_string(), it.should_join)).collect::<Vec<_>>()
     });
     assert_eq!(verdicts, [[("s4".into(), true)], [("s1".into(), false)]]);
 }

@@ -127,7 +127,7 @@ fn restored_message_keeps_its_file_its_parent_and_its_id() {
     attach(&mut client);
     let extras = Extras::new(reply, Some(file.clone()));
     client.send_with(at(1), Ticket(5), (to.clone(), text.clone(), Level::Stored), extras);
-    let notes = Vec::from_iter(left(&mut client).0.into_iter().flat_map(|(_, notes)| notes));
+    let notes: Vec<_> = left(&mut client).0.into_iter().flat_map(|(_, notes)| notes).collect();
     let journal: Journal = Note::decode(&Note::encode(&notes)).unwrap().into_iter().collect();
     let Some(Note::Named { mid, .. }) = notes.last().cloned() else { panic!("{notes:?}") };
 

@@ -85,7 +85,7 @@ fn client_moves_once_a_candidate_confirms_a_majority() {
 
     old.client.handle(at(600), Input::Item(first, Item::Welcome(welcome("s2"))));
     let resent = sends(&mut old.client);
-    assert_eq!(Vec::from_iter(resent.iter().map(|send| send.mid)), [message.mid]);
+    assert_eq!(resent.iter().map(|send| send.mid).collect::<Vec<_>>(), [message.mid]);
     assert!(!old.client.is_cut_off());
 }
 
@@ -136,7 +136,7 @@ fn nobody_is_dialled_without_candidates_or_without_the_right_to_roam() {
 fn addresses_without_a_known_name_are_tried_too() {
     let (client, conn) = attached_with(Config { seeds: vec!["web:443".into()], ..config() });
     let dials = CutOffServer::new(client, conn, &["s2"]).pass(500);
-    let mut addresses = Vec::from_iter(dials.into_iter().map(|(_, addr)| addr));
+    let mut addresses: Vec<_> = dials.into_iter().map(|(_, addr)| addr).collect();
     addresses.sort();
     assert_eq!(addresses, ["s2:1", "web:443"]);
 }

@@ -80,5 +80,8 @@ fn message_edited_between_two_refetched_pages_has_its_new_text() {
         ClientEvent::Line { line: entry, .. } => entry.event.text().map(str::to_owned),
         _ => None,
     };
-    assert_eq!(Vec::from_iter(events(&mut client).into_iter().filter_map(text)), ["older", "tea"]);
+    assert_eq!(
+        events(&mut client).into_iter().filter_map(text).collect::<Vec<_>>(),
+        ["older", "tea"]
+    );
 }

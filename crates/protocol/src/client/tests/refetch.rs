@@ -231,5 +231,5 @@ fn refetch_delivers_no_imported_messages() {
         }
         _ => None,
     });
-    assert_eq!(Vec::from_iter(delivered), ["missed"]);
+    assert_eq!(delivered.collect::<Vec<_>>(), ["missed"]);
 }

@@ -294,7 +294,7 @@ fn message_to_another_room_that_is_not_open_is_not_held_back() {
 
     let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
     update(&mut client, conn, &status(Level::Stored));
-    let texts = Vec::from_iter(sends(&mut client).into_iter().map(|send| send.text));
+    let texts: Vec<_> = sends(&mut client).into_iter().map(|send| send.text).collect();
     assert_eq!(texts, ["hi"]);
 }
 

@@ -80,7 +80,7 @@ impl NotificationPreferences {
         const MINUTE_MS: u64 = 60_000;
         const WEEK_MS: u64 = 7 * DAY_MINUTES as u64 * MINUTE_MS;
         let hours = self.quiet_hours.into_iter().chain(self.weekend_quiet_hours);
-        let boundaries = Vec::from_iter(hours.flat_map(|(start, end)| [start, end, 0]));
+        let boundaries: Vec<_> = hours.flat_map(|(start, end)| [start, end, 0]).collect();
         let next = |at: &u64| {
             let minute = self.time_zone.minute_of_day(*at);
             let daily = boundaries.iter().map(|boundary| {

@@ -44,7 +44,7 @@ impl FactorSetup {
             _ => format!("%{byte:02X}"),
         };
         let [issuer, user] =
-            [chat_name, user].map(|text| String::from_iter(text.bytes().map(escape)));
+            [chat_name, user].map(|text| text.bytes().map(escape).collect::<String>());
         format!("otpauth://totp/{issuer}:{user}?secret={}&issuer={issuer}", self.key())
     }
 

@@ -89,7 +89,7 @@ pub struct OwnIdentities {
 
 impl Tell for IdentityList {
     fn to_fact(&self) -> Fact {
-        let trailer = Vec::from_iter(self.identities.iter().map(|identity| &identity.details));
+        let trailer: Vec<_> = self.identities.iter().map(|identity| &identity.details).collect();
         Fact { number: Self::NUMBER, what: to_bytes(&(self, trailer)) }
     }
 

@@ -65,7 +65,7 @@ fn mark_decides_and_the_form_only_without_one() {
 
 #[test]
 fn malformed_list_is_empty() {
-    let too_many = to_bytes(&Vec::from_iter((0..=EXTENSIONS_MAX as u16).map(|tag| (tag, ""))));
+    let too_many = to_bytes(&(0..=EXTENSIONS_MAX as u16).map(|tag| (tag, "")).collect::<Vec<_>>());
     for bytes in [&[2, 2, 0, 2, 0][..], &[2, 4, 0, 2, 0], &[1, 2, 9, 0], &too_many] {
         assert_eq!(Extensions::decode(bytes), Extensions::NONE, "{bytes:?}");
     }

@@ -121,9 +121,9 @@ impl TextSpan {
             Self::SourceCode { code, .. } => code.clone(),
             Self::Table { rows, .. } => {
                 let row = |row: &Vec<Vec<Self>>| {
-                    Vec::from_iter(row.iter().map(|cell| Self::plain_text(cell))).join(" | ")
+                    row.iter().map(|cell| Self::plain_text(cell)).collect::<Vec<_>>().join(" | ")
                 };
-                Vec::from_iter(rows.iter().map(row)).join("\n")
+                rows.iter().map(row).collect::<Vec<_>>().join("\n")
             }
             Self::List { start, items } => {
                 let item = |(index, item): (u64, &Vec<Self>)| {

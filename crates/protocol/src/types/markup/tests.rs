@@ -17,9 +17,9 @@ fn notation(spans: &[TextSpan]) -> String {
         TextSpan::SourceCode { language, code } => format!("P.{language}{{{code}}}"),
         TextSpan::Table { columns, rows } => {
             let row = |row: &Vec<Vec<TextSpan>>| {
-                Vec::from_iter(row.iter().map(|cell| notation(cell))).join(",")
+                row.iter().map(|cell| notation(cell)).collect::<Vec<_>>().join(",")
             };
-            format!("T{columns:?}{{{}}}", Vec::from_iter(rows.iter().map(row)).join(";"))
+            format!("T{columns:?}{{{}}}", rows.iter().map(row).collect::<Vec<_>>().join(";"))
         }
         TextSpan::Bold(inner) => format!("B{{{}}}", notation(inner)),
         TextSpan::Italic(inner) => format!("I{{{}}}", notation(inner)),
@@ -151,7 +151,7 @@ proptest! {
     fn no_table_loses_letters(rows in "[|\n\\\\`*aé :-]{0,40}") {
         let text = format!("a|é\n-|-\n{rows}");
         let shown = TextSpan::plain_text(&rich(&text, Tables::Flattened).unwrap());
-        let letters = |text: &str| String::from_iter(text.chars().filter(|c| c.is_alphabetic()));
+        let letters = |text: &str| text.chars().filter(|c| c.is_alphabetic()).collect::<String>();
         prop_assert_eq!(letters(&shown), letters(&text));
     }
 
@@ -162,7 +162,7 @@ proptest! {
     ][..]), 0..40)) {
         let text = parts.concat();
         let shown = plain(&text);
-        let letters = |text: &str| String::from_iter(text.chars().filter(|c| c.is_alphabetic()));
+        let letters = |text: &str| text.chars().filter(|c| c.is_alphabetic()).collect::<String>();
         // The language after a fence is not shown.
         if !text.replace('\u{202e}', "").contains("```") {
             prop_assert_eq!(letters(&shown), letters(&text));

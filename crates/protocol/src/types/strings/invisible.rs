@@ -29,7 +29,7 @@ pub const fn is_layout_control(c: char) -> bool {
 /// A label on one line, with single spaces between its words. `None` if it has control characters, or only invisible
 /// ones. Joiners and variation selectors are allowed, because emoji and some scripts need them.
 pub fn visible_label(typed: &str) -> Option<String> {
-    let label = Vec::from_iter(typed.split_whitespace()).join(" ");
+    let label = typed.split_whitespace().collect::<Vec<_>>().join(" ");
     let has_control = label.chars().any(|c| c.is_control() || is_layout_control(c));
     let is_blank = !label.is_empty() && label.chars().all(is_invisible);
     (!has_control && !is_blank).then_some(label)

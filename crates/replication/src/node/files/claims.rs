@@ -63,7 +63,7 @@ impl FileLedger {
 
     /// What has changed since the last call.
     fn take_new_claims(&mut self, now: Time) -> Vec<FileClaims> {
-        let changed = Vec::from_iter(std::mem::take(&mut self.unannounced));
+        let changed: Vec<_> = std::mem::take(&mut self.unannounced).into_iter().collect();
         let mut claims = in_frames(&changed, |keys| {
             let (whole, gone) = keys.into_iter().partition(|key| self.own.whole.contains(key));
             FileClaims { whole, gone, ..FileClaims::default() }
@@ -75,7 +75,8 @@ impl FileLedger {
         }));
         if !self.unannounced_fetches.is_empty() && now >= self.fetch_report_at {
             self.fetch_report_at = now + FETCH_REPORT_GAP;
-            let fetches = Vec::from_iter(std::mem::take(&mut self.unannounced_fetches));
+            let fetches: Vec<_> =
+                std::mem::take(&mut self.unannounced_fetches).into_iter().collect();
             claims.extend(in_frames(&fetches, |fetched| FileClaims {
                 fetched,
                 ..Default::default()
@@ -104,7 +105,7 @@ impl Node {
             if !is_remote || ledger.own.whole.len() < RANGE_KEYS {
                 return self.continue_listing(link);
             }
-            let keys = Vec::from_iter(ledger.own.whole.iter().copied());
+            let keys: Vec<_> = ledger.own.whole.iter().copied().collect();
             let ranges = keys.chunks(RANGE_KEYS).filter_map(|keys| {
                 Some(FileRange { first: *keys.first()?, last: *keys.last()?, hash: hash(keys) })
             });
@@ -122,7 +123,8 @@ impl Node {
         ranges.truncate(FILES_LIMIT_MAX as usize / RANGE_KEYS + 1);
         ranges.retain(|range| {
             let live = self.broadcast.files.live.range(range.first..).map(|(key, _)| *key);
-            let whole = Vec::from_iter(live.take_while(|key| *key <= range.last).take(RANGE_KEYS));
+            let whole: Vec<_> =
+                live.take_while(|key| *key <= range.last).take(RANGE_KEYS).collect();
             let matches = hash(&whole) == range.hash;
             if matches {
                 self.on_file_claims(now, link, &FileClaims { whole, ..FileClaims::default() });

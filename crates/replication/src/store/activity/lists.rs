@@ -39,7 +39,9 @@ impl ActivityRecord {
     pub fn listings(&self, account: AccountId, room: RoomId) -> BTreeSet<(ActivityList, Key)> {
         let mention = self.mention.map(|(key, _)| key);
         if account == EVERYONE || account == THREADS {
-            return BTreeSet::from_iter(mention.map(|key| (ActivityList::RoomMentions(room), key)));
+            return mention
+                .map(|key| (ActivityList::RoomMentions(room), key))
+                .collect::<BTreeSet<_>>();
         }
         let newest = self.newest_replies.values().max().copied();
         let has_unread = self.newest_replies.iter().any(|(log, key)| *key > self.position(*log));

@@ -144,7 +144,7 @@ pub(in crate::store) fn answer<V: View>(
     match &query.detail {
         Detail::Unread(limit) => {
             reading.unread(*limit, &mut found)?;
-            found.saved = Vec::from_iter(reading.saved()?.into_iter().map(|item| item.message));
+            found.saved = reading.saved()?.into_iter().map(|item| item.message).collect::<Vec<_>>();
         }
         Detail::Clearing => {
             reading.unread(CLEARED_MAX, &mut found)?;
@@ -369,7 +369,7 @@ impl<V: View> Reading<'_, V> {
         loop {
             // A mention and its thread can have the same key, and must not be on different pages.
             let newest = lists.take_newest(self.view)?;
-            let mut items = Vec::from_iter(saved.find(|item| item.key < before));
+            let mut items: Vec<_> = saved.find(|item| item.key < before).into_iter().collect();
             if newest.is_empty() && items.is_empty() {
                 break;
             }

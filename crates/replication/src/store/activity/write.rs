@@ -178,8 +178,8 @@ impl<V: View> Plan<'_, V> {
     ) -> Result<(), V::Error> {
         let threads = std::mem::take(&mut self.activity.threads);
         let gone = std::mem::take(&mut self.activity.gone);
-        let mut messages =
-            BTreeSet::from_iter(self.activity.records.keys().map(|(message, _)| *message));
+        let mut messages: BTreeSet<_> =
+            self.activity.records.keys().map(|(message, _)| *message).collect();
         messages.extend(threads.keys().chain(&gone));
         for message in messages {
             let thread = threads.get(&message);
@@ -224,7 +224,7 @@ impl<V: View> Plan<'_, V> {
                     _ => None,
                 },
             };
-            let records = Vec::from_iter(self.activity.records.extract_if(all, |_, _| true));
+            let records: Vec<_> = self.activity.records.extract_if(all, |_, _| true).collect();
             for ((_, account), (stored, mut record)) in records {
                 self.settle(account, &mut record, &state)?;
                 if thread.is_some_and(|changes| !changes.added.is_empty()) && record.follows() {

@@ -35,8 +35,8 @@ impl<V: View> AnnotationReader<'_, V> {
                 _ => {}
             }
         }
-        let mut votes =
-            Vec::from_iter(latest.into_iter().filter(|(_, (_, choices, _))| *choices != 0));
+        let mut votes: Vec<_> =
+            latest.into_iter().filter(|(_, (_, choices, _))| *choices != 0).collect();
         votes.sort_by_key(|(_, (mid, ..))| *mid);
         let chosen = votes.iter().fold(0, |all, (_, (_, choices, _))| all | choices);
         for option in 0..u16::BITS - chosen.leading_zeros() {

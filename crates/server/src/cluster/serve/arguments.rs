@@ -199,8 +199,8 @@ impl PeerOptions {
     }
 
     fn list(&self) -> Outcome<Vec<String>> {
-        let list = Vec::from_iter(self.list.iter().map(Address::to_string));
-        if BTreeSet::from_iter(&list).len() < list.len() {
+        let list: Vec<_> = self.list.iter().map(Address::to_string).collect();
+        if list.iter().collect::<BTreeSet<_>>().len() < list.len() {
             return Err("CHATTY_PEERS lists an address twice".into());
         }
         Ok(list)
@@ -307,8 +307,11 @@ pub(crate) fn from_environment(command: &Command) -> Result<Vec<OsString>, Strin
             ),
             None if !name.starts_with(PREFIX) || OTHER_VARIABLES.contains(&&*name) => {}
             None => {
-                let all =
-                    Vec::from_iter(known.iter().map(|variable| variable.name.as_str())).join(", ");
+                let all = known
+                    .iter()
+                    .map(|variable| variable.name.as_str())
+                    .collect::<Vec<_>>()
+                    .join(", ");
                 let names = known.iter().map(|variable| variable.name.as_str()).chain([SECRET]);
                 let advice = nearest(&name, names)
                     .map(|suggestion| format!("did you mean {suggestion}? "))

@@ -69,7 +69,7 @@ impl Candidate<'_> {
                     .members
                     .iter()
                     .filter(|member| through.missing.contains_key(&member.disk));
-                let lost = Vec::from_iter(lost.map(|member| member.name.as_str())).join(",");
+                let lost = lost.map(|member| member.name.as_str()).collect::<Vec<_>>().join(",");
                 format!(
                     "replacing {name} needs a majority of the servers. Start them or, if \
                      their data is lost, run `chatty-server recover --lost {lost}` at {}",
@@ -90,11 +90,16 @@ impl Candidate<'_> {
 
     /// A peer that does not prove that it is empty may have the cluster's data.
     fn without_members(&self, answers: &Answers) -> Decision<'static> {
-        let unknown = Vec::from_iter(answers.iter().filter_map(|(address, answer)| match answer {
-            Ok(PeerState::Empty(own)) if own == address => None,
-            Ok(_) => Some(format!("{address}: a server with another CHATTY_ADDRESS answers there")),
-            Err(reason) => Some(format!("{address}: {reason}")),
-        }));
+        let unknown: Vec<_> = answers
+            .iter()
+            .filter_map(|(address, answer)| match answer {
+                Ok(PeerState::Empty(own)) if own == address => None,
+                Ok(_) => {
+                    Some(format!("{address}: a server with another CHATTY_ADDRESS answers there"))
+                }
+                Err(reason) => Some(format!("{address}: {reason}")),
+            })
+            .collect();
         let reason = match self.may_create {
             true if unknown.is_empty() => return Decision::Create,
             true => {

@@ -262,18 +262,20 @@ fn apply_keys(serve: &Serve, home: &Home, config: &Config) -> Outcome {
         ("irc", "listen", serve.irc.as_ref()),
         ("backup", "command", serve.backup_command.as_ref()),
     ];
-    let changed = Vec::from_iter(all.into_iter().filter(|(section, key, wanted)| {
-        let current = file.get(*section).and_then(|table| table.get(*key)?.as_str());
-        current != wanted.map(String::as_str)
-            && (wanted.is_some() || applied.iter().any(|applied| applied == section))
-    }));
+    let changed: Vec<_> = all
+        .into_iter()
+        .filter(|(section, key, wanted)| {
+            let current = file.get(*section).and_then(|table| table.get(*key)?.as_str());
+            current != wanted.map(String::as_str)
+                && (wanted.is_some() || applied.iter().any(|applied| applied == section))
+        })
+        .collect();
     if changed.is_empty() {
         return Ok(());
     }
     install::change_keys(home, config, &serve.address, &changed)?;
-    let given = Vec::from_iter(
-        all.iter().filter(|(.., value)| value.is_some()).map(|(section, ..)| section),
-    );
+    let given: Vec<_> =
+        all.iter().filter(|(.., value)| value.is_some()).map(|(section, ..)| section).collect();
     let text = serde_json::to_string(&given)?;
     Ok(as_owner_of(&config.data, || {
         files::write(&config.data.join(KEYS_FILE), &text, Readable::ByOwner)

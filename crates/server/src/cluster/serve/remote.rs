@@ -128,5 +128,5 @@ fn describe(problem: &str, answers: &Answers) -> String {
         Ok(PeerState::Member(_)) => format!("\n  {address}: it is a member"),
         Err(reason) => format!("\n  {address}: {reason}"),
     });
-    format!("{problem}{}", String::from_iter(lines))
+    format!("{problem}{}", lines.collect::<String>())
 }

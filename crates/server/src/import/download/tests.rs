@@ -58,11 +58,15 @@ async fn download(urls: &[&str], responses: &[String]) -> Outcome {
             stream.write_all(response.as_bytes()).await.unwrap();
         }
     });
-    let downloads = BTreeMap::from_iter(urls.iter().enumerate().map(|(index, url)| {
-        let name = format!("plan-{index}");
-        let size = Some(CONTENT.len() as u64);
-        (index.to_string(), Download { url: (*url).to_owned(), name, size })
-    }));
+    let downloads: BTreeMap<_, _> = urls
+        .iter()
+        .enumerate()
+        .map(|(index, url)| {
+            let name = format!("plan-{index}");
+            let size = Some(CONTENT.len() as u64);
+            (index.to_string(), Download { url: (*url).to_owned(), name, size })
+        })
+        .collect();
     let client = Client::new(connector, Token::new("xoxp-own\n").ok(), Duration::ZERO);
     let folder = tempfile::tempdir().unwrap();
     let bar = ProgressBar::hidden();
@@ -72,7 +76,7 @@ async fn download(urls: &[&str], responses: &[String]) -> Outcome {
     let failures = fs::read_to_string(folder.path().join(FAILURES_FILE)).unwrap();
     fs::remove_file(folder.path().join(FAILURES_FILE)).unwrap();
     let files = fs::read_dir(folder.path()).unwrap();
-    let saved = Vec::from_iter(files.map(|it| fs::read_to_string(it.unwrap().path()).unwrap()));
+    let saved: Vec<_> = files.map(|it| fs::read_to_string(it.unwrap().path()).unwrap()).collect();
     assert_eq!(saved.len() + tally.total() as usize, urls.len());
     let reported = format!("{tally:?} {failures}");
     assert!(!reported.contains("xoxe-") && !reported.contains("xoxp-"), "{reported}");
@@ -85,7 +89,7 @@ async fn token_follows_redirects_only_to_the_hosts_of_private_files() {
     let hops = ["https://files-origin.slack.com/b", "/c", "https://a.slack-edge.com/d"];
     let outcome = download(&[FILE], &[&hops.map(redirect)[..], &[file()]].concat()).await;
     let has_token = outcome.requests.iter().map(|it| it.contains("Bearer xoxp-own\r"));
-    assert_eq!(Vec::from_iter(has_token), [true, true, true, false]);
+    assert_eq!(has_token.collect::<Vec<_>>(), [true, true, true, false]);
     assert_eq!(outcome.saved, [CONTENT]);
 }
 
@@ -112,7 +116,7 @@ async fn other_hosts_are_contacted_neither_directly_nor_after_a_redirect() {
 async fn operators_token_replaces_a_revoked_one_in_the_link() {
     let outcome = download(&[LINK_WITH_TOKEN], &[redirect("https://slack.com/"), file()]).await;
     let tokens = outcome.requests.iter().map(|it| (it.contains("xoxe-"), it.contains("xoxp-")));
-    assert_eq!(Vec::from_iter(tokens), [(true, false), (false, true)]);
+    assert_eq!(tokens.collect::<Vec<_>>(), [(true, false), (false, true)]);
     assert_eq!(outcome.saved, [CONTENT]);
 }
 

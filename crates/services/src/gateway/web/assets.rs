@@ -180,7 +180,7 @@ pub(super) fn policy(pages: &[String]) -> HeaderValue {
         (Some((scheme, _)), Some((_, port))) => format!("{scheme}*{port}"),
         _ => page.clone(),
     };
-    let pages = Vec::from_iter(pages.iter().map(source));
+    let pages: Vec<_> = pages.iter().map(source).collect();
     let mut connect = String::from("'self'");
     for page in &pages {
         // `http` and `ws`, `https` and `wss`.

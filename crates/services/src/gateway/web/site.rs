@@ -100,8 +100,8 @@ impl Site {
 
         let members =
             cluster.members.serving().filter_map(|server| roster(cluster)?.named(&server.name));
-        let direct_pages =
-            Vec::from_iter(members.filter_map(|member| known.direct_of(member.disk)));
+        let direct_pages: Vec<_> =
+            members.filter_map(|member| known.direct_of(member.disk)).collect();
 
         let address = own_address(config, cluster);
         let public = public_name(cluster).map(|name| https_origin(&config.web, name));

@@ -33,8 +33,12 @@ impl Search<'_> {
             );
         }
         if !status.orphans.is_empty() {
-            let names =
-                Vec::from_iter(status.orphans.iter().map(|prefix| format!("{prefix}*"))).join(", ");
+            let names = status
+                .orphans
+                .iter()
+                .map(|prefix| format!("{prefix}*"))
+                .collect::<Vec<_>>()
+                .join(", ");
             let action = "They are from a former server, from before a recovery, or from a restored copy. Stop any such copy. Once there are no problems, delete those that you no longer need.";
             self.add(
                 Code::BackupsNotRotated,

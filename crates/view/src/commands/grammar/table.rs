@@ -341,7 +341,10 @@ mod tests {
                     }
                 });
                 let summary = row.what.replace('\\', "\\\\");
-                table.documented_row(&[&usage, &summary, &Vec::from_iter(aliases).join(", ")], doc);
+                table.documented_row(
+                    &[&usage, &summary, &aliases.collect::<Vec<_>>().join(", ")],
+                    doc,
+                );
             }
             assert_current("commands.md", &format!("slash commands: {section}"), table);
         }

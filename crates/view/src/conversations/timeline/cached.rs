@@ -27,7 +27,7 @@ impl Timeline {
         self.above = OlderEntries::Unloaded;
         // Newer messages would hide the notes, so `lower_notes` must find them.
         let notes = self.positioned.iter().filter(|(_, entry)| entry.key.is_none());
-        for position in Vec::from_iter(notes.map(|(position, _)| *position)) {
+        for position in notes.map(|(position, _)| *position).collect::<Vec<_>>() {
             if let Some(note) = self.take(position) {
                 self.put(EntryPosition(Key::MIN, position.1), note);
             }

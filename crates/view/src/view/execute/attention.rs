@@ -105,7 +105,7 @@ impl View {
             }
             AttentionAction::MarkActivityRead => self.mark_all_read(MarkAllRead::Activity)?,
             AttentionAction::MarkConversationRead(conv) => {
-                for room in Vec::from_iter(self.session.imported.earlier(conv)) {
+                for room in self.session.imported.earlier(conv).collect::<Vec<_>>() {
                     self.mark_all_read(MarkAllRead::Conversation(room))?;
                 }
                 self.mark_all_read(MarkAllRead::Conversation(room_of(conv, self.session.me())))?;

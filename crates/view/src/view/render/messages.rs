@@ -147,7 +147,7 @@ impl View {
         };
         let notes = thread.notes_after.into_iter().flat_map(|after| {
             let notes = timeline.newest_first().filter(|entry| entry.id > after && is_note(entry));
-            Vec::from_iter(notes).into_iter().rev()
+            notes.collect::<Vec<_>>().into_iter().rev()
         });
         Some(Thread {
             notes: notes.map(|entry| self.render_entry(conv, entry, names)).collect(),

@@ -25,7 +25,7 @@ impl View {
             });
         }
         let look_up = |message: &MessageRef| self.referenced(conv, *message);
-        let listed = Vec::from_iter(conversation.in_panel.iter().rev().map(look_up));
+        let listed: Vec<_> = conversation.in_panel.iter().rev().map(look_up).collect();
         let is_loading = conversation.status != ConversationStatus::Open
             || listed.iter().any(|entry| matches!(entry, Err(MessageStatus::Loading)));
         let status = match panel.status() {

@@ -51,13 +51,13 @@ fn the_latest_invitation_is_mailed() {
 #[test]
 fn identities_are_invited_and_mailed_in_batches() {
     let mut front_end = connected();
-    let identities = Vec::from_iter((0..=INVITEES_MAX as u128).map(AccountId::new));
-    let batches = Vec::from_iter(identities.chunks(INVITEES_MAX).map(<[_]>::to_vec));
+    let identities: Vec<_> = (0..=INVITEES_MAX as u128).map(AccountId::new).collect();
+    let batches: Vec<_> = identities.chunks(INVITEES_MAX).map(<[_]>::to_vec).collect();
     front_end.act(email(EmailAction::InviteIdentities { identities, language: "de".into() }));
     let invited = front_end.requested::<InviteIdentities>().into_iter().map(|it| it.identities);
-    assert_eq!(Vec::from_iter(invited), batches);
+    assert_eq!(invited.collect::<Vec<_>>(), batches);
     let mailed = front_end.requested::<EmailPersonalInvitations>().into_iter();
-    assert_eq!(Vec::from_iter(mailed.map(|it| it.identities)), batches);
+    assert_eq!(mailed.map(|it| it.identities).collect::<Vec<_>>(), batches);
     for batch in batches {
         front_end.item(Item::Fact(InvitationsEmailed::new(batch).to_fact()));
     }

@@ -57,7 +57,7 @@ impl TestFrontEnd {
             let after = search.after.as_ref().map(|it| it.account);
             let mut found =
                 all.filter(|it| Some(it.account) > after && it.name.contains(&search.query));
-            let page = Vec::from_iter(found.by_ref().take(search.limit as usize));
+            let page: Vec<_> = found.by_ref().take(search.limit as usize).collect();
             let last = found.next().and(page.last());
             let next = last.map(|it| DirectoryPosition::new(String::new(), it.account));
             PeoplePage::new(search, page, next).to_fact()
@@ -111,7 +111,7 @@ fn only_shown_profiles_are_fetched_in_batches_and_once() {
     }
     let sizes =
         app.requested::<GetProfiles>().into_iter().map(|it| (it.accounts.len(), it.nicks.len()));
-    assert_eq!(Vec::from_iter(sizes), [(98, 2), (53, 0)]);
+    assert_eq!(sizes.collect::<Vec<_>>(), [(98, 2), (53, 0)]);
     assert_eq!(app.full_names().len(), 151);
     app.act(show(&[COOK], &[]));
     assert_eq!(app.full_names(), ["Cid Moreau"]);
@@ -169,9 +169,9 @@ fn search_skips_queries_that_were_typed_over_and_pages() {
     app.act(Action::People(PeopleAction::SearchMore("Sai".into())));
     app.pass(200);
     let queries = app.requested::<SearchPeople>().into_iter().map(|it| it.query);
-    assert_eq!(Vec::from_iter(queries), ["S", "Sai", "Sai"]);
+    assert_eq!(queries.collect::<Vec<_>>(), ["S", "Sai", "Sai"]);
     let search = app.view.people().searches.remove(0);
-    assert_eq!(Vec::from_iter(search.people.iter().map(|it| it.account)), accounts(100..200));
+    assert_eq!(search.people.iter().map(|it| it.account).collect::<Vec<_>>(), accounts(100..200));
     assert_eq!((search.has_more, search.status), (true, RequestStatus::Done));
 }
 
@@ -240,7 +240,7 @@ fn image_ticket_is_renewed_halfway_and_only_own_emoji_can_be_removed() {
     app.stay_for(5000);
     let state = app.view.people();
     assert_eq!(state.image_ticket.as_deref(), Some("at 4000"));
-    assert_eq!(Vec::from_iter(state.emoji.iter().map(|it| it.can_remove)), [true, false]);
+    assert_eq!(state.emoji.iter().map(|it| it.can_remove).collect::<Vec<_>>(), [true, false]);
 }
 
 #[test]

@@ -388,6 +388,6 @@ mod tests {
         let uneven = plan("--clients 23 --rooms 3 --members 5 --senders 19");
         let mut indexes: Vec<_> = (0..23).filter_map(|n| uneven.sender_index(n)).collect();
         indexes.sort_unstable();
-        assert_eq!(indexes, Vec::from_iter(0..19));
+        assert_eq!(indexes, (0..19).collect::<Vec<_>>());
     }
 }

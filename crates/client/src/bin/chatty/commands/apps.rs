@@ -184,7 +184,7 @@ fn print_credentials(
 }
 
 fn print_app(context: &CommandContext, app: &AppInfo) -> Result<(), Trouble> {
-    let commands = Vec::from_iter(app.commands.iter().map(|command| format!("/{command}")));
+    let commands: Vec<_> = app.commands.iter().map(|command| format!("/{command}")).collect();
     let mut object =
         json!({ "name": app.name, "account": app.app.to_string(), "commands": commands });
     let mut parts = vec![[std::slice::from_ref(&app.name), &commands].concat().join(" ")];

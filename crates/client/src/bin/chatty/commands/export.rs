@@ -70,9 +70,8 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
 /// The accounts and the imported identities that must get no invitation. Only the owner can list them.
 async fn deactivated_users(chat: &Chat) -> Result<Vec<AccountId>, Failure> {
     let residents = chat.people_of_cluster().await?;
-    let mut users = Vec::from_iter(
-        residents.iter().filter(|user| user.suspended.is_some()).map(|user| user.account),
-    );
+    let mut users: Vec<_> =
+        residents.iter().filter(|user| user.suspended.is_some()).map(|user| user.account).collect();
     for identity in chat.imported_identities().await? {
         if identity.details.contact.is_deactivated
             || identity.holder.is_some_and(|(holder, _)| users.contains(&holder))

@@ -192,7 +192,7 @@ pub fn find(mut all: Vec<ImportedIdentity>, typed: &str) -> Result<ImportedIdent
                 identity.profile.source
             )
         };
-        let choices = one_line(&Vec::from_iter(all.iter().map(describe)).join(", "));
+        let choices = one_line(&all.iter().map(describe).collect::<Vec<_>>().join(", "));
         return Err(format!("several imported identities match {typed:?}; use one of {choices}"));
     }
     let none = || format!("no imported identity matches {typed:?}; see `chatty identity list`");

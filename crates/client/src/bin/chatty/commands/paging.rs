@@ -158,7 +158,7 @@ fn members(all: &[OnCall]) -> String {
         // An external member is shown only their own reach.
         "no members that you can see".into()
     } else {
-        Vec::from_iter(all.iter().map(describe)).join(", ")
+        all.iter().map(describe).collect::<Vec<_>>().join(", ")
     }
 }
 
@@ -178,7 +178,7 @@ fn describe(webhook: &PagingWebhook) -> String {
         }
     }
     lines.extend(webhook.problem.map(|problem| format!("Problem: {}.", explain(problem))));
-    Vec::from_iter(lines.iter().map(|line| one_line(line))).join("\n    ")
+    lines.iter().map(|line| one_line(line)).collect::<Vec<_>>().join("\n    ")
 }
 
 /// The paging webhooks that the user can see. An older server has none.

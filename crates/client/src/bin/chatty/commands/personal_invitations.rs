@@ -123,7 +123,7 @@ async fn invite(
     identities: &[ImportedIdentity],
     options: &Options,
 ) -> Result<(), Trouble> {
-    let ids = Vec::from_iter(identities.iter().map(|identity| identity.id));
+    let ids: Vec<_> = identities.iter().map(|identity| identity.id).collect();
     let created = chat.invite_identities(&ids, in_days(chat, options.days).await?).await?;
     let base_url = |scheme| created.base_urls.iter().find(|url| url.starts_with(scheme)).cloned();
     let terminal_url = base_url("chatty://").unwrap_or_else(|| context.cluster.url());

@@ -85,7 +85,7 @@ fn describe(profile: &UserProfile) -> String {
     let rows = rows.iter().filter(|(_, value)| !value.trim().is_empty());
     let lines =
         rows.map(|(label, value)| format!("{label:12}{}", sanitize::one_line(value.trim())));
-    Vec::from_iter(lines).join("\n")
+    lines.collect::<Vec<_>>().join("\n")
 }
 
 pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
@@ -117,7 +117,9 @@ pub async fn external_among(
     chat: &Chat,
     accounts: impl Iterator<Item = AccountId>,
 ) -> Result<Vec<AccountId>, Trouble> {
-    let profiles = super::export::if_supported(chat.profiles(&Vec::from_iter(accounts)).await)?;
+    let profiles = super::export::if_supported(
+        chat.profiles(&accounts.into_iter().collect::<Vec<_>>()).await,
+    )?;
     Ok(profiles
         .iter()
         .filter(|profile| profile.is_external)

@@ -252,7 +252,7 @@ fn describe(rules: &DoneObject<'_>) -> String {
         who => format!("writable by {who}"),
     });
     let parts = [visibility, rules.listing, writers.as_deref()];
-    Vec::from_iter(parts.into_iter().flatten()).join(", ")
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
 /// The value of whichever of two flags is set.

@@ -84,7 +84,7 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
         require_room(chat, room).await?;
     }
     let found = chat.search(search).await?;
-    let messages = Vec::from_iter(found.matches.into_iter().map(|found| found.message));
+    let messages: Vec<_> = found.matches.into_iter().map(|found| found.message).collect();
     context.out.messages(chat, &messages).await?;
     match found.next {
         Some(next) => printer::note(&format!("there may be more; continue with --before {next}")),

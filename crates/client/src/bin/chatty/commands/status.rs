@@ -71,15 +71,19 @@ pub fn named_addresses(cluster: &Cluster) -> impl Iterator<Item = (String, Strin
 }
 
 async fn query_all(cluster: &Cluster) -> Vec<ServerObject> {
-    let queries = Vec::from_iter(named_addresses(cluster).map(|(name, address)| {
-        let cluster = cluster.clone();
-        let to = address.clone();
-        (
-            name,
-            address,
-            tokio::spawn(async move { full_status(&cluster, Route::Direct(&to), TIMEOUT).await }),
-        )
-    }));
+    let queries: Vec<_> = named_addresses(cluster)
+        .map(|(name, address)| {
+            let cluster = cluster.clone();
+            let to = address.clone();
+            (
+                name,
+                address,
+                tokio::spawn(
+                    async move { full_status(&cluster, Route::Direct(&to), TIMEOUT).await },
+                ),
+            )
+        })
+        .collect();
     let mut routes = Routes::default();
     let mut answers = Vec::new();
     let mut objects = Vec::new();

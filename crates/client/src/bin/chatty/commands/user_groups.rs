@@ -126,7 +126,7 @@ async fn list(context: &CommandContext, chat: &Chat) -> Result<(), Trouble> {
     let fallbacks = chat.paging().await.unwrap_or_default().fallbacks;
     for group in &groups {
         let [members, editors] = [&group.members, &group.editors]
-            .map(|users| Vec::from_iter(users.iter().map(|(_, nick)| nick.as_str())));
+            .map(|users| users.iter().map(|(_, nick)| nick.as_str()).collect::<Vec<_>>());
         let mut line = format!("@{}: {}", group.name, members.join(" "));
         if !editors.is_empty() {
             line += &format!(" (editors: {})", editors.join(" "));

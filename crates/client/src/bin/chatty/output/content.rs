@@ -59,8 +59,8 @@ fn alert_object(alert: &AlertContent, reactions: &[Reaction]) -> Value {
 fn poll_object(poll: &Poll<'_>, notes: &Notes) -> Value {
     let options = poll.options.iter().enumerate().map(|(nth, text)| {
         let votes = notes.votes.get(nth);
-        let nicks =
-            Vec::from_iter(votes.iter().flat_map(|votes| &votes.users).map(|(_, nick)| nick));
+        let nicks: Vec<_> =
+            votes.iter().flat_map(|votes| &votes.users).map(|(_, nick)| nick).collect();
         json!({ "text": text, "votes": votes.map_or(0, |votes| votes.count()), "nicks": nicks })
     });
     json!({

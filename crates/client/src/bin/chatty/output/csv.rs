@@ -7,7 +7,7 @@ const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠
 
 /// One line, without its ending.
 pub fn row(cells: &[&str]) -> String {
-    Vec::from_iter(cells.iter().copied().map(cell)).join(",")
+    cells.iter().copied().map(cell).collect::<Vec<_>>().join(",")
 }
 
 /// Puts an apostrophe before whatever could start a formula. That includes text after a semicolon or a comma, because a

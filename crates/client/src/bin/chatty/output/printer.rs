@@ -108,7 +108,7 @@ impl Printer {
         chat: &Chat,
         messages: impl Iterator<Item = &DetailedMessage>,
     ) -> Vec<AccountId> {
-        let authors = BTreeSet::from_iter(messages.map(|message| message.account));
+        let authors: BTreeSet<_> = messages.map(|message| message.account).collect();
         match self.form {
             OutputFormat::Json => Vec::new(),
             OutputFormat::Plain => {

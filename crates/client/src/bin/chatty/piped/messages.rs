@@ -79,7 +79,7 @@ async fn last(chat: &Chat, of: Target, action: &Action) -> Result<DetailedMessag
 pub async fn search(chat: &Chat, text: String) -> Result<Vec<Vec<Span>>, Failure> {
     let found = chat.search(Search::new(text)).await?;
     let messages = found.matches.iter().map(|found| message(&found.message, RoomLabel::Shown));
-    let mut messages = Vec::from_iter(messages);
+    let mut messages: Vec<_> = messages.collect();
     if found.next.is_some() || !found.is_complete {
         messages.push(info("there may be more"));
     } else if messages.is_empty() {

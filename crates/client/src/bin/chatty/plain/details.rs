@@ -35,14 +35,14 @@ pub fn poll_text(poll: &PollSummary) -> String {
     format!(
         "{label}: {}{}",
         TextSpan::plain_text(&poll.question),
-        String::from_iter((1..).zip(&poll.options).map(option))
+        (1..).zip(&poll.options).map(option).collect::<String>()
     )
 }
 
 /// Its buttons, and how to press one.
 pub fn buttons(entry: &TimelineEntry) -> Option<String> {
-    let labels =
-        Vec::from_iter(entry.app.as_ref()?.buttons.iter().map(|button| button.label.as_str()));
+    let labels: Vec<_> =
+        entry.app.as_ref()?.buttons.iter().map(|button| button.label.as_str()).collect();
     Some(format!("buttons: {}; type /click {}", labels.join(", "), labels.first()?))
 }
 
@@ -69,5 +69,5 @@ pub fn notes(entry: &TimelineEntry) -> impl Iterator<Item = String> {
 }
 
 fn names(people: &[Author]) -> String {
-    Vec::from_iter(people.iter().map(Author::label)).join(", ")
+    people.iter().map(Author::label).collect::<Vec<_>>().join(", ")
 }

@@ -135,8 +135,8 @@ fn entries_starting_with(path: &str) -> Vec<String> {
             format!("{}{}{end}", escape(folder), escape(&name))
         })
     };
-    let mut found =
-        Vec::from_iter(entries.take(FOLDER_ENTRIES_MAX).flatten().filter_map(completion));
+    let mut found: Vec<_> =
+        entries.take(FOLDER_ENTRIES_MAX).flatten().filter_map(completion).collect();
     found.sort_unstable();
     found
 }
@@ -202,7 +202,7 @@ mod tests {
             let names = |before: &str| {
                 let (from, found) = complete(before)?;
                 assert!(before[from..].starts_with(folder), "{before}");
-                Some(Vec::from_iter(found.iter().map(|path| path.replace(folder, ""))))
+                Some(found.iter().map(|path| path.replace(folder, "")).collect::<Vec<_>>())
             };
             assert_eq!(names(&format!("/save {folder}/d")).unwrap(), ["/days/", "/deck.jpg "]);
             let typed = format!(r"/upload --original {folder}/ann\'s\ ");

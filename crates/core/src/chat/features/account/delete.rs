@@ -44,7 +44,7 @@ impl FeatureHandler for DeleteAccount {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let rooms = context.rooms();
         let is_unerased = |id: &AccountId| self.messages && !rooms.is_account_erased(*id);
-        let identities = Vec::from_iter(rooms.identities_of(self.account).filter(is_unerased));
+        let identities: Vec<_> = rooms.identities_of(self.account).filter(is_unerased).collect();
         if !rooms.is_account_deleted(self.account) {
             if !check_deletable(*self, context)? {
                 return Ok(());

@@ -204,9 +204,8 @@ impl FeatureHandler for SetEmail {
         let account = context.account();
         let login = context.require_login()?;
         let address = self.address.as_deref().map(parse_address).transpose()?;
-        let hashes = Vec::from_iter(
-            context.rooms().password(account).map(|password| password.hash.to_string()),
-        );
+        let hashes: Vec<_> =
+            context.rooms().password(account).map(|password| password.hash.to_string()).collect();
         let work = PasswordWork::Check { given: self.password.clone(), hashes };
         if context.check_password(work)? != PasswordCheck::Correct {
             return Ok(());

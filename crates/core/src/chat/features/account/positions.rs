@@ -90,7 +90,7 @@ impl FeatureHandler for ReadTime {
             let time = |room| {
                 Some((room, positions.get(rooms, PositionKey::read_time(account, room))?.time_ms))
             };
-            let read = BTreeSet::from_iter(positions.rooms_read(rooms, account));
+            let read: BTreeSet<_> = positions.rooms_read(rooms, account).collect();
             let times = ReadTimes(read.into_iter().filter_map(time).collect());
             context.answer(Item::Fact(times.to_fact()));
         }
@@ -107,7 +107,7 @@ impl RequestContext<'_> {
         if self.chat.positions.rooms_read(self.rooms(), account).next().is_none() {
             return;
         }
-        let newest = Vec::from_iter(BTreeSet::from_iter(shown.iter().copied()));
+        let newest: Vec<_> = shown.iter().copied().collect::<BTreeSet<_>>().into_iter().collect();
         for entries in newest.chunk_by(|one, other| one.0 == other.0) {
             if let Some((room, key)) = entries.last().copied()
                 && (self.rooms().is_member(room, account)

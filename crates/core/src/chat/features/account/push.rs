@@ -314,7 +314,7 @@ pub(crate) fn notifies_all(rooms: &Rooms, account: AccountId, room: RoomId) -> b
 
 pub(crate) fn notify_all_rooms(rooms: &Rooms, account: AccountId) -> Option<NotifyAllRooms> {
     let chosen = rooms.features(NOTIFY_ALL, RoomId::own(account));
-    let mut all = BTreeSet::from_iter(chosen.map(|(room, ..)| RoomId::new(room)));
+    let mut all: BTreeSet<_> = chosen.map(|(room, ..)| RoomId::new(room)).collect();
     let imported = rooms.memberships(account).filter(|room| notifies_all_by_default(rooms, *room));
     all.extend(imported.take(NOTIFY_ALL_MAX));
     all.first()?;

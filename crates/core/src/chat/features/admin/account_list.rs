@@ -86,7 +86,7 @@ fn account_page(request: &ListAccounts, context: &RequestContext<'_>) -> Account
     let mut matches = rooms
         .directory(request.after.as_ref().map(|cursor| (cursor.key.as_str(), cursor.account)))
         .filter(|(text, account)| text.contains(&query) && is_selected(*account));
-    let found = Vec::from_iter(matches.by_ref().take(ACCOUNTS_PER_PAGE));
+    let found: Vec<_> = matches.by_ref().take(ACCOUNTS_PER_PAGE).collect();
     let last = matches.next().and(found.last());
     AccountPageFields {
         request: request.clone(),

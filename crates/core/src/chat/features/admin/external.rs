@@ -184,9 +184,9 @@ pub(crate) fn members(rooms: &Rooms, room: RoomId) -> Option<ExternalMembers> {
     let mut accounts =
         rooms.subjects(registers::EXTERNAL, RoomId::cluster()).map(AccountId::new).peekable();
     accounts.peek()?;
-    let members = Vec::from_iter(
-        accounts.filter(|account| rooms.is_member(room, *account) && rooms.is_external(*account)),
-    );
+    let members: Vec<_> = accounts
+        .filter(|account| rooms.is_member(room, *account) && rooms.is_external(*account))
+        .collect();
     let first = members.first().map(|account| (*account, rooms.nick(*account).unwrap_or_default()));
     Some(ExternalMembers::new(room, u32::try_from(members.len()).unwrap_or(u32::MAX), first))
 }
@@ -201,7 +201,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let subject = context.subject();
     context.review_sessions(subject);
     context.people_watchers().any_profile_changed();
-    for room in Vec::from_iter(context.rooms().memberships(subject)) {
+    for room in context.rooms().memberships(subject).into_iter().collect::<Vec<_>>() {
         context.members_changed(room);
     }
     super::administrators::changed(context);

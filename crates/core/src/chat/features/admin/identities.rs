@@ -81,7 +81,7 @@ impl FeatureHandler for ListIdentities {
         let rooms = context.rooms();
         let all = rooms.identities_after(self.after);
         let page = all.filter_map(|id| imported_identity(rooms, id)).take(LIST_ENTRIES_MAX);
-        let mut page = Vec::from_iter(page);
+        let mut page: Vec<_> = page.collect();
         let validator = Validator::new(rooms, context.clock_ms());
         for identity in &mut page {
             identity.details.invitations = validator.pending_for(identity.id);
@@ -158,7 +158,7 @@ pub(crate) fn check_held_limit(rooms: &Rooms, account: AccountId) -> Result<(), 
 /// Shows an identity's rooms to its new holder, and closes the private ones for the previous one.
 pub(crate) fn assigned(context: &mut CommitContext<'_>) {
     let identity = context.subject();
-    for room in Vec::from_iter(context.rooms().identity_rooms(identity)) {
+    for room in context.rooms().identity_rooms(identity).collect::<Vec<_>>() {
         context.members_changed(room);
         let reason = fixed_texts::CLOSED_IDENTITY_LOST;
         context.evict_unauthorized(room, context.change.nick.clone(), reason);
@@ -177,7 +177,11 @@ pub(crate) fn assigned(context: &mut CommitContext<'_>) {
 pub(crate) fn members_imported(context: &mut CommitContext<'_>) {
     let room = context.event.room;
     context.members_changed(room);
-    Vec::from_iter(context.rooms().members(room))
+    context
+        .rooms()
+        .members(room)
+        .into_iter()
+        .collect::<Vec<_>>()
         .into_iter()
         .for_each(|who| context.changed_for(who));
 }

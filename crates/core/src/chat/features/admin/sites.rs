@@ -13,8 +13,8 @@ pub(crate) fn sites_update(node: &Node) -> Option<SitesUpdate> {
     let remote = members
         .stages()
         .filter(|(server, stage)| *stage == Stage::Full && members.is_remote(&server.name));
-    let servers = Vec::from_iter(remote.map(|(server, _)| server.clone()));
-    let sites = BTreeSet::from_iter(servers.iter().map(|server| members.site(&server.name)));
+    let servers: Vec<_> = remote.map(|(server, _)| server.clone()).collect();
+    let sites: BTreeSet<_> = servers.iter().map(|server| members.site(&server.name)).collect();
     let away = sites.into_iter().filter_map(|site| {
         let mut there = servers.iter().filter(|server| members.site(&server.name) == site);
         Some((

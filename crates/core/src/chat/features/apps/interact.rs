@@ -68,7 +68,7 @@ pub(super) fn send(context: &mut RequestContext<'_>, account: AccountId, deliver
 }
 
 pub(crate) fn deliver(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEphemeral) {
-    let sessions = Vec::from_iter(chat.sessions.taking_direct(event.account));
+    let sessions: Vec<_> = chat.sessions.taking_direct(event.account).collect();
     match postcard::from_bytes(&event.what) {
         Ok(Delivery::ToApp(interaction))
             if node.clock.client_time_ms(now) <= interaction.deadline_ms =>

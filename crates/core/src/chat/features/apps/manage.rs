@@ -211,8 +211,9 @@ impl FeatureHandler for ReplaceAppTokens {
         let id = api_tokens::new_id(context);
         api_url(context)?;
         context.audit(Draft::new(AuditAction::AppTokensReplaced, context.account()).target(app));
-        for old in
-            Vec::from_iter(api_tokens::active(context.rooms(), app).filter(|token| token.id != id))
+        for old in api_tokens::active(context.rooms(), app)
+            .filter(|token| token.id != id)
+            .collect::<Vec<_>>()
         {
             context.write_own_of(app, registers::api_token(app, old.id), &None)?;
         }
@@ -276,7 +277,7 @@ impl FeatureHandler for ListApps {
                 .then(|| details(context, app, user, &setup));
             Some(AppInfo::new(app, context.nick_of(app), setup.commands, details))
         };
-        let mut apps = Vec::from_iter(all(context.rooms()).filter_map(describe));
+        let mut apps: Vec<_> = all(context.rooms()).filter_map(describe).collect();
         apps.sort_by(|a, b| a.name.cmp(&b.name));
         let mut list = AppList::new(apps);
         let surfaces =

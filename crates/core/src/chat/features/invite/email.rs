@@ -127,11 +127,15 @@ impl FeatureHandler for EmailPersonalInvitations {
         require_email(context)?;
         check_count(self.identities.len(), INVITEES_MAX)?;
         let validator = Validator::new(context.rooms(), context.clock_ms());
-        let invitations = Vec::from_iter(self.identities.iter().filter_map(|identity| {
-            let to = parse_address(&context.rooms().identity_contact(*identity).email).ok()?;
-            let invitee = validator.valid_for(*identity).next()?.invitee?;
-            Some((*identity, to, invitee.secret(context.token_key())))
-        }));
+        let invitations: Vec<_> = self
+            .identities
+            .iter()
+            .filter_map(|identity| {
+                let to = parse_address(&context.rooms().identity_contact(*identity).email).ok()?;
+                let invitee = validator.valid_for(*identity).next()?.invitee?;
+                Some((*identity, to, invitee.secret(context.token_key())))
+            })
+            .collect();
         context.pay_emails(&[Limit::PersonalInvitations], invitations.len())?;
         let mut emailed = InvitationsEmailed::default();
         for (identity, to, secret) in invitations {

@@ -68,9 +68,13 @@ pub(crate) fn find(
     let rooms = context.rooms();
     let name = fold(typed);
     let readable = readable_conversations(context);
-    let mut found = Vec::from_iter(rooms.nameless_authors().filter(|author| {
-        fold(&rooms.display_name(*author)) == name && !rooms.hides_user(context.account(), *author)
-    }));
+    let mut found: Vec<_> = rooms
+        .nameless_authors()
+        .filter(|author| {
+            fold(&rooms.display_name(*author)) == name
+                && !rooms.hides_user(context.account(), *author)
+        })
+        .collect();
     found.extend(webhooks::authors_named(rooms, &name, &readable));
     if context.chat_rank() >= ChatRank::Administrator {
         found.extend(
@@ -134,7 +138,11 @@ impl FeatureHandler for FindAuthors {
             },
         };
         if self.must_be_unique && accounts.len() > 1 {
-            let ids = Vec::from_iter(accounts.iter().take(SUGGESTED_MAX).map(AccountId::to_string))
+            let ids = accounts
+                .iter()
+                .take(SUGGESTED_MAX)
+                .map(AccountId::to_string)
+                .collect::<Vec<_>>()
                 .join(", ");
             return Err((
                 Why::Conflict,

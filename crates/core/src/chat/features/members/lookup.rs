@@ -120,7 +120,7 @@ fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Re
             .account(nick)
             .filter(|account| rooms.nick(*account).is_some_and(|own| fold(&own) == fold(nick)))
     };
-    let accounts = Vec::from_iter(nicks.iter().filter_map(holder));
+    let accounts: Vec<_> = nicks.iter().filter_map(holder).collect();
     let entries = accounts.iter().map(|account| rooms.memberships(*account).count()).sum();
     Ok(context.pay_list(entries).then(|| {
         let describe = |account| {

@@ -166,11 +166,14 @@ fn received(context: &RequestContext<'_>) -> Vec<OpenReport> {
     let now_ms = context.clock_ms();
     let user = context.account();
     let administers = context.chat_rank() >= ChatRank::Administrator;
-    let mut reports = Vec::from_iter(rooms.open_reports().filter(|report| {
-        !report.is_expired(now_ms)
-            && (receives(rooms, now_ms, user, administers, report.route)
-                || is_returned_to_requester(context, report))
-    }));
+    let mut reports: Vec<_> = rooms
+        .open_reports()
+        .filter(|report| {
+            !report.is_expired(now_ms)
+                && (receives(rooms, now_ms, user, administers, report.route)
+                    || is_returned_to_requester(context, report))
+        })
+        .collect();
     reports.sort_by_key(|report| report.at_ms);
     reports
 }
@@ -286,9 +289,13 @@ impl FeatureHandler for PassOnReport {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let own = Vec::from_iter(context.rooms().open_reports().filter(|report| {
-            report.reporter == context.account() && message_of(report) == self.message
-        }));
+        let own: Vec<_> = context
+            .rooms()
+            .open_reports()
+            .filter(|report| {
+                report.reporter == context.account() && message_of(report) == self.message
+            })
+            .collect();
         if own.is_empty() || !can_pass_on(context, self.message) {
             return Err(recipients_changed());
         }
@@ -330,9 +337,14 @@ pub(crate) fn on_role_changed<T>(context: &mut CommitContext<'_, T>, account: Ac
 /// Closes the reports that nobody has handled in time.
 pub(crate) fn close_expired(chat: &mut Chat, node: &mut Node, now: Now) {
     let now_ms = node.clock.client_time_ms(now);
-    let expired = Vec::from_iter(chat.rooms.open_reports().filter(|report| {
-        report.is_expired(now_ms) && chat.is_cutoff_setter(node, now, RoomId::own(report.reporter))
-    }));
+    let expired: Vec<_> = chat
+        .rooms
+        .open_reports()
+        .filter(|report| {
+            report.is_expired(now_ms)
+                && chat.is_cutoff_setter(node, now, RoomId::own(report.reporter))
+        })
+        .collect();
     let by = Author::without_session(AccountId::new(0));
     for OpenReport { reporter, subkey, route, .. } in expired {
         // After a failure, the next check tries again.

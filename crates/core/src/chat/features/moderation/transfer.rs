@@ -82,11 +82,13 @@ pub(crate) fn transfer_to_heirs(
     let is_inactive =
         |member| is_removed(rooms, context.clock_ms(), member) || rooms.is_visitor(member);
     let founded = rooms.rooms().filter(|(room, _)| rooms.founder(*room) == Some(founder));
-    let transfers = Vec::from_iter(founded.filter_map(|(room, _)| {
-        let first = rooms.next_founder(room, |member| rooms.is_visitor(member))?;
-        let heir = rooms.next_founder(room, is_inactive).filter(|heir| !is_inactive(*heir))?;
-        is_needed(heir != first).then_some((room, heir))
-    }));
+    let transfers: Vec<_> = founded
+        .filter_map(|(room, _)| {
+            let first = rooms.next_founder(room, |member| rooms.is_visitor(member))?;
+            let heir = rooms.next_founder(room, is_inactive).filter(|heir| !is_inactive(*heir))?;
+            is_needed(heir != first).then_some((room, heir))
+        })
+        .collect();
     for (room, heir) in transfers {
         context.change_as(Author::without_session(founder), registers::founder(room), &heir)?;
     }

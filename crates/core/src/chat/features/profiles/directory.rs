@@ -57,7 +57,7 @@ fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePa
     let mut viewer = Viewer::of(context);
     let typed = request.query.trim().trim_start_matches('@');
     let query = searchable(typed);
-    let words = Vec::from_iter(query.split_whitespace().take(WORDS_MAX));
+    let words: Vec<_> = query.split_whitespace().take(WORDS_MAX).collect();
     let exact = rooms.account(typed).filter(|account| !rooms.is_account_deleted(*account));
     let after = request.after.as_ref().map(|cursor| (cursor.key.as_str(), cursor.account));
     let others = rooms.directory(after).filter(|(text, account)| {
@@ -70,7 +70,7 @@ fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePa
         .chain(others)
         .filter(|(_, account)| viewer.sees(*account) && !is_removed(rooms, now_ms, *account));
     let limit = (request.limit as usize).clamp(1, PROFILES_MAX);
-    let found = Vec::from_iter(matches.by_ref().take(limit));
+    let found: Vec<_> = matches.by_ref().take(limit).collect();
     let last = matches.next().and(found.last());
     let next = last.map(|(key, account)| DirectoryPosition::new((*key).to_owned(), *account));
     let profiles = found

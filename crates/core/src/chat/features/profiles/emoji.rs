@@ -47,7 +47,7 @@ pub(crate) fn emoji_named(rooms: &Rooms, name: &str) -> Result<CustomEmoji, Refu
 
 pub(crate) fn emoji_list(rooms: &Rooms) -> EmojiList {
     let stored = rooms.features(CUSTOM_EMOJI, RoomId::cluster());
-    let mut emoji = Vec::from_iter(stored.filter_map(|entry| stored_emoji(rooms, entry.0)));
+    let mut emoji: Vec<_> = stored.filter_map(|entry| stored_emoji(rooms, entry.0)).collect();
     emoji.sort_by(|one, other| one.name.cmp(&other.name));
     EmojiList::new(emoji)
 }

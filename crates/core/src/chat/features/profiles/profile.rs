@@ -96,7 +96,7 @@ impl FeatureHandler for GetProfiles {
         let named = self.nicks.iter().filter_map(|nick| context.account_named(nick).ok());
         let mut viewer = Viewer::of(context);
         let accounts = self.accounts.iter().copied().chain(named);
-        let mut profiles = Vec::from_iter(accounts.map(|account| viewer.profile(account)));
+        let mut profiles: Vec<_> = accounts.map(|account| viewer.profile(account)).collect();
         // An unknown account is watched too, because its message can arrive before its name.
         context.chat.sessions.subscriptions.people.watch(context.id, &profiles);
         profiles.retain(|profile| !context.rooms().hides_user(context.account(), profile.account));

@@ -35,7 +35,7 @@ fn single_line(text: &str) -> String {
     };
     let visible = text.replace(|c| is_invisible(c) && !is_needed(c), "");
     let words = visible.split_whitespace().filter(|word| !word.chars().all(is_invisible));
-    composed(&Vec::from_iter(words).join(" "))
+    composed(&words.collect::<Vec<_>>().join(" "))
 }
 
 fn is_tag(word: &str) -> bool {

@@ -69,8 +69,8 @@ impl PeopleWatchers {
             watcher.profiles.insert(profile.account, watched);
         }
         if let Some(excess) = watcher.profiles.len().checked_sub(WATCHED_MAX) {
-            let mut serials =
-                Vec::from_iter(watcher.profiles.values().map(|watched| watched.serial));
+            let mut serials: Vec<_> =
+                watcher.profiles.values().map(|watched| watched.serial).collect();
             let (_, oldest, _) = serials.select_nth_unstable(excess);
             watcher.profiles.retain(|_, watched| watched.serial >= *oldest);
         }
@@ -115,9 +115,9 @@ impl PeopleWatchers {
     ) -> Vec<(SessionId, Vec<UserProfile>)> {
         let mut changed = take(&mut self.changed);
         let lagging = take(&mut self.lagging);
-        changed.extend(Vec::from_iter(
-            changed.iter().flat_map(|account| chat.rooms.namesakes(*account)),
-        ));
+        changed.extend(
+            changed.iter().flat_map(|account| chat.rooms.namesakes(*account)).collect::<Vec<_>>(),
+        );
         let with_fingerprint = |profile| (fingerprint(&profile), profile);
         let mut current = BTreeMap::new();
         let mut updates = Vec::new();
@@ -161,7 +161,7 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
     let mut watchers = take(&mut chat.sessions.subscriptions.people);
     let updates = watchers.take_profiles(chat, node, now_ms);
     let is_ready = |id: &SessionId| !chat.is_backlogged(node, *id);
-    let outdated = Vec::from_iter(watchers.emoji_outdated.extract_if(.., is_ready));
+    let outdated: Vec<_> = watchers.emoji_outdated.extract_if(.., is_ready).collect();
     chat.sessions.subscriptions.people = watchers;
     for (id, profiles) in updates {
         for chunk in profiles.chunks(PROFILES_MAX) {

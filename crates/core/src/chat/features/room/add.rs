@@ -153,7 +153,7 @@ impl FeatureHandler for FindMentionedOutsiders {
         let members = mentioned_groups(&self.text, rooms, context.account())
             .into_iter()
             .flat_map(|name| rooms.user_group_members(name));
-        let members = BTreeSet::from_iter(members.filter(|member| !users.contains(member)));
+        let members: BTreeSet<_> = members.filter(|member| !users.contains(member)).collect();
         let users = users
             .into_iter()
             .chain(members.into_iter().take(GROUP_MENTIONS_MAX))

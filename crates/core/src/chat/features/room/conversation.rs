@@ -54,7 +54,7 @@ impl FeatureHandler for OpenGroupConversation {
         let room = RoomId::conversation(&members);
         let rooms = context.rooms();
         let is_missing = |account: &AccountId| rooms.membership(room, *account).is_none();
-        let missing = Vec::from_iter(members.iter().copied().filter(is_missing));
+        let missing: Vec<_> = members.iter().copied().filter(is_missing).collect();
         if let Some(name) = rooms.name(room).filter(|_| missing.is_empty()) {
             context.open(name.to_owned());
             return Ok(());
@@ -88,8 +88,9 @@ fn as_room(request: &OpenGroupConversation) -> CreateGroup {
 
 /// The name for clients that need one. Outsiders can't derive its number, so they can't try whether it is taken.
 fn name(context: &RequestContext<'_>, room: RoomId, members: &BTreeSet<AccountId>) -> String {
-    let nicks = BTreeSet::from_iter(members.iter().map(|member| context.nick_of(*member)));
-    let start = String::from_iter(name_of(&Vec::from_iter(nicks), 1).chars().take(NICKS_CHARS_MAX));
+    let nicks: BTreeSet<_> = members.iter().map(|member| context.nick_of(*member)).collect();
+    let start: String =
+        name_of(&nicks.into_iter().collect::<Vec<_>>(), 1).chars().take(NICKS_CHARS_MAX).collect();
     let secret = context.token_key().sign("chatty 1 names of conversations", &room.to_bytes());
     let number =
         with_check_digits(context.token_key(), &format!("{:010}", secret % 10_000_000_000));

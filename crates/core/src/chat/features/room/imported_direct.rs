@@ -61,7 +61,7 @@ pub(crate) fn readable_history(context: &RequestContext<'_>, direct: RoomId) -> 
 
 /// Tells the members of a room that it is a direct conversation, in which every message notifies them.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    for member in Vec::from_iter(context.rooms().members(context.event.room)) {
+    for member in context.rooms().members(context.event.room).into_iter().collect::<Vec<_>>() {
         context.changed_for_devices_of(member);
     }
 }

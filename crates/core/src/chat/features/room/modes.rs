@@ -111,7 +111,7 @@ fn entries(rooms: &Rooms, now_ms: u64, room: RoomId) -> Vec<MaskEntry> {
         let at_ms = rooms.written_ms(registers::ban(room, account));
         is_listed.then_some(MaskEntry { list: MaskList::Bans, mask, by, at_ms })
     });
-    let mut entries = Vec::from_iter(listed.chain(banned.take(LISTED_USERS_MAX)));
+    let mut entries: Vec<_> = listed.chain(banned.take(LISTED_USERS_MAX)).collect();
     entries.sort_by_key(|entry| entry.at_ms);
     entries
 }

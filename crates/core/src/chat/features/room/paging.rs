@@ -251,7 +251,7 @@ fn current_alerts(
     room: RoomId,
 ) -> Option<BTreeMap<Identity, Line>> {
     let open = &context.chat.pushes.open_alerts;
-    let unread = Vec::from_iter(open.unread_in_room(room));
+    let unread: Vec<_> = open.unread_in_room(room).collect();
     let lines = match &context.lookup {
         MessageLookup::Several(lines) => lines.as_slice(),
         _ if unread.is_empty() => &[],
@@ -261,7 +261,7 @@ fn current_alerts(
         }
     };
     let known = open.in_room(room).map(|(message, alert)| (message, alert.line.clone()));
-    let mut alerts = BTreeMap::from_iter(known);
+    let mut alerts: BTreeMap<_, _> = known.into_iter().collect();
     alerts.extend(lines.iter().filter_map(|line| Some((line.event.subject()?, line.clone()))));
     Some(alerts)
 }

@@ -91,7 +91,7 @@ fn summary(request: &SetRoom) -> String {
         request.listing.map(listing_word),
         request.writers.map(writers_words),
     ];
-    Vec::from_iter(words.into_iter().flatten()).join(", ")
+    words.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
 pub(crate) const fn door_word(join_policy: Door) -> &'static str {

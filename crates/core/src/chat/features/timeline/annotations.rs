@@ -276,7 +276,7 @@ fn withdraw_imported_reaction(
     reaction: &Reaction,
 ) -> Result<(), Refusal> {
     let identities = context.rooms().identities_of(context.account());
-    for identity in Vec::from_iter(identities.filter(|identity| reaction.includes(*identity))) {
+    for identity in identities.filter(|identity| reaction.includes(*identity)).collect::<Vec<_>>() {
         context.check_annotation(message.room)?;
         let removal = AnnotationKind::Reaction { emoji: reaction.emoji.clone(), added: false };
         context.annotate_as(identity, context.mid.unwrap_or_default(), message, removal)?;

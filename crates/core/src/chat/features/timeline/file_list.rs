@@ -37,15 +37,18 @@ impl FeatureHandler for ListFiles {
         let broadcast = &context.node.broadcast;
         let shown = context.chat.withheld.shown(broadcast.durable());
         let rooms = context.rooms();
-        let mut lists = Vec::from_iter(
-            earlier.into_iter().map(Readable::room).chain([self.room]).map(|room| {
+        let mut lists: Vec<_> = earlier
+            .into_iter()
+            .map(Readable::room)
+            .chain([self.room])
+            .map(|room| {
                 let cutoff_ms = rooms.cutoff_ms(room);
                 let files = broadcast.files.newest_in(room, self.before);
                 files
                     .take_while(move |(message, _)| !is_before_cutoff(message.mid, cutoff_ms))
                     .peekable()
-            }),
-        );
+            })
+            .collect();
         let mut files = std::iter::from_fn(move || {
             let heads = lists.iter_mut().filter_map(|list| Some((list.peek()?.0, list)));
             heads.max_by_key(|(message, _)| *message)?.1.next()

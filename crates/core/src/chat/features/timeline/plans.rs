@@ -336,7 +336,7 @@ impl FeatureHandler for ListPlans {
         if context.is_caught_up() && context.chat.is_complete(context.node, context.now) {
             _ = activity::write_flags(context.chat, context.node, context.now, account, &lost);
         }
-        let lines = Vec::from_iter(plans.reminders.iter().map(|reminder| reminder.line.clone()));
+        let lines: Vec<_> = plans.reminders.iter().map(|reminder| reminder.line.clone()).collect();
         context.chat.cover_with_token(context.node, context.id, &lines);
         announce_access_end(context);
         context.answer(Item::Fact(plans.to_fact()));

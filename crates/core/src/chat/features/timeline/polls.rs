@@ -67,7 +67,7 @@ fn withdraw_imported_votes(
     let has_voted =
         |identity: &AccountId| notes.votes.iter().any(|option| option.includes(*identity));
     for identity in
-        Vec::from_iter(context.rooms().identities_of(context.account()).filter(has_voted))
+        context.rooms().identities_of(context.account()).filter(has_voted).collect::<Vec<_>>()
     {
         let none = format::annotation(context.chat, context.node, context.now, &Note::Vote(0, id));
         context.annotate_as(identity, context.mid.unwrap_or_default(), poll, none)?;

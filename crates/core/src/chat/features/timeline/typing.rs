@@ -62,7 +62,7 @@ fn show(
     account: AccountId,
     status: Option<String>,
 ) {
-    let mut sessions = Vec::from_iter(chat.sessions_in(room));
+    let mut sessions: Vec<_> = chat.sessions_in(room).into_iter().collect();
     sessions
         .retain(|id| chat.sessions.takes_typing_of(*id, account) && !chat.is_backlogged(node, *id));
     if !sessions.is_empty() {

@@ -180,7 +180,7 @@ pub(crate) fn can_show(context: &mut RequestContext<'_>, entry: Line) -> Option<
     context
         .chat
         .withheld
-        .filter_visible(context.node, Vec::from_iter(is_shown.then_some(entry)))
+        .filter_visible(context.node, is_shown.then_some(entry).into_iter().collect::<Vec<_>>())
         .pop()
 }
 
@@ -224,7 +224,7 @@ fn respond_with_page(
         bytes += root.as_ref().map_or(0, |root| root.event.cost());
         page.roots.extend(root);
     }
-    let entries = Vec::from_iter(page.items.iter().map(|item| item.line.clone()));
+    let entries: Vec<_> = page.items.iter().map(|item| item.line.clone()).collect();
     context.chat.cover_with_token(context.node, context.id, &entries);
     context.answer(Item::Fact(page.to_fact()));
     context.done();
@@ -243,13 +243,12 @@ fn respond_with_threads(
     };
     let mut summaries = ThreadSummaries::default();
     for thread in found.threads {
-        let latest = Vec::from_iter(
-            thread
-                .latest
-                .into_iter()
-                .filter_map(|reply| can_show(context, reply))
-                .take(REPLIERS_NAMED),
-        );
+        let latest: Vec<_> = thread
+            .latest
+            .into_iter()
+            .filter_map(|reply| can_show(context, reply))
+            .take(REPLIERS_NAMED)
+            .collect();
         summaries.threads.push(
             ThreadSummaryFields {
                 root: thread.root,

@@ -137,7 +137,8 @@ impl Activity {
 
     /// Handles a change that may concern everyone, in one conversation or in all.
     pub(crate) fn changed_for_all(&mut self, room: Option<RoomId>) {
-        Vec::from_iter(self.watching_accounts())
+        self.watching_accounts()
+            .collect::<Vec<_>>()
             .into_iter()
             .for_each(|account| self.mark_stale(account, room));
     }
@@ -224,7 +225,8 @@ pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: 
                 .activity
                 .watching_accounts()
                 .filter(|account| chat.rooms.is_member(*room, *account));
-            Vec::from_iter(members)
+            members
+                .collect::<Vec<_>>()
                 .into_iter()
                 .for_each(|member| chat.activity.mark_stale(member, Some(*room)));
         }
@@ -239,7 +241,9 @@ pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: 
         ) {
             (Join::KIND, _) => activity.mark_stale(event.actor, Some(event.room)),
             (Floor::KIND, _) => {
-                Vec::from_iter(activity.watching_accounts())
+                activity
+                    .watching_accounts()
+                    .collect::<Vec<_>>()
                     .into_iter()
                     .for_each(|account| activity.may_shrink(account, event.room));
             }
@@ -255,7 +259,7 @@ pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: 
             (_, kinds::ERASED_ACCOUNT | kinds::OWNER) => activity.changed_for_all(None),
             (_, kinds::ACTIVITY_USED) => {
                 activity.changed_for_all(None);
-                for room in Vec::from_iter(chat.rooms.sums().map(|(room, _)| room)) {
+                for room in chat.rooms.sums().map(|(room, _)| room).collect::<Vec<_>>() {
                     chat.changed(now, room);
                 }
                 // Compaction indexes the older messages.
@@ -367,9 +371,11 @@ fn send_updates(
     let is_emptied = |held: &RoomId, _: &mut u64| {
         room.is_none_or(|room| room == *held) && !rooms.contains_key(held)
     };
-    let mut changed = Vec::from_iter(
-        watcher.sent.extract_if(.., is_emptied).map(|(room, _)| RoomActivity::empty(room)),
-    );
+    let mut changed: Vec<_> = watcher
+        .sent
+        .extract_if(.., is_emptied)
+        .map(|(room, _)| RoomActivity::empty(room))
+        .collect();
     for state in rooms.values() {
         let mut hasher = DefaultHasher::new();
         state.hash(&mut hasher);
@@ -377,14 +383,17 @@ fn send_updates(
             changed.push(state.clone());
         }
     }
-    let old = Vec::from_iter(watcher.sessions.difference(&watcher.new).copied());
-    let new =
-        if room.is_none() { Vec::from_iter(std::mem::take(&mut watcher.new)) } else { Vec::new() };
+    let old: Vec<_> = watcher.sessions.difference(&watcher.new).copied().collect();
+    let new = if room.is_none() {
+        std::mem::take(&mut watcher.new).into_iter().collect::<Vec<_>>()
+    } else {
+        Vec::new()
+    };
     for rooms in changed.chunks(ROOMS_PER_UPDATE).filter(|_| !old.is_empty()) {
         chat.send_update(node, old.clone(), &ActivityUpdate::new(false, rooms.to_vec()));
     }
     if !new.is_empty() {
-        let all = Vec::from_iter(rooms.into_values());
+        let all: Vec<_> = rooms.into_values().collect();
         let mut parts = all.chunks(ROOMS_PER_UPDATE);
         chat.send_update(
             node,

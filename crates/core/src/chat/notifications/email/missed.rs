@@ -319,7 +319,8 @@ impl Emails {
             unlisted: lines.len().saturating_sub(LISTED_MAX),
             unsubscribe: stored.secret(&node.config.token_key, UNSUBSCRIPTIONS, account),
         };
-        let identity = to_bytes(&(account, BTreeSet::from_iter(lines.iter().map(Line::identity))));
+        let identity =
+            to_bytes(&(account, lines.iter().map(Line::identity).collect::<BTreeSet<_>>()));
         let draft = Draft { to: stored.address, language: preferences.language, content, identity };
         Some((Job::Missed(account, lines.iter().map(Line::key).collect()), draft))
     }

@@ -186,7 +186,7 @@ impl Emails {
 
     pub(crate) fn refused_for(&self, user: AccountId) -> Option<EmailsRefused> {
         let own = self.refused.iter().filter(|(by, _)| *by == user);
-        let addresses = Vec::from_iter(own.map(|(_, address)| address.clone()));
+        let addresses: Vec<_> = own.map(|(_, address)| address.clone()).collect();
         (!addresses.is_empty()).then(|| EmailsRefused::new(addresses))
     }
 

@@ -65,7 +65,7 @@ impl Pushes {
     ) {
         let attention = &message.details.attention;
         let is_watching = |account: &AccountId| !context.activity.watchers_of(*account).is_empty();
-        let followers = Vec::from_iter(followers.iter().copied().filter(is_watching));
+        let followers: Vec<_> = followers.iter().copied().filter(is_watching).collect();
         let concerns_someone = !followers.is_empty()
             || attention.room_mention.is_some()
             || message.urgent_for().any(|account| is_watching(&account))
@@ -108,7 +108,7 @@ impl Pushes {
         let Waiting { line, followers, round } = waiting;
         let message = Message::new(line);
         let room = line.event.room;
-        let mut accounts = BTreeSet::from_iter(message.urgent_for());
+        let mut accounts: BTreeSet<_> = message.urgent_for().collect();
         if *round == 0 {
             accounts.extend(followers.iter().chain(&message.mentions));
             if message.details.attention.room_mention.is_some() {

@@ -65,7 +65,8 @@ impl Rule<'_> {
             return Reach::Silenced;
         }
         let all = subscriptions(rooms, account).map(|(_, subscription)| subscription);
-        let mut live = Vec::from_iter(all.filter(|subscription| self.pushes.allows(subscription)));
+        let mut live: Vec<_> =
+            all.filter(|subscription| self.pushes.allows(subscription)).collect();
         let has_subscription = !live.is_empty();
         live.retain(|subscription| !self.pushes.pages.is_failing(account, subscription.id()));
         if live.iter().any(|subscription| subscription.is_ntfy()) {
@@ -86,7 +87,9 @@ impl Rule<'_> {
     fn team(&self, group: &str) -> OnCallTeam {
         let members_of = |group: &str| {
             let accounts = self.rooms.user_group_members(group).into_iter();
-            Vec::from_iter(accounts.map(|account| Member { account, reach: self.reach(account) }))
+            accounts
+                .map(|account| Member { account, reach: self.reach(account) })
+                .collect::<Vec<_>>()
         };
         let fallback = self.rooms.fallback(group);
         let fallback_members =

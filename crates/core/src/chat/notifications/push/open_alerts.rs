@@ -134,7 +134,7 @@ impl OpenAlerts {
                 || (message.account.is_webhook()
                     && rooms.has(registers::paged_group(message.account)))
         });
-        let changed = Vec::from_iter(posted.chain(annotated));
+        let changed: Vec<_> = posted.chain(annotated).collect();
         if !changed.is_empty() {
             self.changed.extend(changed);
             self.read_at.get_or_insert(now);
@@ -159,7 +159,7 @@ impl OpenAlerts {
         self.is_loaded &= !std::mem::take(&mut self.is_outdated);
         let token = reads.next_token();
         let messages = self.is_loaded.then(|| {
-            Vec::from_iter(std::iter::from_fn(|| self.changed.pop_first()).take(READ_MAX))
+            std::iter::from_fn(|| self.changed.pop_first()).take(READ_MAX).collect::<Vec<_>>()
         });
         let query = match &messages {
             Some(messages) => Query::Lines(messages.clone()),

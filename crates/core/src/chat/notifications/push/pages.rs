@@ -122,7 +122,7 @@ impl<'a> Due<'a> {
     /// Whether a target is owed a page now, given the notices of earlier ones.
     fn is_owed(&self, target: Target, notices: &Notices, now_ms: u64) -> bool {
         let sent = notices.pages(target.account, target.subscription, target.webhook);
-        let sent = Vec::from_iter(sent.filter(|(_, at_ms)| *at_ms <= now_ms + FUTURE_MAX_MS));
+        let sent: Vec<_> = sent.filter(|(_, at_ms)| *at_ms <= now_ms + FUTURE_MAX_MS).collect();
         let last_ms = sent.iter().map(|(_, at_ms)| *at_ms).max().unwrap_or(0);
         self.logs.iter().any(|(origin, log)| {
             let page = sent.iter().find(|(key, _)| key.origin == *origin);

@@ -84,7 +84,9 @@ impl Chat {
             .get(&id)
             .is_some_and(|session| session.is_api() && session.client.direct)
         {
-            for room in Vec::from_iter(self.rooms.memberships(self.sessions.account(id))) {
+            for room in
+                self.rooms.memberships(self.sessions.account(id)).into_iter().collect::<Vec<_>>()
+            {
                 self.stream_room(now_ms, id, room);
             }
         }
@@ -102,7 +104,7 @@ impl Chat {
                 session.is_api() && session.is_welcomed() && !session.rooms.contains_key(&room)
             })
         };
-        for id in Vec::from_iter(sessions.taking_direct(account).filter(lacks_room)) {
+        for id in sessions.taking_direct(account).filter(lacks_room).collect::<Vec<_>>() {
             self.stream_room(now.wall_ms, id, room);
         }
     }

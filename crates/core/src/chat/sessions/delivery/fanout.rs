@@ -287,7 +287,7 @@ impl Chat {
         }
         if is_update {
             // An event stream gets the update as an entry, because it resumes from the entry's key.
-            let clients = Vec::from_iter(ids.extract_if(.., |id| !self.sessions.is_api(*id)));
+            let clients: Vec<_> = ids.extract_if(.., |id| !self.sessions.is_api(*id)).collect();
             if !clients.is_empty() {
                 self.output_translated(node, clients, update_item(&shown.line), cost);
             }

@@ -398,7 +398,7 @@ impl Chat {
         }
         // The name decides whether a ban mask keeps the user from posting.
         let has_bans = |room: &RoomId| masks::has_bans(&self.rooms, *room);
-        for room in Vec::from_iter(self.rooms.memberships(account).filter(has_bans)) {
+        for room in self.rooms.memberships(account).filter(has_bans).collect::<Vec<_>>() {
             self.changed_for(now, account, room);
         }
     }

@@ -141,7 +141,7 @@ impl Chat {
         let deleted = Annotations::deleted();
         self.withheld.refresh(|message| (message.account == account).then_some(&deleted));
         self.sessions.recent.entries.clear();
-        for room in Vec::from_iter(self.rooms.sums().map(|(room, _)| room)) {
+        for room in self.rooms.sums().map(|(room, _)| room).collect::<Vec<_>>() {
             self.tails.invalidate(room);
             self.changed(now, room);
             self.sessions.subscriptions.room_changed(room);
@@ -166,7 +166,7 @@ impl Chat {
             key.is_some_and(|key| !cursor.covers(key.event()))
         };
         let missed = erased.map(|(account, ..)| AccountId::new(account)).filter(is_missed);
-        for account in Vec::from_iter(missed) {
+        for account in missed.collect::<Vec<_>>() {
             self.send_update(node, vec![id], &MessagesStale::erased(account));
         }
     }

@@ -188,7 +188,7 @@ impl Chat {
             }
         }
         if std::mem::take(&mut self.sessions.subscriptions.servers) {
-            let sessions = Vec::from_iter(self.sessions.following());
+            let sessions: Vec<_> = self.sessions.following().collect();
             let servers = self.servers_update(node);
             let sites = sites_update(node);
             if std::mem::replace(&mut self.handover.has_sites, sites.is_some()) || sites.is_some() {

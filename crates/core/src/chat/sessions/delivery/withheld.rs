@@ -367,7 +367,7 @@ impl Withheld {
             self.revocations.values().copied().filter(is_needed).collect();
         revocations.sort_unstable_by(|one, other| other.cmp(one));
         others.extend(revocations);
-        let events = Vec::from_iter(others.into_iter().map(Key::event));
+        let events: Vec<_> = others.into_iter().map(Key::event).collect();
         if events.len() > ACCESS_MAX {
             // The message is replicated only together with what its checkpoint names.
             self.record_own(node, node.broadcast.next_seq(), events.clone());

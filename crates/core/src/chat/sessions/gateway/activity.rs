@@ -144,8 +144,8 @@ impl GatewayContext<'_> {
                 self.chat.gateways.users.public_rooms = None;
                 // Joins can be applied before their room.
                 let members = self.chat.rooms.members(room);
-                let sessions =
-                    Vec::from_iter(members.flat_map(|member| own_sessions(self.chat, member)));
+                let sessions: Vec<_> =
+                    members.flat_map(|member| own_sessions(self.chat, member)).collect();
                 sessions.into_iter().for_each(|id| self.enter_missing_rooms(id));
                 if is_own {
                     self.on_founder_written(room);
@@ -154,7 +154,7 @@ impl GatewayContext<'_> {
             Before::Setting(about, name) => {
                 self.chat.gateways.users.public_rooms = None;
                 if self.chat.rooms.name(room) != name.as_deref() {
-                    for id in Vec::from_iter(sessions_in(self.chat, room)) {
+                    for id in sessions_in(self.chat, room).into_iter().collect::<Vec<_>>() {
                         self.describe_room(id, room);
                     }
                 }
@@ -174,13 +174,13 @@ impl GatewayContext<'_> {
                         &true,
                     );
                 }
-                let open = BTreeSet::from_iter(sessions_in(self.chat, room));
+                let open: BTreeSet<_> = sessions_in(self.chat, room).into_iter().collect();
                 let all = self
                     .chat
                     .rooms
                     .members(room)
                     .flat_map(|member| own_sessions(self.chat, member));
-                for id in Vec::from_iter(all.filter(|id| !open.contains(id))) {
+                for id in all.filter(|id| !open.contains(id)).collect::<Vec<_>>() {
                     self.enter_room(id, room);
                 }
             }
@@ -216,7 +216,7 @@ impl GatewayContext<'_> {
             // Those who get a suffix come first, and those who lose one last.
             Some(((!after.contains('~'), before.contains('~')), account, before, after))
         });
-        for (_, account, before, after) in BTreeSet::from_iter(renamed) {
+        for (_, account, before, after) in renamed.collect::<BTreeSet<_>>() {
             if fold(&before) != fold(&after) {
                 let former = User { nick: before.clone(), ..user(self.chat, account) };
                 let now_ms = self.clock_ms();
@@ -265,14 +265,14 @@ impl GatewayContext<'_> {
         for (ids, is_neighbor) in [(recipients.neighbors, true), (recipients.watchers, false)] {
             if !ids.is_empty() {
                 update.is_neighbor = is_neighbor;
-                self.chat.send_update(self.node, Vec::from_iter(ids), &update);
+                self.chat.send_update(self.node, ids.into_iter().collect::<Vec<_>>(), &update);
             }
         }
     }
 
     /// Announces a new member, and opens the room in their own sessions.
     pub(crate) fn announce_join(&mut self, room: RoomId, account: AccountId) {
-        let own = Vec::from_iter(own_sessions(self.chat, account));
+        let own: Vec<_> = own_sessions(self.chat, account).collect();
         let others = sessions_in(self.chat, room).filter(|id| !own.contains(id)).collect();
         let change = UserChange::Joined(room, privileges(&self.chat.rooms, room, account));
         self.announce_to(others, account, change);
@@ -287,7 +287,7 @@ impl GatewayContext<'_> {
 
     /// Tells a user's own sessions that they have closed a group conversation. They remain a member.
     pub(crate) fn announce_closed(&mut self, room: RoomId, account: AccountId) {
-        let own = BTreeSet::from_iter(own_sessions(self.chat, account));
+        let own: BTreeSet<_> = own_sessions(self.chat, account).collect();
         own.iter().for_each(|id| _ = self.chat.leave_room(*id, room, None));
         self.announce_to(own, account, UserChange::Left(room, String::new()));
     }
@@ -302,7 +302,7 @@ impl GatewayContext<'_> {
     fn enter_missing_rooms(&mut self, id: SessionId) {
         let Some(session) = self.chat.sessions.all.get(&id) else { return };
         let rooms = channels_of(&self.chat.rooms, session.account);
-        for room in Vec::from_iter(rooms.filter(|room| !session.rooms.contains_key(room))) {
+        for room in rooms.filter(|room| !session.rooms.contains_key(room)).collect::<Vec<_>>() {
             self.enter_room(id, room);
         }
     }
@@ -320,7 +320,7 @@ impl GatewayContext<'_> {
         let chat = &*self.chat;
         let rooms = &self.chat.rooms;
         let member = |account| (user(chat, account), privileges(rooms, room, account));
-        let members = Vec::from_iter(rooms.members(room).map(member));
+        let members: Vec<_> = rooms.members(room).map(member).collect();
         let hidden = RoomRules::of(rooms, room).listing == Listing::Hidden;
         let topic = chat.topic_details(room);
         for (members, more) in split_into_chunks(members) {

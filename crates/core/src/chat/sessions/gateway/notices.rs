@@ -98,7 +98,7 @@ impl GatewayContext<'_> {
     }
 
     pub(super) fn apply_ready_notices(&mut self) {
-        for sender in Vec::from_iter(self.chat.gateways.inboxes.0.keys().copied()) {
+        for sender in self.chat.gateways.inboxes.0.keys().copied().collect::<Vec<_>>() {
             self.apply_ready_from(sender);
         }
     }

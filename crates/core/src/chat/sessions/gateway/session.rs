@@ -99,7 +99,7 @@ impl GatewayContext<'_> {
         if self.session(id).is_some() {
             self.chat.gateways.sessions.insert(id);
             let account = self.chat.sessions.account(id);
-            for room in Vec::from_iter(channels_of(&self.chat.rooms, account)) {
+            for room in channels_of(&self.chat.rooms, account).collect::<Vec<_>>() {
                 self.enter_room(id, room);
             }
         }
@@ -194,7 +194,7 @@ impl RequestContext<'_> {
 
     /// Replaces the names that the requester's session watches.
     pub(crate) fn watch_nicks(&mut self, nicks: &[String]) -> Result<(), Refusal> {
-        let names = Vec::from_iter(nicks.iter().map(|nick| fold(nick)));
+        let names: Vec<_> = nicks.iter().map(|nick| fold(nick)).collect();
         let before = std::mem::replace(&mut self.require_gateway()?.watched, names.clone());
         let watchers = &mut self.chat.gateways.watchers;
         for name in before {

@@ -333,7 +333,7 @@ impl GatewayContext<'_> {
     pub(super) fn expire_lost_visitors(&mut self) {
         let deadlines = self.chat.gateways.homes.deadlines.iter();
         let due = deadlines.filter(|(_, at)| **at <= self.now.time).map(|(server, _)| *server);
-        for server in Vec::from_iter(due) {
+        for server in due.collect::<Vec<_>>() {
             self.end_lost_visitors(server);
         }
     }
@@ -346,7 +346,7 @@ impl GatewayContext<'_> {
         }
         let lost = homes.of.iter().filter(|(_, home)| **home == Home::Lost(server));
         let mut rooms = std::collections::BTreeSet::new();
-        for account in Vec::from_iter(lost.map(|(account, _)| *account)) {
+        for account in lost.map(|(account, _)| *account).collect::<Vec<_>>() {
             rooms.extend(self.remove_visitor(account, CONNECTION_LOST));
         }
         rooms.into_iter().for_each(|room| self.pass_on(room));
@@ -382,7 +382,7 @@ impl GatewayContext<'_> {
     fn remove_visitor(&mut self, account: AccountId, reason: &str) -> Vec<RoomId> {
         self.chat.gateways.homes.forget(account);
         let Some(visitor) = self.chat.rooms.visitor(account) else { return Vec::new() };
-        let rooms = Vec::from_iter(visitor.visits.iter().map(|visit| visit.room));
+        let rooms: Vec<_> = visitor.visits.iter().map(|visit| visit.room).collect();
         let names = self.names_before(account, None);
         self.take_offline(account, UserChange::Quit(reason.to_owned()));
         self.chat.rooms.set_visitor(account, None);
@@ -415,7 +415,7 @@ impl RequestContext<'_> {
             );
             return Err((Why::Full, reason));
         }
-        for room in Vec::from_iter(self.rooms().memberships(account)) {
+        for room in self.rooms().memberships(account).into_iter().collect::<Vec<_>>() {
             if !self.chat.sessions.uncommitted.kicking.contains_key(&(room, account)) {
                 self.write_join(room, account)?;
             }

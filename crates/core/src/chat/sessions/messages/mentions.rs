@@ -159,8 +159,8 @@ pub(crate) fn mentioned_groups<'a>(
     // A longer name of a user wins.
     let meaning =
         |name: &str| rooms.mentioned_group(name).map(Some).or(rooms.account(name).map(|_| None));
-    let groups =
-        Vec::from_iter(named_after_at(text, meaning).into_iter().filter_map(|(_, group)| group));
+    let groups: Vec<_> =
+        named_after_at(text, meaning).into_iter().filter_map(|(_, group)| group).collect();
     if groups.is_empty() || rooms.is_external(author) {
         return Vec::new();
     }

@@ -136,8 +136,8 @@ impl<What> CommitContext<'_, What> {
         is_for: impl Fn(&Rooms, AccountId) -> bool,
     ) {
         let Chat { sessions, rooms, .. } = &*self.chat;
-        let followers =
-            Vec::from_iter(sessions.following().filter(|id| is_for(rooms, sessions.account(*id))));
+        let followers: Vec<_> =
+            sessions.following().filter(|id| is_for(rooms, sessions.account(*id))).collect();
         if !followers.is_empty() {
             self.chat.send_update(self.node, followers, update);
         }
@@ -207,8 +207,8 @@ impl<What> CommitContext<'_, What> {
 
     /// The same for every connected user.
     pub(crate) fn review_all_sessions(&mut self) {
-        let accounts =
-            BTreeSet::from_iter(self.chat.sessions.index.all().map(|(account, _)| account));
+        let accounts: BTreeSet<_> =
+            self.chat.sessions.index.all().map(|(account, _)| account).collect();
         accounts.into_iter().for_each(|account| self.review_sessions(account));
     }
 
@@ -218,7 +218,7 @@ impl<What> CommitContext<'_, What> {
             ClosedWhy::Kicked { by: String::new(), reason: fixed_texts::CLOSED_BY_MASK.into() };
         let sessions = &self.chat.sessions;
         let own = sessions.index.of(account).filter_map(|id| sessions.all.get(&id));
-        for room in BTreeSet::from_iter(own.flat_map(|session| session.rooms.keys().copied())) {
+        for room in own.flat_map(|session| session.rooms.keys().copied()).collect::<BTreeSet<_>>() {
             self.chat.evict_unauthorized(self.node, self.now, room, [account].into(), &cause);
         }
     }
@@ -307,7 +307,7 @@ impl CommitContext<'_> {
     pub(crate) fn changed_blocked_users(&mut self) {
         let sessions = &self.chat.sessions;
         let gateways = sessions.index.of(self.event.actor).filter(|id| sessions.is_gateway(*id));
-        let gateways = Vec::from_iter(gateways);
+        let gateways: Vec<_> = gateways.into_iter().collect();
         if !gateways.is_empty() {
             let blocked = replay::blocked_users(self.chat, self.event.actor);
             self.chat.send_update(self.node, gateways, &blocked);

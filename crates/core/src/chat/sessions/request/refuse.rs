@@ -78,7 +78,8 @@ impl Chat {
         let session = self.sessions.all.get(&id);
         // An attached client retries these without showing them.
         let is_retried = cause == Why::Busy && session.is_some_and(Session::is_live);
-        let mut items = Vec::from_iter(if is_retried { None } else { self.text_code(id, &reason) });
+        let mut items: Vec<_> =
+            if is_retried { None } else { self.text_code(id, &reason) }.into_iter().collect();
         // These tell a client how to go on with a login, so it needs them before its version is known.
         let is_login_step = matches!(
             cause,

@@ -54,9 +54,12 @@ fn shown_as(context: &RequestContext<'_>, name: &str) -> Result<Option<AccountId
         [] => Ok(None),
         [user] => Ok(Some(user)),
         ref users => {
-            let nicks =
-                Vec::from_iter(users.iter().take(NAMED_MAX).map(|user| context.nick_of(*user)))
-                    .join(", ");
+            let nicks = users
+                .iter()
+                .take(NAMED_MAX)
+                .map(|user| context.nick_of(*user))
+                .collect::<Vec<_>>()
+                .join(", ");
             let reason = text!(
                 "name-ambiguous",
                 "several people are named {name}; use one of their nicknames: {nicks}",
@@ -98,9 +101,12 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
             Some(Authors::Former(_)) => author_name = Some(fold(name)),
         },
     }
-    authors.extend(Vec::from_iter(
-        authors.iter().flat_map(|author| context.rooms().identities_of(*author)),
-    ));
+    authors.extend(
+        authors
+            .iter()
+            .flat_map(|author| context.rooms().identities_of(*author))
+            .collect::<Vec<_>>(),
+    );
     let account = context.account();
     let mut candidates: BTreeSet<RoomId> = match &search.within {
         Some(Target::Room(name)) => [context.authorize_named(name, Permission::Read)?].into(),

@@ -167,7 +167,7 @@ impl Chat {
         reason: &ClosedWhy,
     ) {
         let now_ms = node.clock.client_time_ms(now);
-        let apps = Vec::from_iter(accounts.iter().flat_map(|user| self.rooms.apps_of(*user)));
+        let apps: Vec<_> = accounts.iter().flat_map(|user| self.rooms.apps_of(*user)).collect();
         for account in accounts.into_iter().chain(apps) {
             let authorized = self.check_access(now_ms, account, room, Permission::Watch);
             if authorized.is_err() && !bug!(StrangersStay) {

@@ -50,14 +50,16 @@ impl Chat {
     /// An external member has a group conversation only while they share a room with everyone in it.
     fn update_external_conversations(&mut self, node: &mut Node, now: Now, reach: Reach) {
         let externals = self.rooms.subjects(kinds::EXTERNAL, RoomId::cluster()).map(AccountId::new);
-        let affected = Vec::from_iter(externals.filter(|account| match reach {
-            Reach::Room(room) => !self.rooms.hides_room(*account, room),
-            Reach::Chat => true,
-        }));
+        let affected: Vec<_> = externals
+            .filter(|account| match reach {
+                Reach::Room(room) => !self.rooms.hides_room(*account, room),
+                Reach::Chat => true,
+            })
+            .collect();
         for account in affected {
             let conversations =
                 self.rooms.memberships(account).filter(|room| is_group_direct(&self.rooms, *room));
-            for room in Vec::from_iter(conversations) {
+            for room in conversations.into_iter().collect::<Vec<_>>() {
                 let reason =
                     ClosedWhy::Kicked { by: String::new(), reason: needs_shared_room().into() };
                 self.evict_unauthorized(node, now, room, [account].into(), &reason);
@@ -107,7 +109,11 @@ impl Chat {
             }
         }
         if !sessions.is_empty() {
-            self.send_update(node, Vec::from_iter(sessions), &ReportsChanged::default());
+            self.send_update(
+                node,
+                sessions.into_iter().collect::<Vec<_>>(),
+                &ReportsChanged::default(),
+            );
         }
     }
 }

@@ -49,7 +49,7 @@ pub(super) async fn list(mut call: Call, _: NoQuery, (): ()) -> Result<Json<Room
     let items = call.request(|request| ListRooms { request }.into()).await?;
     let account = call.account();
     let joined = inspect(&call.gateway, move |replica| replica.memberships(account)).await?;
-    let joined = BTreeSet::from_iter(joined);
+    let joined: BTreeSet<_> = joined.into_iter().collect();
     let rooms = items
         .into_iter()
         .flat_map(|item| if let Item::Rooms(list) = item { list.rooms } else { Vec::new() })

@@ -94,11 +94,14 @@ fn cut(mut text: String, bytes_max: usize) -> String {
 
 fn one_line(text: &str, bytes_max: usize) -> String {
     let is_space = |character: char| character.is_whitespace() || character.is_control();
-    cut(Vec::from_iter(text.split(is_space).filter(|word| !word.is_empty())).join(" "), bytes_max)
+    cut(
+        text.split(is_space).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" "),
+        bytes_max,
+    )
 }
 
 fn lines(text: &str) -> String {
-    let lines = Vec::from_iter(text.trim().lines().map(|line| one_line(line, usize::MAX)));
+    let lines: Vec<_> = text.trim().lines().map(|line| one_line(line, usize::MAX)).collect();
     cut(lines.join("\n"), DESCRIPTION_BYTES_MAX)
 }
 
@@ -134,7 +137,7 @@ fn labels(all: &Value, title: &str) -> Vec<Label> {
         name: one_line(name, LABEL_BYTES_MAX),
         value: one_line(&string(value), LABEL_BYTES_MAX),
     };
-    let mut labels = Vec::from_iter(all.as_object().into_iter().flatten().map(label));
+    let mut labels: Vec<_> = all.as_object().into_iter().flatten().map(label).collect();
     labels.retain(|label| label.name != "alertname" || label.value != title);
     labels.sort_by_key(|label| (label.name != "severity", label.name.clone()));
     let mut bytes = 0;
@@ -158,7 +161,10 @@ fn report(alert: &Value, payload: &Value) -> Report {
         Some(given) => given.to_owned(),
         None => {
             let labels = alert["labels"].as_object().into_iter().flatten();
-            format!("{:?}", BTreeMap::from_iter(labels.map(|(name, value)| (name, string(value)))))
+            format!(
+                "{:?}",
+                labels.map(|(name, value)| (name, string(value))).collect::<BTreeMap<_, _>>()
+            )
         }
     };
     Report {
@@ -193,14 +199,14 @@ fn other(payload: &Value, request_key: &[u8]) -> Result<Report, HookError> {
         ));
     }
     let slack_text = summary::plain(&chatty_archive::slack::payload_text(payload));
-    let mut texts = Vec::from_iter(TEXT_KEYS.map(|key| string(&payload[key])));
+    let mut texts: Vec<_> = TEXT_KEYS.map(|key| string(&payload[key])).into_iter().collect();
     texts.insert(1, slack_text);
     let text = texts.join("\n");
     let mut all = text.lines().filter(|line| !one_line(line, usize::MAX).is_empty());
     let (title, description) = match all.next() {
         // A first line that is too long for a title is kept whole in the description.
         Some(first) if first.len() > TITLE_BYTES_MAX => (first, text.clone()),
-        Some(first) => (first, Vec::from_iter(all).join("\n")),
+        Some(first) => (first, all.into_iter().collect::<Vec<_>>().join("\n")),
         None => ("Alert", payload.to_string()),
     };
     Ok(Report {
@@ -240,7 +246,7 @@ mod tests {
         assert_eq!((firing.started_ms, firing.resolved_ms), (Some(1_798_761_600_123), None));
         assert_eq!((firing.title.as_str(), firing.runbook.as_str()), ("Disk is full", ""));
         assert_eq!(firing.source, "http://prometheus:9090/graph?g0.expr=rate%28x%5B5m%5D%29");
-        let labels = Vec::from_iter(firing.labels.iter().map(Label::to_string));
+        let labels: Vec<_> = firing.labels.iter().map(Label::to_string).collect();
         assert_eq!(labels, ["severity=critical", "alertname=DiskFull", "host=db2"]);
         assert!(resolved.is_resolved() && resolved.fingerprint != firing.fingerprint);
         assert!(left_out.title.contains('7') && left_out.started_ms.is_none());

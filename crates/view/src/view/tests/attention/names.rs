@@ -67,7 +67,7 @@ fn search_finds_an_author_by_their_name() {
     for query in ["tea from:Clara", "tea from:\"Clara Weiß\""] {
         team.act(BOB, Action::Search(query.into()));
         let hits = team.snapshot(BOB).search.unwrap().hits;
-        assert_eq!(Vec::from_iter(hits.iter().map(|hit| &*hit.author.nick)), ["cw"], "{query}");
+        assert_eq!(hits.iter().map(|hit| &*hit.author.nick).collect::<Vec<_>>(), ["cw"], "{query}");
     }
     named(&mut team, "co", "Clara Ortiz");
     team.act(BOB, Action::Search("from:Clara".into()));

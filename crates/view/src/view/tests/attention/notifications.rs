@@ -48,7 +48,11 @@ fn urgent_message_reminds_until_it_is_acknowledged() {
 
     team.pass(310_000);
     let rounds = team.users[BOB].notifications.drain(..).map(|it| (it.is_urgent, it.round));
-    assert_eq!(Vec::from_iter(rounds), [(true, 0), (true, 1)], "although the room is open");
+    assert_eq!(
+        rounds.into_iter().collect::<Vec<_>>(),
+        [(true, 0), (true, 1)],
+        "although the room is open"
+    );
     team.types(BOB, "/ack");
     assert_eq!(urgency(&team, ANN).acknowledged[0].nick, "bob");
     assert!(!urgency(&team, BOB).needs_my_acknowledgement);

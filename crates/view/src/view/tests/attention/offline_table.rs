@@ -170,8 +170,11 @@ fn statuses(team: &Team) -> String {
 
 #[test]
 fn every_row_has_an_example() {
-    let names = BTreeSet::from_iter(examples(&scene()).iter().map(|action| action.row().name));
-    assert_eq!(Vec::from_iter(ROWS.iter().filter(|row| !names.contains(row.name)).copied()), []);
+    let names: BTreeSet<_> = examples(&scene()).iter().map(|action| action.row().name).collect();
+    assert_eq!(
+        ROWS.iter().filter(|row| !names.contains(row.name)).copied().collect::<Vec<_>>(),
+        []
+    );
 }
 
 #[test]
@@ -308,9 +311,13 @@ fn refused_edit_keeps_the_scheduled_message() {
     assert_eq!(plans.scheduled, before);
     team.act(ANN, edit(0));
     assert_eq!(
-        Vec::from_iter(
-            team.snapshot(ANN).plans.unwrap().scheduled.into_iter().map(|item| item.text)
-        ),
+        team.snapshot(ANN)
+            .plans
+            .unwrap()
+            .scheduled
+            .into_iter()
+            .map(|item| item.text)
+            .collect::<Vec<_>>(),
         ["new"]
     );
 }
@@ -360,7 +367,10 @@ fn reference_lists_what_each_action_does_offline() {
     let mut table = Table::new(&["Offline", "Actions"]);
     for rule in ["Queued", "Typed", "Disabled", "Waits", "Local"] {
         let rows = ROWS.iter().filter(|row| format!("{:?}", row.offline).starts_with(rule));
-        table.row(&[rule, &Vec::from_iter(rows.map(|row| format!("`{}`", row.name))).join(", ")]);
+        table.row(&[
+            rule,
+            &rows.map(|row| format!("`{}`", row.name)).collect::<Vec<_>>().join(", "),
+        ]);
     }
     assert_current("offline.md", "actions", table);
 }

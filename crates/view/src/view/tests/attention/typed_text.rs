@@ -99,7 +99,7 @@ fn room_that_refuses_a_join_is_not_listed_or_reopened() {
     team.types(BOB, "/join cabin");
     assert!(team.active(BOB).read_only_reason.is_some());
     let names = |team: &Team, user| {
-        Vec::from_iter(team.snapshot(user).conversations.into_iter().map(|row| row.name))
+        team.snapshot(user).conversations.into_iter().map(|row| row.name).collect::<Vec<_>>()
     };
     assert_eq!(names(&team, BOB), ["deck", "galley"]);
     let bob = team.restart(BOB);

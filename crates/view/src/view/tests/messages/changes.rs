@@ -254,7 +254,7 @@ fn restored_reply_keeps_its_room_and_parent() {
     }
     let view = View::new(config(ClientConfig { journal: Some(journal), ..client }));
     let timeline = &view.conversations.get(&ConversationId::Room(group)).unwrap().timeline;
-    assert_eq!(Vec::from_iter(timeline.replies()), [reply]);
+    assert_eq!(timeline.replies().into_iter().collect::<Vec<_>>(), [reply]);
 }
 
 #[test]
@@ -272,7 +272,7 @@ fn thread_pages_and_follows_live_replies() {
     front_end.act(Action::SetDraft("mine".into()));
     front_end.act(Action::SubmitInThread);
     let shown = front_end.active().thread.unwrap().replies;
-    assert_eq!(Vec::from_iter(shown.iter().map(words)), ["2", "3", "4", "mine"]);
+    assert_eq!(shown.iter().map(words).collect::<Vec<_>>(), ["2", "3", "4", "mine"]);
     assert_eq!(front_end.active().composer_mode, None);
 }
 

@@ -128,7 +128,7 @@ fn caption_is_edited_without_the_label_and_can_be_removed() {
 
 #[test]
 fn tickets_are_fetched_in_batches_and_renewed_after_a_failover() {
-    let front_end = in_deck(&Vec::from_iter((1..=130).map(|at| with_file(at, COOK, ""))));
+    let front_end = in_deck(&(1..=130).map(|at| with_file(at, COOK, "")).collect::<Vec<_>>());
     assert_eq!(front_end.ticket_requests(), [100, 30]);
     let mut front_end = in_deck(&[with_file(1, COOK, "")]);
     assert_eq!((front_end.file().ticket, front_end.file().state), (None, FileStatus::Unknown));
@@ -219,7 +219,7 @@ fn rejected_file_keeps_its_upload_until_it_is_dismissed() {
     front_end.act(Action::RetryUpload(id));
     assert_eq!(front_end.files[1].2, front_end.files[0].2);
     assert_eq!(
-        Vec::from_iter(front_end.view.uploads().into_iter().map(|it| (it.id, it.error))),
+        front_end.view.uploads().into_iter().map(|it| (it.id, it.error)).collect::<Vec<_>>(),
         [(id, None)]
     );
     front_end.item(refused(front_end.files[1].0, Code::Forbidden));
@@ -241,7 +241,8 @@ fn interrupted_upload_is_resumed_by_its_link_or_by_sending_the_file_again() {
         } else {
             front_end.sends_file("");
         }
-        let links = Vec::from_iter(front_end.view.uploads().into_iter().map(|upload| upload.link));
+        let links: Vec<_> =
+            front_end.view.uploads().into_iter().map(|upload| upload.link).collect();
         assert_eq!((links, front_end.files.len()), (vec![front_end.last_entry().link], 0));
         front_end.updates(&own, Annotations::deleted());
         assert_eq!(front_end.view.uploads(), []);
@@ -261,6 +262,7 @@ fn file_over_the_limit_fails_its_check() {
     let mut front_end = in_deck(&[]);
     front_end.act(Action::CheckUpload(5));
     front_end.act(Action::CheckUpload(FILE_LIMIT + 1));
-    let results = Vec::from_iter(front_end.screen().upload_checks.into_iter().map(|it| it.status));
+    let results: Vec<_> =
+        front_end.screen().upload_checks.into_iter().map(|it| it.status).collect();
     assert_eq!(results, [RequestStatus::Done, RequestStatus::Failed("no".into())]);
 }

@@ -117,7 +117,7 @@ fn search_pages_and_follows_changes() {
     front_end.updates(&entries[2], Annotations::deleted());
     let hits = front_end.screen().search.unwrap().hits;
     let excerpt = vec![TextSpan::Text("no ".into()), TextSpan::Highlight("1".into())];
-    assert_eq!(Vec::from_iter(hits.into_iter().map(|hit| hit.excerpt)), [excerpt]);
+    assert_eq!(hits.into_iter().map(|hit| hit.excerpt).collect::<Vec<_>>(), [excerpt]);
     front_end.types("/goto 1");
     assert_eq!(front_end.active().focus.unwrap().entry, front_end.entry("no 1").id);
 }

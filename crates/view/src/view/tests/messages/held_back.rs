@@ -77,6 +77,6 @@ fn its_text_survives_a_restart() {
     front_end.holds_back(mid);
 
     let saved = SavedState::read(&front_end.saved);
-    let texts = Vec::from_iter(saved.refused.iter().map(|message| message.text.as_str()));
+    let texts: Vec<_> = saved.refused.iter().map(|message| message.text.as_str()).collect();
     assert_eq!(texts, ["between us"]);
 }

@@ -247,7 +247,7 @@ fn blocked_users_stay_hidden_offline() {
 
 #[test]
 fn stored_page_is_bounded_and_damaged_records_are_ignored() {
-    let long = Vec::from_iter((1..=9).map(|at| message(at, COOK, &"x".repeat(15_000), None)));
+    let long: Vec<_> = (1..=9).map(|at| message(at, COOK, &"x".repeat(15_000), None)).collect();
     let mut device = Device::filled(&long).restart();
     assert_eq!(device.app.texts().len(), 4);
     device.cache.values_mut().for_each(|bytes| bytes.truncate(bytes.len() / 2));
@@ -271,7 +271,7 @@ fn thread_only_replies_are_shown_in_their_thread_and_do_not_displace_the_room() 
     device.act_offline(Action::SetDraft("leek".into()));
     device.act_offline(Action::SubmitInThread);
     let replies = device.app.active().thread.unwrap().replies;
-    assert_eq!(Vec::from_iter(replies.iter().map(words)), ["pea", "leek"]);
+    assert_eq!(replies.iter().map(words).collect::<Vec<_>>(), ["pea", "leek"]);
     assert_eq!(
         (device.app.texts(), device.app.entry("soup?").reply_count),
         (vec!["soup?".into()], 1)
@@ -319,7 +319,7 @@ fn changes_show_as_pending_survive_a_restart_and_are_sent_once_in_order() {
     device.connect(&lines);
     assert_eq!(device.app.requested::<EditMessage>(), [], "the IDs are not stored yet");
     let sent = device.store_changes();
-    let numbers = Vec::from_iter(sent.iter().map(|request| request.number));
+    let numbers: Vec<_> = sent.iter().map(|request| request.number).collect();
     assert_eq!(numbers, [EditMessage::NUMBER, React::NUMBER, DeleteMessage::NUMBER]);
     assert!(sent.is_sorted_by_key(|request| request.mid) && sent[0].mid.unix_ms() == MS);
 
@@ -333,8 +333,9 @@ fn changes_show_as_pending_survive_a_restart_and_are_sent_once_in_order() {
     }
     device.app.conn = Conn(1);
     let again = device.store_changes().into_iter().filter(|it| numbers.contains(&it.number));
-    let again = Vec::from_iter(again);
-    let content = |all: &[Asked]| Vec::from_iter(all.iter().map(|it| (it.mid, it.what.clone())));
+    let again: Vec<_> = again.collect();
+    let content =
+        |all: &[Asked]| all.iter().map(|it| (it.mid, it.what.clone())).collect::<Vec<_>>();
     assert_eq!(content(&again), content(&sent));
     again.iter().for_each(|it| device.app.item(Item::Done(Plain { request: it.request })));
     assert_eq!(device.restart().app.entry("tee").pending, None);
@@ -420,7 +421,7 @@ fn unsent_message_is_edited_or_deleted_in_place_and_edited_normally_once_it_is_s
     }
     assert_eq!(device.app.texts(), ["first", "third"]);
     device.connect(&[]);
-    assert_eq!(Vec::from_iter(device.app.sent.iter().map(|it| &it.text)), ["first", "third"]);
+    assert_eq!(device.app.sent.iter().map(|it| &it.text).collect::<Vec<_>>(), ["first", "third"]);
 
     device.app.types("last");
     assert_eq!(device.app.view.draft(), "last");
@@ -440,7 +441,7 @@ fn last_message_can_be_edited_while_it_waits_for_a_server() {
         device.act_offline(action);
     }
     device.connect(&[]);
-    let sent = Vec::from_iter(device.app.sent.iter().map(|message| &message.text));
+    let sent: Vec<_> = device.app.sent.iter().map(|message| &message.text).collect();
     assert_eq!(sent, ["first", "second", "third"]);
 }
 

@@ -184,7 +184,8 @@ fn directory_marks_rooms_and_an_archived_one_opens_without_joining() {
     }));
     app.act(Action::Rooms(RoomAction::SetDefault(deck(), true)));
     let rooms = app.view.account().directory.rooms.iter();
-    let marks = Vec::from_iter(rooms.map(|it| (it.is_archived, it.can_be_default, it.is_default)));
+    let marks: Vec<_> =
+        rooms.map(|it| (it.is_archived, it.can_be_default, it.is_default)).collect();
     assert_eq!(marks, [(false, true, true), (true, false, false)]);
     app.act(Action::Rooms(RoomAction::Preview(hold, "hold".into())));
     assert_eq!((app.active().id, app.opens.last().unwrap().1), (room("hold"), Mode::Watch));
@@ -230,7 +231,7 @@ fn join_is_marked_for_collapsing() {
         event: Arc::new(Event { kind: body.kind(), body: body.encode(), ..*line.event }),
         ..line
     });
-    let marks = Vec::from_iter(app.active().entries.iter().map(|entry| entry.membership));
+    let marks: Vec<_> = app.active().entries.iter().map(|entry| entry.membership).collect();
     assert_eq!(marks, [None, Some(MembershipChange::Joined)]);
 }
 

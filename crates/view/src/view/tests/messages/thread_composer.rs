@@ -28,12 +28,12 @@ fn commands_are_executed_and_never_posted() {
     submit(&mut front_end, "hello");
     submit(&mut front_end, "/logni ann secret");
     let thread = front_end.active().thread.unwrap();
-    assert_eq!(Vec::from_iter(thread.replies.iter().map(words)), ["hello"]);
+    assert_eq!(thread.replies.iter().map(words).collect::<Vec<_>>(), ["hello"]);
     assert!(thread.draft_has_password && thread.notes.len() == 1, "{thread:?}");
     assert_eq!((front_end.view.draft(), front_end.active().composer_mode), ("for the room", None));
     submit(&mut front_end, "/msg cook private");
     let private = front_end.sent.iter().filter(|sent| sent.text.contains("private"));
-    assert_eq!(Vec::from_iter(private.map(|sent| &sent.to)), [&Target::Account(COOK)]);
+    assert_eq!(private.map(|sent| &sent.to).collect::<Vec<_>>(), [&Target::Account(COOK)]);
 }
 
 #[test]

@@ -116,7 +116,10 @@ impl ActivityPane {
         let Some(panel) = panel else {
             self.has_loaded = false;
             let opens = key == ActivityKey::Toggle;
-            return Vec::from_iter(opens.then_some(AttentionAction::OpenActivity(self.filter)));
+            return opens
+                .then_some(AttentionAction::OpenActivity(self.filter))
+                .into_iter()
+                .collect::<Vec<_>>();
         };
         let at = self.sync(panel);
         let neighbour = |by: usize| {
@@ -138,7 +141,10 @@ impl ActivityPane {
                 let wants_more = self.at + 1 >= panel.items.len()
                     && panel.has_more
                     && panel.status != RequestStatus::Pending;
-                Vec::from_iter(wants_more.then_some(AttentionAction::LoadMoreActivity))
+                wants_more
+                    .then_some(AttentionAction::LoadMoreActivity)
+                    .into_iter()
+                    .collect::<Vec<_>>()
             }
             ActivityKey::PreviousFilter => neighbour(FILTERS.len() - 1),
             ActivityKey::NextFilter => neighbour(1),

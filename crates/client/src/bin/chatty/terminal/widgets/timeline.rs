@@ -263,7 +263,7 @@ impl TimelineLayout<'_> {
             .and_then(|who| who.shown_tag())
             .map(|tag| StyledSpan::new(format!("({tag})"), soft));
         let space = || StyledSpan::new(" ", Style::new());
-        let mut lead: Row<'l> = Vec::from_iter(lead);
+        let mut lead: Row<'l> = lead.into_iter().collect();
         if !lead.is_empty() {
             lead.extend(tag.iter().flat_map(|tag| [space(), tag.clone()]));
             lead.push(StyledSpan::new(between, Style::new()));

@@ -219,12 +219,12 @@ fn inherit_restrictions(
 fn nick_candidates(identity: &ProviderIdentity) -> impl Iterator<Item = String> + use<> {
     let simplify = |name: &String| {
         let words = name.split('@').next().unwrap_or_default().split_whitespace();
-        let joined = Vec::from_iter(words).join(".");
+        let joined = words.collect::<Vec<_>>().join(".");
         let is_allowed = |c: &char| {
             !is_invisible(*c) && (!c.is_ascii_punctuation() || matches!(c, '.' | '-' | '_'))
         };
         let allowed = joined.chars().filter(is_allowed).skip_while(char::is_ascii_punctuation);
-        String::from_iter(allowed.take(NICK_CHARS_MAX - NUMBER_CHARS))
+        allowed.take(NICK_CHARS_MAX - NUMBER_CHARS).collect::<String>()
     };
     let mut names = [&identity.user_name, &identity.full_name].map(simplify).into_iter();
     let base = names.find(|name| !name.is_empty()).unwrap_or_else(|| "user".into());

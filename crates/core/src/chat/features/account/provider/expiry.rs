@@ -98,7 +98,7 @@ pub(crate) fn on_checked(chat: &mut Chat, node: &mut Node, now: Now, is_reachabl
         confirmed_by_ms: now_ms.saturating_sub(validity_ms(rooms)),
         extended_to_ms: now_ms,
     };
-    for account in Vec::from_iter(accounts.into_iter().filter(is_due).take(BATCH_MAX)) {
+    for account in accounts.into_iter().filter(is_due).take(BATCH_MAX).collect::<Vec<_>>() {
         if is_reachable {
             write(chat, node, now, account, registers::lapse(account), &lapse);
         } else {

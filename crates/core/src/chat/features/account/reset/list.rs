@@ -33,19 +33,21 @@ impl FeatureHandler for ListResetLinks {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let accounts = context.rooms().subjects(RESET_LINK, RoomId::cluster()).map(AccountId::new);
-        let mut links = Vec::from_iter(accounts.filter_map(|account| {
-            let link = StoredLink::of(context.rooms(), account)?;
-            link.check(context.rooms(), context.clock_ms(), account).ok()?;
-            let by = link.by.map(|owner| context.nick_of(owner));
-            Some(
-                ResetLinkInfoFields {
-                    nick: context.nick_of(account),
-                    by,
-                    expires_ms: link.expires_ms,
-                }
-                .build(),
-            )
-        }));
+        let mut links: Vec<_> = accounts
+            .filter_map(|account| {
+                let link = StoredLink::of(context.rooms(), account)?;
+                link.check(context.rooms(), context.clock_ms(), account).ok()?;
+                let by = link.by.map(|owner| context.nick_of(owner));
+                Some(
+                    ResetLinkInfoFields {
+                        nick: context.nick_of(account),
+                        by,
+                        expires_ms: link.expires_ms,
+                    }
+                    .build(),
+                )
+            })
+            .collect();
         links.sort_by_key(|link| std::cmp::Reverse(link.expires_ms));
         links.iter().take(LISTED_MAX).for_each(|link| context.answer(Item::Fact(link.to_fact())));
         context.done();

@@ -119,7 +119,8 @@ impl<'a, 'b> Posting<'a, 'b> {
         let is_escalated = !team.reaches_members();
         let first = if is_escalated { &team.fallback_members } else { &team.members };
         let reachable = first.iter().filter(|member| member.reach.is_reachable());
-        let recipients = Vec::from_iter(reachable.map(|member| member.account).take(MENTIONS_MAX));
+        let recipients: Vec<_> =
+            reachable.map(|member| member.account).take(MENTIONS_MAX).collect();
         let mut fallback = team.fallback;
         if let Some(fallback) = fallback.as_mut().filter(|_| is_escalated) {
             fallback.after_minutes = 0;
@@ -143,8 +144,8 @@ impl<'a, 'b> Posting<'a, 'b> {
         let is_ended = |stored: &&Stored| {
             stored.content.as_ref().is_some_and(|content| ends(report, &content.report))
         };
-        let found =
-            Vec::from_iter(stored.iter().filter(|stored| is_same(stored) || is_ended(stored)));
+        let found: Vec<_> =
+            stored.iter().filter(|stored| is_same(stored) || is_ended(stored)).collect();
         if found.is_empty() {
             return self.post(report, &ids);
         }
@@ -287,7 +288,7 @@ impl FeatureHandler for PostAlerts {
             context.look_up_all(candidates(context, &webhook, &self.reports));
             return Ok(());
         };
-        let stored = Vec::from_iter(lines.iter().filter_map(Stored::of));
+        let stored: Vec<_> = lines.iter().filter_map(Stored::of).collect();
         Chat::check_writable(context.node, context.request)?;
         let mut posting = Posting::new(context, webhook, group);
         self.reports.iter().try_for_each(|report| posting.apply(report, &stored))?;
@@ -323,7 +324,7 @@ mod tests {
     fn resolution_looks_for_the_messages_of_earlier_days() {
         let report = Report { started_ms: Some(NOW_MS), resolved_ms: Some(0), ..Report::default() };
         let ids = Ids::of(&report, NOW_MS + 3 * DAY_MS);
-        let looked_up = Vec::from_iter(ids.times_ms.iter().map(|time_ms| ids.at(*time_ms)));
+        let looked_up: Vec<_> = ids.times_ms.iter().map(|time_ms| ids.at(*time_ms)).collect();
         assert!((0..=4).all(|day| looked_up.contains(&current(NOW_MS, NOW_MS + day * DAY_MS))));
     }
 }

@@ -127,7 +127,7 @@ fn administrator_moderates_only_public_rooms() {
     );
     cluster.succeeds(&ada, &GetCensus::Rooms(RoomId::new(0)));
     assert_eq!(
-        Vec::from_iter(cluster.update::<CensusPage>().rooms.into_iter().map(|it| it.name)),
+        cluster.update::<CensusPage>().rooms.into_iter().map(|it| it.name).collect::<Vec<_>>(),
         ["lobby"]
     );
     let invitation = cluster.invitation_by(&bob, Some("den"));
@@ -203,10 +203,10 @@ fn accounts_are_searched_filtered_and_paged() {
         cluster.succeeds(&ada, &ListAccounts::new(query.into(), filter, after));
         cluster.update::<AccountPage>()
     };
-    let names = |page: AccountPage| Vec::from_iter(page.accounts.into_iter().map(|it| it.nick));
+    let names = |page: AccountPage| page.accounts.into_iter().map(|it| it.nick).collect::<Vec<_>>();
     let roles =
         list("", AccountFilter::Administrators, None).accounts.into_iter().map(|it| it.role);
-    assert_eq!(Vec::from_iter(roles), [ChatRole::Administrator, ChatRole::Owner]);
+    assert_eq!(roles.collect::<Vec<_>>(), [ChatRole::Administrator, ChatRole::Owner]);
     assert_eq!(names(list("", AccountFilter::Suspended, None)), ["bob"]);
     assert_eq!(names(list("@OL", AccountFilter::All, None)), ["olga"]);
     let next = list("", AccountFilter::All, None).next;

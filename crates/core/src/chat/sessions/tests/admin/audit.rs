@@ -78,9 +78,12 @@ fn actions_are_recorded_without_secrets_and_outlast_their_registers() {
     cluster.succeeds(&olga, &DeleteAccount::new(eve.account, true));
     let deleted = cluster.converged().display_name(eve.account);
     assert_eq!(
-        Vec::from_iter(
-            cluster.audit_log(&olga).iter().rev().map(|text| text.replace(&deleted, "X"))
-        ),
+        cluster
+            .audit_log(&olga)
+            .iter()
+            .rev()
+            .map(|text| text.replace(&deleted, "X"))
+            .collect::<Vec<_>>(),
         [
             "olga became the owner with a link",
             "olga made ada an administrator",
@@ -105,7 +108,7 @@ fn actions_are_recorded_without_secrets_and_outlast_their_registers() {
     );
     let records =
         cluster.servers.disks[0].logs.values().flatten().filter_map(|it| it.event.audit_record());
-    let stored = format!("{:?}", Vec::from_iter(records));
+    let stored = format!("{:?}", records.collect::<Vec<_>>());
     for secret in [
         "evelyn",
         "rude",

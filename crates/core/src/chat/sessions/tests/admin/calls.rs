@@ -68,8 +68,8 @@ impl Team {
         let lists = updates_of::<CallList>(&self.cluster.received);
         let calls = lists.into_iter().rfind(|list| list.is_complete).unwrap().calls;
         let name = |it: CallParticipant| it.nick + if it.is_lost { "?" } else { "" };
-        let mut names =
-            Vec::from_iter(calls.into_iter().flat_map(|call| call.participants).map(name));
+        let mut names: Vec<_> =
+            calls.into_iter().flat_map(|call| call.participants).map(name).collect();
         names.sort();
         names.join(" ")
     }

@@ -22,7 +22,7 @@ fn references(users: &[&User]) -> Vec<UserRef> {
 }
 
 fn id_of(members: &[&User]) -> RoomId {
-    RoomId::conversation(&BTreeSet::from_iter(members.iter().map(|user| user.account)))
+    RoomId::conversation(&members.iter().map(|user| user.account).collect::<BTreeSet<_>>())
 }
 
 impl Cluster {

@@ -161,7 +161,7 @@ fn every_room_gets_a_valid_name_of_its_own() {
     for name in ["x".repeat(64).as_str(), "שלום", "بيت٢", "שלוםann", "two words"] {
         rooms.extend([room(Public, name, &[]), room(Private, name, &[])]);
     }
-    let outcomes = cluster.import(0, &Vec::from_iter(&rooms));
+    let outcomes = cluster.import(0, &rooms.iter().collect::<Vec<_>>());
     assert!(created(&outcomes[0]).starts_with("ann-bob-"), "{outcomes:?}");
     let all = cluster.converged();
     for (room, name) in rooms.iter().zip(outcomes.iter().map(created)) {
@@ -292,7 +292,10 @@ fn correcting_an_assignment_takes_everything_back() {
     assert_eq!(cluster.update::<OwnIdentities>().identities, []);
     assert_eq!(cluster.read(&eve, "den"), "page ");
     assert!(cluster.submit(&eve, &DeleteMessage::new(message)).starts_with("Unknown"));
-    assert_eq!(Vec::from_iter(cluster.converged().members(id(&den))), [ann.account]);
+    assert_eq!(
+        cluster.converged().members(id(&den)).into_iter().collect::<Vec<_>>(),
+        [ann.account]
+    );
 
     cluster.succeeds(&olga, &AssignIdentity::new(identity("ann"), None));
     assert_eq!(cluster.read(&ann, "den"), "page ");
@@ -319,7 +322,10 @@ fn ban_holds_and_ownerless_room_can_get_a_moderator() {
     cluster.assign(&olga, "cleo", &cleo);
     assert!(cluster.read(&cleo, "den").contains("banned"));
     assert_eq!(cluster.read(&olga, "den"), "page ");
-    assert_eq!(Vec::from_iter(cluster.converged().members(id(&den))), [bob.account]);
+    assert_eq!(
+        cluster.converged().members(id(&den)).into_iter().collect::<Vec<_>>(),
+        [bob.account]
+    );
 }
 
 #[test]
@@ -341,7 +347,7 @@ fn holder_edits_deletes_and_is_found_as_the_author_of_old_messages() {
 
     cluster.succeeds(&olga, &with!(Search::new("word".into()), from = Some("robert".into())));
     let hits = cluster.update::<SearchResults>().hits;
-    let texts = Vec::from_iter(hits.iter().filter_map(|hit| hit.line.event.text()));
+    let texts: Vec<_> = hits.iter().filter_map(|hit| hit.line.event.text()).collect();
     assert_eq!(texts, ["word 5", "word 4"]);
 }
 
@@ -374,8 +380,8 @@ fn deleting_an_account_with_its_messages_erases_its_identities_and_passes_on_the
 #[test]
 fn assignment_needs_a_known_identity_and_a_real_account_with_space() {
     let (mut cluster, olga) = Cluster::new();
-    let names = Vec::from_iter((0..=HELD_MAX).map(|n| format!("u{n}")));
-    let names = Vec::from_iter(names.iter().map(String::as_str));
+    let names: Vec<_> = (0..=HELD_MAX).map(|n| format!("u{n}")).collect();
+    let names: Vec<_> = names.iter().map(String::as_str).collect();
     cluster.import(0, &[&room(Public, "tea", &names)]);
     for (identity, to) in [(olga.account, olga.account), (identity("u0"), identity("u1"))] {
         assert!(
@@ -390,8 +396,8 @@ fn assignment_needs_a_known_identity_and_a_real_account_with_space() {
 #[test]
 fn large_import_waits_for_the_disk_and_stops_at_the_limit_of_rooms() {
     let mut world = with_disk(Limits { rooms: 2, ..Limits::default() }, 1);
-    let names = Vec::from_iter((0..2500).map(|n| format!("u{n}")));
-    let all = room(Public, "all", &Vec::from_iter(names.iter().map(String::as_str)));
+    let names: Vec<_> = (0..2500).map(|n| format!("u{n}")).collect();
+    let all = room(Public, "all", &names.iter().map(String::as_str).collect::<Vec<_>>());
     let mut pauses = 0;
     for member in &all.members {
         if world.replica.import_user(world.now, SOURCE, member) == Err(ImportError::Busy) {

@@ -119,7 +119,7 @@ fn names_cannot_pass_for_another_user_or_a_tag() {
     }
     cluster.succeeds(&eve, &named("Ann Lee"));
     let pushed = cluster.pushed(&olga);
-    assert_eq!(Vec::from_iter(pushed.iter().map(|it| it.is_name_ambiguous)), [true, true]);
+    assert_eq!(pushed.iter().map(|it| it.is_name_ambiguous).collect::<Vec<_>>(), [true, true]);
     for name in
         ["ANN LEE", "\u{410}nn L\u{435}e", "Ａnn\u{200d} Lee.", "0Iga", "Eve (ann)", "CI Bot"]
     {
@@ -258,14 +258,17 @@ fn session_watches_only_its_latest_profiles() {
     let (mut cluster, olga) = Cluster::new();
     let users = ["ann", "bob"].map(|nick| cluster.guest(1, nick));
     users.iter().for_each(|user| _ = cluster.profile(&olga, user));
-    let unknown = Vec::from_iter((1..WATCHED_MAX as u128).map(AccountId::new));
+    let unknown: Vec<_> = (1..WATCHED_MAX as u128).map(AccountId::new).collect();
     for chunk in unknown.chunks(PROFILES_MAX) {
         cluster.succeeds(&olga, &GetProfiles::new(chunk.to_vec(), Vec::new()));
         assert_eq!(cluster.update::<ProfileList>().profiles, []);
     }
     cluster.succeeds(&users[0], &named("Ann Lee"));
     cluster.succeeds(&users[1], &named("Bob Okafor"));
-    assert_eq!(Vec::from_iter(cluster.pushed(&olga).into_iter().map(|it| it.name)), ["Bob Okafor"]);
+    assert_eq!(
+        cluster.pushed(&olga).into_iter().map(|it| it.name).collect::<Vec<_>>(),
+        ["Bob Okafor"]
+    );
 }
 
 #[test]

@@ -87,7 +87,7 @@ fn report_reaches_those_whom_the_reporter_was_told_of_and_never_the_author() {
     ];
     for (author, to, expected) in cases {
         let message = cluster.post_to_report(author, &to, "rude words");
-        let choices = Vec::from_iter(expected.iter().map(|(choice, _)| *choice));
+        let choices: Vec<_> = expected.iter().map(|(choice, _)| *choice).collect();
         assert_eq!(cluster.report_choices(&dee, message), choices);
         for other in
             [Moderators, Administrators, Both].into_iter().filter(|other| !choices.contains(other))

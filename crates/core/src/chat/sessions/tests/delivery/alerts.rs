@@ -58,7 +58,7 @@ fn watching(servers: u8) -> Team {
 fn notified(team: &mut Team) -> Vec<String> {
     team.world.pass_ms(FIRST_DELAY.as_millis() as u64 + 100);
     let describe = |it: Alert| format!("alert {} {}", it.line.event.text().unwrap(), it.round);
-    let mut all = Vec::from_iter(team.updates(team.bob).into_iter().map(describe));
+    let mut all: Vec<_> = team.updates(team.bob).into_iter().map(describe).collect();
     while let Some(push) = team.world.replica.poll_push() {
         let round = push.urgent_round.map(|round| format!(" {round}")).unwrap_or_default();
         all.push(format!("push {}{round}", push.text));
@@ -209,7 +209,8 @@ fn restarted_server_resumes_the_reminders_that_are_not_acknowledged() {
 fn receive_mention(team: &mut Team, age_ms: u64, is_urgent: bool, access: Vec<EventId>) {
     let body = Body::Msg(Msg { nick: "ann".into(), text: "@bob".into() });
     let besides = Besides { mentions: vec![team.bob.account], access, ..Besides::default() };
-    let urgent_for = Vec::from_iter(is_urgent.then(|| (team.bob.account, "bob".into())));
+    let urgent_for: Vec<_> =
+        is_urgent.then(|| (team.bob.account, "bob".into())).into_iter().collect();
     let attention = with!(Attention::default(), urgent_for);
     let bytes = with!(MessageDetails::default(), attention).encode_after(&body, &besides);
     let ms = team.world.now.wall_ms - age_ms;

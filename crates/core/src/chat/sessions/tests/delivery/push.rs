@@ -169,7 +169,7 @@ fn unread_conversation_is_thinned_out_for_google_only() {
             world.replica.on_push_sent(world.now, push.id, PushOutcome::Accepted);
         }
     }
-    assert_eq!(sent, [Vec::from_iter(0..30), vec![0, 1, 2, 3, 4, 10, 22]]);
+    assert_eq!(sent, [(0..30).collect::<Vec<_>>(), vec![0, 1, 2, 3, 4, 10, 22]]);
 }
 
 #[test]

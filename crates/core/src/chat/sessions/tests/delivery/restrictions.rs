@@ -109,7 +109,7 @@ fn resent_ban_applies_before_the_message_that_follows_it() {
     let mut first = Team::new();
     let mut second = first.at_second_server();
     let restrictions = first.ban_bob();
-    let dependents = Vec::from_iter(restrictions.iter().map(|one| one.dependents));
+    let dependents: Vec<_> = restrictions.iter().map(|one| one.dependents).collect();
     assert_eq!(dependents, [Dependents::Room(tea()); 2], "the ban and its kick");
 
     second.resend_all(0, &restrictions);

@@ -125,7 +125,8 @@ fn only_the_author_edits_and_everyone_sees_the_new_text() {
     assert_eq!(lobby.refusal(lobby.ann, &edit), Some(Code::Forbidden));
     assert_eq!(lobby.refusal(lobby.bob, &edit), None);
     let updates = updates_of::<MessageUpdate>(&lobby.world.take(lobby.ann.session));
-    let texts = Vec::from_iter(updates.iter().map(|u| &u.annotations.edit.as_ref().unwrap().text));
+    let texts: Vec<_> =
+        updates.iter().map(|u| &u.annotations.edit.as_ref().unwrap().text).collect();
     assert_eq!(texts, [&edit.text]);
     assert_eq!(lobby.history(), [edit.text]);
 }
@@ -255,7 +256,7 @@ fn replies_stay_in_the_timeline_and_form_a_thread() {
     let thread = Selection::Thread { root: root.into(), before: None, limit: 50 };
     assert_eq!(lobby.select(thread.clone()), ["yes", "good"]);
     let updates = updates_of::<MessageUpdate>(&lobby.submit(lobby.bob, &DeleteMessage::new(yes)));
-    let updates = Vec::from_iter(updates.iter().map(|u| (u.message, u.annotations.replies)));
+    let updates: Vec<_> = updates.iter().map(|u| (u.message, u.annotations.replies)).collect();
     assert_eq!(updates, [(root, 1), (yes, 0)]);
     assert_eq!(lobby.select(thread), ["good"]);
 }

@@ -205,9 +205,9 @@ fn urgent_message_is_for_participants_mentioned_with_an_at_sign_or_the_other_per
 #[test]
 fn urgent_message_with_too_many_recipients_or_bytes_is_refused() {
     let mut team = Team::new();
-    let nicks = Vec::from_iter((0..=MENTIONS_MAX).map(|n| format!("{}{n:02}", "é".repeat(28))));
-    let users = Vec::from_iter(nicks.iter().map(|nick| join(&mut team.world, nick).account));
-    let text = |count| String::from_iter(nicks[..count].iter().map(|nick| format!("@{nick} ")));
+    let nicks: Vec<_> = (0..=MENTIONS_MAX).map(|n| format!("{}{n:02}", "é".repeat(28))).collect();
+    let users: Vec<_> = nicks.iter().map(|nick| join(&mut team.world, nick).account).collect();
+    let text = |count| nicks[..count].iter().map(|nick| format!("@{nick} ")).collect::<String>();
     let refusal = team.try_send(team.ann, &urgent(&text(MENTIONS_MAX + 1))).unwrap_err();
     assert!(refusal.contains("at most 16 people"), "{refusal}");
 

@@ -384,11 +384,11 @@ fn files_are_listed_newest_first_without_deleted_blocked_or_expired_ones() {
         it.world.take(it.bob.0).iter().find_map(|item| read(item)).unwrap()
     };
     let own = it.send(it.bob, 1).unwrap().into();
-    let mut others = Vec::from_iter((0..=FILES_PER_PAGE).map(|_| it.send(it.ann, 1).unwrap()));
+    let mut others: Vec<_> = (0..=FILES_PER_PAGE).map(|_| it.send(it.ann, 1).unwrap()).collect();
     it.send_as(it.ann, room("other"), 900, file(1).text_with(""), file(1)).unwrap();
     it.succeeds(it.ann, &DeleteMessage::new(others.remove(3)));
     let first = list(&mut it, None);
-    assert_eq!(first.messages, Vec::from_iter(others.into_iter().rev().map(Into::into)));
+    assert_eq!(first.messages, others.into_iter().rev().map(Into::into).collect::<Vec<_>>());
     let second = list(&mut it, first.next);
     assert_eq!((second.messages, second.next), (vec![own], None));
     it.succeeds(it.bob, &ChangeSetting { what: Setting::Ignored(it.ann.1), to: Switch::On });

@@ -94,7 +94,7 @@ fn hits_are_newest_first_with_their_room_and_matches() {
     let hits = results.hits.iter().map(|hit| {
         (hit.room_name.as_deref(), &hit.line.event.text().unwrap()[hit.matches[0].clone()])
     });
-    assert_eq!(Vec::from_iter(hits), [(None, "cafeteria"), (Some("tea"), "Café")]);
+    assert_eq!(hits.collect::<Vec<_>>(), [(None, "cafeteria"), (Some("tea"), "Café")]);
 }
 
 #[test]

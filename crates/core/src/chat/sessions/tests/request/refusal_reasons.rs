@@ -226,5 +226,5 @@ fn follower_gets_code_of_read_only_reason() {
     let (mut world, [_, bob, ..]) = populated_room(CLIENT_MINOR);
     world.submit(bob, numbered_request(REQUEST.0, &FollowAccount {}));
     let texts: Vec<Text> = world.take_with_codes(bob).iter().filter_map(text_of).collect();
-    assert_eq!(Vec::from_iter(texts.iter().map(Text::code)), [Some("you-are-read-only")]);
+    assert_eq!(texts.iter().map(Text::code).collect::<Vec<_>>(), [Some("you-are-read-only")]);
 }

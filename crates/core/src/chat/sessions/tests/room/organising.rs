@@ -280,7 +280,7 @@ fn unnamed_group_is_listed_with_its_current_members_until_it_is_renamed() {
     let Team { ann, bob, cat, .. } = team;
     let others = |team: &mut Team| {
         let group: GroupMembers = soon(team, bob).pop()?;
-        let mut nicks = Vec::from_iter(group.others.into_iter().map(|(_, nick)| nick));
+        let mut nicks: Vec<_> = group.others.into_iter().map(|(_, nick)| nick).collect();
         nicks.sort();
         Some((group.room, nicks.join(" ")))
     };

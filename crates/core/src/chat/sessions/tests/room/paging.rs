@@ -55,12 +55,15 @@ impl Setup {
         let Rows::Page(lines, _) = self.world.disk.as_ref().unwrap().read(&query) else {
             panic!("the read failed")
         };
-        Vec::from_iter(lines.iter().map(|line| {
-            let details = line.event.details();
-            let reactions = details.annotations.unwrap_or_default().reactions;
-            let state = details.extensions.alert().unwrap().state(&reactions);
-            (state, acknowledgers(&reactions).count())
-        }))
+        lines
+            .iter()
+            .map(|line| {
+                let details = line.event.details();
+                let reactions = details.annotations.unwrap_or_default().reactions;
+                let state = details.extensions.alert().unwrap().state(&reactions);
+                (state, acknowledgers(&reactions).count())
+            })
+            .collect()
     }
 }
 

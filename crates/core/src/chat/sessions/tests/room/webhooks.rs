@@ -188,7 +188,7 @@ fn its_messages_mention_members_and_moderators_can_delete_them() {
 #[test]
 fn a_push_has_the_webhooks_name() {
     let mut setup = Setup::new();
-    let hosts = Vec::from_iter(Authority::parse("push.example"));
+    let hosts: Vec<_> = Authority::parse("push.example").into_iter().collect();
     setup.world.replica.enable_push(PushSettings::new(vec![4, 2], hosts));
     let subscription = Subscription::new("https://push.example/1".into(), vec![4; 65], vec![0; 16]);
     setup.succeeds(setup.ann, &SubscribePush::new(subscription));

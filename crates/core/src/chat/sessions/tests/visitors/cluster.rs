@@ -54,7 +54,7 @@ fn describe(item: &Arc<Item>) -> Option<String> {
         Item::Fact(update) => UserChanged::read(update).map(describe_change).or_else(|| {
             let RoomEntered { name, members, .. } = RoomEntered::read(update)?;
             let members = members.iter().map(|(user, it)| format!("{}{}", sign(*it), user.nick));
-            let mut members = Vec::from_iter(members);
+            let mut members: Vec<_> = members.collect();
             members.sort();
             Some(format!("entered {name}: {}", members.join(" ")))
         }),

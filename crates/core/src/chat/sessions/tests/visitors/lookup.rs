@@ -10,9 +10,11 @@ use crate::types::id::RoomId;
 fn find(cluster: &mut Cluster, client: Client, lookup: FindUsers) -> Vec<String> {
     cluster.submit(client, &lookup);
     let found = cluster.updates::<UserList>(client).into_iter().flat_map(|list| list.users);
-    let mut found = Vec::from_iter(found.map(|found| {
-        found.rooms.iter().fold(found.user.nick, |line, (room, _)| format!("{line} {room}"))
-    }));
+    let mut found: Vec<_> = found
+        .map(|found| {
+            found.rooms.iter().fold(found.user.nick, |line, (room, _)| format!("{line} {room}"))
+        })
+        .collect();
     found.sort();
     found
 }
@@ -70,7 +72,7 @@ fn former_holders_of_a_name_are_listed_newest_first() {
     cluster.submit(ann, &FindUsers::Former("BOB".into()));
     let found = cluster.updates::<UserList>(ann).remove(0).users;
     let names = found.iter().map(|it| (it.user.nick.as_str(), it.user.profile.real_name.as_str()));
-    assert_eq!(Vec::from_iter(names), [("Bob", "Robert"), ("bob", "")]);
+    assert_eq!(names.collect::<Vec<_>>(), [("Bob", "Robert"), ("bob", "")]);
     assert_eq!(Some(found[1].user.account), first);
 }
 

@@ -42,8 +42,8 @@ fn visitor_stores_only_rooms_and_messages_and_gets_no_token() {
     assert_eq!(cluster.shown(bob), ["refused: you need an account for that; register first"]);
     cluster.quit(bob, "");
     let entries = cluster.servers.disks[2].logs.values().flatten();
-    let kinds =
-        Vec::from_iter(entries.map(|entry| entry.event.kind).filter(|it| *it != Boot::KIND));
+    let kinds: Vec<_> =
+        entries.map(|entry| entry.event.kind).filter(|it| *it != Boot::KIND).collect();
     assert_eq!(kinds, [RoomCreate::KIND, Msg::KIND]);
     assert_eq!(cluster.rooms(2).accounts(), 0);
 }
@@ -90,7 +90,7 @@ fn one_of_three_racers_gets_a_name_and_the_others_are_never_seen() {
     let (mut cluster, [eve]) = Cluster::in_tea(["eve"]);
     cluster.submit(eve, &WatchNicks(vec!["ann".into()]));
     let racers = [0, 1, 2].map(|server| cluster.start(server, Some("ann"), &[]));
-    let winners = Vec::from_iter(racers.into_iter().filter_map(|it| cluster.outcome(it).ok()));
+    let winners: Vec<_> = racers.into_iter().filter_map(|it| cluster.outcome(it).ok()).collect();
     assert_eq!(winners.len(), 1);
     assert!((0..3).all(|n| cluster.rooms(n).account("ann") == Some(winners[0].account)));
     assert_eq!(cluster.shown(eve), ["watched ann Online"]);

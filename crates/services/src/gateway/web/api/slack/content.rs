@@ -84,7 +84,10 @@ impl Content {
             )
             .replace("\r\n", "\n");
         if text.trim().is_empty() {
-            text = Vec::from_iter(buttons.iter().map(|button| format!("[{}]", button.label)))
+            text = buttons
+                .iter()
+                .map(|button| format!("[{}]", button.label))
+                .collect::<Vec<_>>()
                 .join(" ");
         }
         // Blocks can have more buttons than the clients of 0.4.0 get.
@@ -167,7 +170,7 @@ pub(super) async fn directory(call: &mut Call, json: &str) -> Result<Directory, 
     let is_id =
         |word: &&str| ['U', 'C', 'S'].into_iter().any(|kind| ids::decode(kind, word).is_some());
     let words = json.split(|character: char| !character.is_ascii_alphanumeric()).filter(is_id);
-    let found = BTreeSet::from_iter(words.take(NAMES_MAX).map(str::to_owned));
+    let found: BTreeSet<_> = words.take(NAMES_MAX).map(str::to_owned).collect();
     let mut directory = Directory::default();
     if found.is_empty() {
         return Ok(directory);

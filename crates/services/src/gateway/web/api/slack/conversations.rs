@@ -80,7 +80,7 @@ impl Channel {
         let app = call.account();
         let team = team_id(call);
         inspect(&call.gateway, move |replica| {
-            let joined = BTreeSet::from_iter(replica.memberships(app));
+            let joined: BTreeSet<_> = replica.memberships(app).into_iter().collect();
             let object = |info: RoomInfo| {
                 let history = replica.room_milestones(info.id);
                 let room = Room {

@@ -59,7 +59,8 @@ async fn page(
     has_more: bool,
 ) -> Outcome {
     let reader = Reader::new(client, call, conversation.id).await?;
-    let messages = Vec::from_iter(entries.iter().filter_map(|entry| reader.message(&entry.event)));
+    let messages: Vec<_> =
+        entries.iter().filter_map(|entry| reader.message(&entry.event)).collect();
     let next = entries.last().filter(|_| has_more).map(|entry| entry.key().to_string());
     Ok(
         json!({ "messages": messages, "has_more": has_more, "response_metadata": { "next_cursor": next.unwrap_or_default() } }),

@@ -192,7 +192,7 @@ async fn note_refusal(call: &mut Call, what: &str, outcome: Outcome) -> Outcome 
         Ok(response) => response["warning"].as_str(),
     };
     if let Some(code) = code {
-        let what = String::from_iter(what.chars().take(64));
+        let what: String = what.chars().take(64).collect();
         _ = call.feature(NoteAppRefusal::new(format!("{what}: {code}"))).await;
     }
     outcome

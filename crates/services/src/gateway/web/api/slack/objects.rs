@@ -85,11 +85,11 @@ fn message(event: &Event, Reader { origin, team, room }: &Reader) -> Option<Valu
     if !details.buttons.is_empty() {
         let section = json!({ "type": "section", "text": { "type": "mrkdwn", "text": text } });
         let actions = details.buttons.chunk_by(|a, b| a.block_id == b.block_id).map(|group| {
-            let mut elements = Vec::from_iter(group.iter().map(button));
+            let mut elements: Vec<_> = group.iter().map(button).collect();
             elements
                 .iter_mut()
                 .filter_map(Value::as_object_mut)
-                .for_each(|element| _ = it.remove("block_id"));
+                .for_each(|element| _ = element.remove("block_id"));
             json!({ "type": "actions", "block_id": group[0].block_id, "elements": elements })
         });
         message["blocks"] = [section].into_iter().chain(actions).collect();
@@ -112,13 +112,13 @@ fn message(event: &Event, Reader { origin, team, room }: &Reader) -> Option<Valu
     }
     if !state.reactions.is_empty() {
         let reactions = state.reactions.iter().map(|reaction| {
-            let users = Vec::from_iter(reaction.users.iter().map(|(user, _)| user_id(*user)));
+            let users: Vec<_> = reaction.users.iter().map(|(user, _)| user_id(*user)).collect();
             json!({ "name": reaction_name(&reaction.emoji), "count": reaction.count(), "users": users })
         });
         message["reactions"] = reactions.collect();
     }
     if let Some(file) = details.file {
-        let room = String::from_iter(form_urlencoded::byte_serialize(room.as_bytes()));
+        let room: String = form_urlencoded::byte_serialize(room.as_bytes()).into_iter().collect();
         let url = format!(
             "{origin}/api/v1/rooms/{room}/messages/{}/file?author={}",
             event.mid, event.actor

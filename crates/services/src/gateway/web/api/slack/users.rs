@@ -198,7 +198,7 @@ pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
     );
     let page: PeoplePage =
         updates(&call.feature(search).await?).next().ok_or_else(ApiError::unexpected)?;
-    let members = Vec::from_iter(page.profiles.into_iter().map(|user| User::new(call, user)));
+    let members: Vec<_> = page.profiles.into_iter().map(|user| User::new(call, user)).collect();
     let next = page.next.map(|next| UserPosition(next).to_string()).unwrap_or_default();
     Ok(
         json!({ "members": members, "cache_ts": call.now_ms() / 1000, "response_metadata": { "next_cursor": next } }),

@@ -109,7 +109,7 @@ impl View {
             Step::Update(hash) => replaces = hash,
         }
         let version = next_version(call.now_ms());
-        let initial = Vec::from_iter(layout.controls().map(|control| control.initial.clone()));
+        let initial: Vec<_> = layout.controls().map(|control| control.initial.clone()).collect();
         let state = actions::state(&source, &layout, &initial);
         let place = if is_modal { ViewPlace::Modal(modal) } else { ViewPlace::Home };
         let content = ViewContent::new(ticket.room, place, version, replaces, layout);

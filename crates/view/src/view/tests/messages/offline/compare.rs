@@ -28,7 +28,7 @@ impl Device {
     /// Whether the writes since the last call would delete what was derived from the records.
     fn retains(&mut self) -> bool {
         self.app.pass(1000);
-        let writes = Vec::from_iter(std::iter::from_fn(|| self.app.view.poll_cache_write()));
+        let writes: Vec<_> = std::iter::from_fn(|| self.app.view.poll_cache_write()).collect();
         assert_ne!(writes, []);
         writes.iter().any(|write| matches!(write, CacheWrite::Retain(_)))
     }
@@ -38,7 +38,7 @@ impl Device {
 fn unchanged_pages_are_not_fetched_and_are_stored_with_a_new_expiry() {
     let deck = [message(1, COOK, "tea", None)];
     let (mut device, ranges) = Device::filled(&deck).reconnect(&deck);
-    let digests = Vec::from_iter(ranges.iter().map(|range| range.digest));
+    let digests: Vec<_> = ranges.iter().map(|range| range.digest).collect();
     assert_eq!(digests, [digest(&deck), digest(&[in_galley("soup")])]);
     device.store();
     device.cache.clear();

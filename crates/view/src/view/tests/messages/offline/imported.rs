@@ -49,7 +49,10 @@ fn history_is_part_of_the_direct_conversation() {
     let lines = [old(1, identity(), "then"), old(2, COOK, "from an older client")];
     let mut app = with_history(&lines).app;
     assert_eq!((app.active().id, app.active().read_only_reason), (DIRECT, None));
-    assert_eq!(Vec::from_iter(app.list().into_iter().map(|it| it.0)), ["deck", "galley", "cook"]);
+    assert_eq!(
+        app.list().into_iter().map(|it| it.0).collect::<Vec<_>>(),
+        ["deck", "galley", "cook"]
+    );
     for line in &lines {
         let link = app.entry(line.event.text().unwrap()).link;
         assert_eq!(link, Some(crate::messages::link::format(id(line))));

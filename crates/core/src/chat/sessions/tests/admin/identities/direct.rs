@@ -157,7 +157,7 @@ fn group_becomes_an_irc_channel_with_its_first_new_message() {
     assert!(notifies_all(&rooms, olga.account, id(&group)));
     assert_eq!(channels_of(&rooms, olga.account).count(), 0);
     cluster.send(&olga, &world::room(created(&outcomes[0])), "hello");
-    assert_eq!(Vec::from_iter(channels_of(&cluster.converged(), olga.account)), [id(&group)]);
+    assert_eq!(channels_of(&cluster.converged(), olga.account).collect::<Vec<_>>(), [id(&group)]);
 }
 
 #[test]

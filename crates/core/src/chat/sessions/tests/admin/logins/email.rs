@@ -195,7 +195,7 @@ fn missed_messages_wait_for_quiet_hours_and_the_hour_and_obey_the_preferences() 
     cluster.servers.advance(hour - Duration::from_secs(20));
     let email = cluster.email();
     let EmailContent::Missed { messages, .. } = &email.content else { panic!("{email:?}") };
-    assert_eq!(Vec::from_iter(messages.iter().map(|it| it.text.as_deref())), [Some("second")]);
+    assert_eq!(messages.iter().map(|it| it.text.as_deref()).collect::<Vec<_>>(), [Some("second")]);
 
     assert_eq!(cluster.anonymously(&UnsubscribeEmail::new(secret_of(&email))), "done");
     cluster.skip(hour);

@@ -99,7 +99,7 @@ impl Club {
     /// The actions in the audit log, oldest first.
     fn audited(&mut self) -> String {
         let page: AuditPage = self.query(self.ann, &ReadAuditLog::default()).unwrap();
-        Vec::from_iter(page.entries.into_iter().rev().map(|entry| entry.action)).join(" ")
+        page.entries.into_iter().rev().map(|entry| entry.action).collect::<Vec<_>>().join(" ")
     }
 }
 
