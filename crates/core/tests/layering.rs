@@ -1,6 +1,7 @@
 //! The modules of the protocol, the replication and the core use only those above them in `lib.rs`, the server's modules have no
 //! dependency cycles, and the documentation lists all folders correctly.
 
+#[path = "support/sources.rs"]
 mod sources;
 
 use std::collections::{BTreeMap, BTreeSet};

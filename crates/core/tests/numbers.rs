@@ -1,5 +1,6 @@
 //! Numbers that are stored on disk or sent between versions never change.
 
+#[path = "support/sources.rs"]
 mod sources;
 
 use chatty_core::session::CLIENT_MINOR;
@@ -31,11 +32,8 @@ const STORED_PER_ROOM: Numbers = &[
 ];
 
 /// The values stored under `ACCOUNT`. The same applies here.
-const STORED_PER_ACCOUNT: Numbers = &[
-    ("accounts/mod.rs NAME", 1),
-    ("accounts/mod.rs PASSWORD", 2),
-    ("accounts/mod.rs LAST_USED", 3),
-];
+const STORED_PER_ACCOUNT: Numbers =
+    &[("accounts.rs NAME", 1), ("accounts.rs PASSWORD", 2), ("accounts.rs LAST_USED", 3)];
 
 /// The values stored for second factors and single sign-on, likewise.
 const STORED_PER_LOGIN: Numbers = &[
@@ -61,8 +59,8 @@ const EPHEMERAL_EVENTS: Numbers = &[
     ("features/room/entry.rs INVITATION_EVENT", 25),
     ("features/timeline/signals.rs SIGNAL_EVENT", 26),
     ("history/positions.rs POSITION_EVENT", 27),
-    ("calls/mod.rs CALL_EVENT", 28),
-    ("calls/mod.rs DECLINED_EVENT", 29),
+    ("calls.rs CALL_EVENT", 28),
+    ("calls.rs DECLINED_EVENT", 29),
     ("features/apps/interact.rs APP_EVENT", 30),
     ("servers/problems.rs FINDINGS_EVENT", 31),
     ("servers/availability.rs PROGRESS_EVENT", 32),
@@ -97,7 +95,7 @@ fn constants(of: &str) -> Listed {
 fn numbers_are_stable_and_never_reused() {
     // Parts of stored values use this number type. Ephemeral events use the other.
     let (of_accounts, of_rooms): (Vec<_>, Vec<_>) =
-        constants("u128").into_iter().partition(|(name, _)| name.starts_with("accounts/mod.rs "));
+        constants("u128").into_iter().partition(|(name, _)| name.starts_with("accounts.rs "));
     let (of_logins, of_rooms): (Vec<_>, Vec<_>) =
         of_rooms.into_iter().partition(|(name, _)| name.starts_with("rooms/logins.rs "));
     let all: [(Listed, Numbers, &str); 4] = [

@@ -1,5 +1,6 @@
 //! Every `text!` and `tr!` has an English message in the web app, which uses only the arguments that it is given.
 
+#[path = "support/sources.rs"]
 mod sources;
 
 use std::collections::{BTreeMap, BTreeSet};

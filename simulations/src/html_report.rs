@@ -10,7 +10,7 @@ use crate::schedule::InjectedFault;
 use crate::trace::{Participant, RunTrace};
 use crate::world::{Failure, World};
 
-const PAGE: &str = include_str!("page.html");
+const PAGE: &str = include_str!("html_report/page.html");
 
 /// The maximum length of a message's description. The rest is cut off.
 const DESCRIPTION_MAX: usize = 2000;

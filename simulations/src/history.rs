@@ -223,14 +223,14 @@ pub enum ClientOp {
         /// The message's ticket.
         ticket: u64,
         /// The reason given.
-        why: String,
+        reason: String,
     },
     /// It is unknown whether one of its messages was accepted.
     Indeterminate {
         /// The message's ticket.
         ticket: u64,
         /// The reason given.
-        why: String,
+        reason: String,
     },
     /// It received a message.
     Saw {

@@ -118,7 +118,7 @@ impl Team {
         ann.group(Some("board"), &["clara".into()]).await?;
 
         let history = site.dir.join("sample-history.jsonl");
-        std::fs::write(&history, include_str!("history.jsonl"))?;
+        std::fs::write(&history, include_str!("team/history.jsonl"))?;
         site.operate(&["import", "chatty", &history.to_string_lossy()])?;
         std::fs::remove_file(history)?;
         for room in CAST_ROOMS.into_iter().filter(|room| *room != "board") {
