@@ -1,4 +1,4 @@
-//! Earlier versions: the data that `tests/released.sh` recorded, and the programs that
+//! Earlier versions: the data that `tests/compatibility/record.sh` recorded, and the programs that
 //! `scripts/dev released` provides.
 
 use std::path::{Path, PathBuf};
@@ -46,7 +46,7 @@ impl Release {
     /// The releases of version 0.1.0.
     pub const V0_1: [Self; 2] = [Self::First, Self::Second];
 
-    /// The commit, which is also the name of its folder in `tests/released`.
+    /// The commit, which is also the name of its folder in `tests/compatibility/recordings`.
     pub const fn commit(self) -> &'static str {
         match self {
             Self::First => "2919afb",
@@ -64,7 +64,7 @@ impl Release {
         std::fs::read_to_string(recording(self.commit()).join(file)).expect("it is recorded")
     }
 
-    /// What its programs wrote in a scenario of `tests/recording`.
+    /// What its programs wrote in a scenario of `tests/compatibility/scenarios`.
     pub const fn sample(self, scenario: &'static str) -> ReleaseFixture {
         ReleaseFixture { release: Some(self), scenario }
     }
@@ -91,7 +91,7 @@ impl Release {
     }
 }
 
-/// The data that an earlier version wrote in a scenario of `tests/released.sh`.
+/// The data that an earlier version wrote in a scenario of `tests/compatibility/record.sh`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReleaseFixture {
     release: Option<Release>,
@@ -104,7 +104,7 @@ impl ReleaseFixture {
         Self { release: None, scenario }
     }
 
-    /// The path of its two files in `tests/released`, without the extension.
+    /// The path of its two files in `tests/compatibility/recordings`, without the extension.
     fn stem(self) -> String {
         match self.release {
             Some(release) => format!("{}/{}", release.commit(), self.scenario),
@@ -185,7 +185,7 @@ fn with_new_checksum(roster: &str) -> String {
 }
 
 fn recording(file: &str) -> PathBuf {
-    repository().join("tests/released").join(file)
+    repository().join("tests/compatibility/recordings").join(file)
 }
 
 #[track_caller]

@@ -9,8 +9,8 @@ use sources::sources;
 /// The declarations of the registers.
 const KINDS: &str = include_str!("../src/chat/registers/kinds.rs");
 /// The newest server version that may be deployed, and the features that it enforces. Written by
-/// `tests/released.sh`.
-const RELEASED: &str = include_str!("../../../tests/released/obeys.txt");
+/// `tests/compatibility/record.sh`.
+const RELEASED: &str = include_str!("../../../tests/compatibility/recordings/obeys.txt");
 /// Pages that name the newest versions.
 const PROTOCOL: &str = include_str!("../../../docs/reference/protocol.md");
 const MANUAL: &str = include_str!("../../../docs/operate/upgrading.md");

@@ -85,7 +85,9 @@ impl Root {
 
 fn replaces_our_old_package_without_stopping_its_servers(deb: &Path) {
     let root = Root::new();
-    let files = fs::read_to_string(repository().join("tests/released/bc1c0b14/deb-files.txt"));
+    let files = fs::read_to_string(
+        repository().join("tests/compatibility/recordings/bc1c0b14/deb-files.txt"),
+    );
     root.install_chatty("0.1.0", &files.expect("the release is recorded"));
 
     let unpacked = root.unpack(deb);

@@ -35,7 +35,7 @@ fn released_numbers_are_stable_and_never_reused() {
             all.iter().map(|Declared { number, name, .. }| format!("{kind} {number} {name}")),
         );
     }
-    for released in include_str!("../../../../tests/released/numbers.txt").lines() {
+    for released in include_str!("../../../../tests/compatibility/recordings/numbers.txt").lines() {
         assert!(lines.iter().any(|line| line == released), "{released} has changed");
     }
 }

@@ -84,7 +84,9 @@ mod tests {
 
     #[test]
     fn a_file_from_when_the_format_was_introduced_is_read() {
-        let stored = decode(include_bytes!("../../../../tests/released/roster.txt")).unwrap();
+        let stored =
+            decode(include_bytes!("../../../../tests/compatibility/recordings/roster.txt"))
+                .unwrap();
         let roster = &stored.view.roster;
         assert_eq!((roster.id.number, roster.link_uses.len()), (6, 1));
         assert_eq!(stored.view.servers()[0].addr, "127.0.0.1:27400");

@@ -13,7 +13,7 @@ const SCENARIOS: [&str; 8] =
     ["data", "format-3", "format-4", "format-5", "format-6", "format-7", "roster", "extras"];
 
 /// After its first line, this lists the released kinds of registers, as in `PINS = 1 since 3`.
-const RELEASED_REGISTERS: &str = include_str!("../../../released/obeys.txt");
+const RELEASED_REGISTERS: &str = include_str!("../../../compatibility/recordings/obeys.txt");
 
 /// Reads the logs on one disk. No server is started, because it could add events.
 fn recorded_events(scenario: &'static str) -> Vec<Arc<Event>> {
@@ -50,7 +50,7 @@ fn every_released_kind_of_event_register_and_extension_is_in_a_sample() {
     let numbers: BTreeSet<_> = changes.map(|change| change.feature.to_string()).collect();
     let mut missing: Vec<_> = RELEASED_REGISTERS.lines().skip(1).collect();
     missing.retain(|line| !numbers.contains(line.split(' ').nth(2).expect("a number")));
-    assert!(missing.is_empty(), "no scenario in tests/recording stores {missing:?}");
+    assert!(missing.is_empty(), "no scenario in tests/compatibility/scenarios stores {missing:?}");
 
     let extensions: Vec<_> = events.iter().map(|event| extensions_of(event)).collect();
     let marks: Vec<_> = extensions.iter().filter_map(Extensions::mark).collect();

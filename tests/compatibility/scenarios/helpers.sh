@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2034,SC2154  # the parts of tests/released.sh share their variables
+# shellcheck shell=bash disable=SC2034,SC2154  # the parts of tests/compatibility/record.sh share their variables
 # What the scenarios use to run servers and clients, and to record queries.
 
 server() { "$work/programs/chatty-server" "$@" >&2; }

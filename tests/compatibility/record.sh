@@ -4,29 +4,29 @@ set -euo pipefail
 
 usage() {
   cat <<'TEXT'
-Records a release, or a sample of a data format, in tests/released. The tests in tests/system/project/compatibility.rs
+Records a release, or a sample of a data format, in tests/compatibility/recordings. The tests in tests/system/project/compatibility.rs
 check today's programs against these recordings.
 
-usage: tests/released.sh --release COMMIT /FOLDER
-       tests/released.sh --format N /FOLDER
-       tests/released.sh --scenario NAME /FOLDER
+usage: tests/compatibility/record.sh --release COMMIT /FOLDER
+       tests/compatibility/record.sh --format N /FOLDER
+       tests/compatibility/record.sh --scenario NAME /FOLDER
 
-/FOLDER holds the programs chatty and chatty-server. They play a scenario from tests/recording on three servers,
+/FOLDER holds the programs chatty and chatty-server. They play a scenario from tests/compatibility/scenarios on three servers,
 which produces two files:
 
   SCENARIO.tar.gz   the servers' data folders, the users' accounts, a backup, and any outbox
   SCENARIO.jsonl    queries, with the objects that they printed or the reason why they were refused
 
---release writes to tests/released/COMMIT: the scenarios `data`, `roster` and `extras`, the scenario `format-N`
+--release writes to tests/compatibility/recordings/COMMIT: the scenarios `data`, `roster` and `extras`, the scenario `format-N`
 of each format that the commit knows, and the HTTP API as openapi.json and http.jsonl. Together, the scenarios must
 store every kind of register. Add the release to `Release` in tests/src/released.rs.
 
---format writes only the scenario `format-N`, to tests/released. For a new format, add a function
-scenario_format_N to tests/recording/scenarios.sh, and a test that opens `ReleaseFixture::unreleased("format-N")`.
+--format writes only the scenario `format-N`, to tests/compatibility/recordings. For a new format, add a function
+scenario_format_N to tests/compatibility/scenarios/scenarios.sh, and a test that opens `ReleaseFixture::unreleased("format-N")`.
 
 --scenario does the same for any other scenario.
 
---release also updates obeys.txt and numbers.txt in tests/released: the newest released server version, its
+--release also updates obeys.txt and numbers.txt in tests/compatibility/recordings: the newest released server version, its
 registers, and its requests and updates.
 Run this on the architecture that the tests run on. It takes a few minutes, in a network namespace of its own. It
 needs curl, ip, jq, node, oathtool, openssl, python3, and aiosmtpd in target/tools.
@@ -49,8 +49,8 @@ fi
 ip link set lo up
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
 
-tests=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
-recordings=$tests/released
+tests=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
+recordings=$tests/compatibility/recordings
 work=$(mktemp -d)
 trap 'kill -KILL "${pids[@]}" 2>/dev/null || true; stop_background || true; rm -rf "$work"' EXIT
 pids=()
@@ -60,14 +60,14 @@ mkfifo "$work/lines"
 strip -o "$work/programs/chatty" "$3/chatty"
 strip -o "$work/programs/chatty-server" "$3/chatty-server"
 
-# shellcheck source=tests/recording/helpers.sh
-source "$tests/recording/helpers.sh"
-# shellcheck source=tests/recording/http.sh
-source "$tests/recording/http.sh"
-# shellcheck source=tests/recording/scenarios.sh
-source "$tests/recording/scenarios.sh"
-# shellcheck source=tests/recording/extras.sh
-source "$tests/recording/extras.sh"
+# shellcheck source=tests/compatibility/scenarios/helpers.sh
+source "$tests/compatibility/scenarios/helpers.sh"
+# shellcheck source=tests/compatibility/scenarios/http.sh
+source "$tests/compatibility/scenarios/http.sh"
+# shellcheck source=tests/compatibility/scenarios/scenarios.sh
+source "$tests/compatibility/scenarios/scenarios.sh"
+# shellcheck source=tests/compatibility/scenarios/extras.sh
+source "$tests/compatibility/scenarios/extras.sh"
 
 pack() { # FOLDER
   tar --sparse --sort=name --owner=0 --group=0 --numeric-owner -C "$1" -c .
@@ -118,7 +118,7 @@ if [[ $1 == --scenario ]]; then
 fi
 if [[ $1 == --format ]]; then
   if ! has_scenario "format-$2"; then
-    echo "there is no scenario for format $2: add a function scenario_format_$2 to tests/recording/scenarios.sh" >&2
+    echo "there is no scenario for format $2: add a function scenario_format_$2 to tests/compatibility/scenarios/scenarios.sh" >&2
     exit 2
   fi
   record "format-$2" "$recordings"

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2034,SC2154  # the parts of tests/released.sh share their variables
+# shellcheck shell=bash disable=SC2034,SC2154  # the parts of tests/compatibility/record.sh share their variables
 # A scenario starts with three empty, running servers. It writes its queries to $work/queries.jsonl and ends the servers.
 
 # Everything that the first release could do.

@@ -1,5 +1,5 @@
 //! Recorded sessions: steps by users and servers that can be replayed against any front end, and
-//! the expected screens. Both are text files in `tests/recorded/`.
+//! the expected screens. Both are text files in `tests/snapshots/`.
 //!
 //! A recording has one step per line. Blank lines and lines that start with `#` are ignored.
 //! ```text
@@ -90,7 +90,7 @@ fn words(text: &str) -> Vec<&str> {
 }
 
 fn recording_path(name: &str) -> PathBuf {
-    repository().join("tests/recorded").join(format!("{name}.txt"))
+    repository().join("tests/snapshots").join(format!("{name}.txt"))
 }
 
 /// Loads the steps of a recording.

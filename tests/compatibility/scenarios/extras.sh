@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2034,SC2154  # the parts of tests/released.sh share their variables
+# shellcheck shell=bash disable=SC2034,SC2154  # the parts of tests/compatibility/record.sh share their variables
 # The scenario `extras`: everything that a release can store and the other scenarios leave out.
 
 lobby=/rooms/lobby/messages
@@ -105,7 +105,7 @@ store_apps() {
 store_import() {
   # An import makes a thumbnail for a wide JPEG, which `upload` doesn't.
   cp -r "$tests/fixtures/mattermost-export" "$work/export"
-  cp "$tests/recording/fog.jpg" "$work/export/data"
+  cp "$tests/compatibility/scenarios/fog.jpg" "$work/export/data"
   sed -i 's|"[^"]*/winds.txt"|"fog.jpg"|' "$work/export/import.jsonl"
   server import mattermost "$work/export" --config cluster/servers/s1/server.toml
   as bob accept --yes "$(as ann identity invite bob | grep -o 'chatty://[^"]*')"
@@ -163,7 +163,7 @@ scenario_extras() {
     store_apps
     store_import
     store_offsite_copy
-    python3 "$tests/recording/other_clients.py" "$work" "$photo" "$(as ann history lobby --last 1000 | grep 'count me in')"
+    python3 "$tests/compatibility/scenarios/other_clients.py" "$work" "$photo" "$(as ann history lobby --last 1000 | grep 'count me in')"
     eventually prints '(no answer)' as ann history lobby --last 1000
     # Cursors and read times are saved when a server stops.
     stop 1
