@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use chatty_core::id::ServerId;
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::node::membership::{Candidate, MemberStatus, Progress, RosterChange};
 use chatty_core::time::Time;
 use chatty_core::types::roster::{
@@ -100,7 +100,7 @@ impl World {
             return false;
         }
         let member = |server: &Server| Member {
-            name: server.slot.clone(),
+            name: server.server_name.clone(),
             generation: server.generation,
             disk: server.id,
             stage: Stage::Full,
@@ -108,8 +108,12 @@ impl World {
         };
         let mut view = ClusterView::of(Roster::first(self.insiders().map(member).collect(), None));
         if let Some(server) = self.site().map(|n| &self.servers[n]) {
-            Arc::make_mut(&mut view.roster).voters.remove(&server.slot);
-            view.set_site(server.id, Some(&Site { name: server.slot.clone(), is_voter: false }), 0);
+            Arc::make_mut(&mut view.roster).voters.remove(&server.server_name);
+            view.set_site(
+                server.id,
+                Some(&Site { name: server.server_name.clone(), is_voter: false }),
+                0,
+            );
         }
         self.operator.first = Some(Arc::new(StoredRoster::new(RosterKey::derive(b"key"), view)));
         self.operator.adoptions =
@@ -125,7 +129,7 @@ impl World {
     /// The request for a machine to join with this link.
     pub(crate) fn join_request(&self, n: usize, ticket: JoinTicket) -> RosterChange {
         let server = &self.servers[n];
-        let name = Some(server.slot.clone());
+        let name = Some(server.server_name.clone());
         RosterChange::Add(Candidate { name, disk: server.id, addr: server.addr(), ticket })
     }
 
@@ -297,7 +301,8 @@ impl World {
         let rng = self.randomness.of(RandomStream::Server(n));
         let at = members[rng.below(members.len() as u64) as usize];
         let roster = newest(std::iter::once(&self.servers[at]));
-        let namesake = roster.and_then(|roster| Some(roster.named(&self.servers[n].slot)?.disk));
+        let namesake =
+            roster.and_then(|roster| Some(roster.named(&self.servers[n].server_name)?.disk));
         let nth = match namesake.filter(|disk| *disk != self.servers[n].id) {
             Some(old) => self.command(at, RosterChange::Remove(old), None),
             None => {
@@ -314,7 +319,7 @@ impl World {
             return;
         };
         let is_healthy =
-            |disk| self.insiders().any(|it| it.id == disk && it.disk.health() == Standing::Sound);
+            |disk| self.insiders().any(|it| it.id == disk && it.disk.health() == DiskHealth::Sound);
         let era = roster.id.era.counter;
         let is_running = self.operator.running().any(
             |command| matches!(command.change, RosterChange::Recover { era: of, .. } if of == era),

@@ -15,7 +15,7 @@ use chatty_core::time::{Key, Time};
 
 use crate::history::{self, ClientOp, History, Op, OpKind, SeenMessage};
 use crate::injection::clones::ForkOutcome;
-use crate::server::slot_of;
+use crate::server::name_of_server;
 use crate::user::{BUSY_ROOM, PRIVATE_ROOM, room_name};
 use crate::world::{self, World};
 
@@ -25,14 +25,15 @@ pub(crate) fn seen_message(event: &Event, key: Key) -> Option<SeenMessage> {
     let identity = event.identity()?;
     let mut body = event.body();
     let mut details = event.details();
-    let besides = event.besides();
+    let trailing_fields = event.trailing_fields();
     if let Some(Body::Msg(message)) = &mut body {
         message.text.clear();
     }
     details.annotations = None;
     let mut hash = DefaultHasher::new();
     let body = body.map(|body| body.encode());
-    (event.kind, body, besides.mentions, besides.access, details, event.wall_ms).hash(&mut hash);
+    (event.kind, body, trailing_fields.mentions, trailing_fields.access, details, event.wall_ms)
+        .hash(&mut hash);
     let account: AccountId = identity.account;
     let mid = identity.mid;
     Some(SeenMessage { account, mid, key, body: hash.finish() })
@@ -71,14 +72,15 @@ pub(crate) fn page(room: RoomId, requested_at: Time, page: &Page) -> ClientOp {
 
 /// The operation for an attach.
 pub(crate) fn attached(attached: &Attached) -> ClientOp {
-    let server = (0..).take(64).find(|n| slot_of(*n) == attached.server).unwrap_or(usize::MAX);
+    let server =
+        (0..).take(64).find(|n| name_of_server(*n) == attached.server).unwrap_or(usize::MAX);
     let stale = attached.stale.iter().map(|(origin, _)| *origin).collect();
     ClientOp::Attached { account: attached.account, server, stale }
 }
 
 /// The operation for a message that reached a durability level.
 pub(crate) fn answered(state: &MessageState) -> ClientOp {
-    let server = (0..).take(64).find(|n| slot_of(*n) == state.server).unwrap_or(usize::MAX);
+    let server = (0..).take(64).find(|n| name_of_server(*n) == state.server).unwrap_or(usize::MAX);
     let ticket = state.ticket.0;
     let mid = state.mid;
     let key = state.key;
@@ -91,9 +93,9 @@ pub(crate) fn failed(ticket: Ticket, failure: &Failure) -> ClientOp {
     let ticket = ticket.0;
     let reason = failure.to_string();
     match failure {
-        Failure::Refused(..) => ClientOp::Refused { ticket, why: reason },
+        Failure::Refused(..) => ClientOp::Refused { ticket, reason },
         Failure::Unsure(..) | Failure::TimedOut | Failure::Ended => {
-            ClientOp::Indeterminate { ticket, why: reason }
+            ClientOp::Indeterminate { ticket, reason }
         }
     }
 }
@@ -108,7 +110,7 @@ impl World {
     /// The empty history of a new world.
     pub(crate) fn new_history(&self) -> History {
         History {
-            servers: self.servers.iter().map(|server| server.slot.to_string()).collect(),
+            servers: self.servers.iter().map(|server| server.server_name.to_string()).collect(),
             sessions: (0..self.users.len()).map(|n| format!("person{n}")).collect(),
             rooms: self.public_rooms().collect(),
             began_ms: WALL_MS,

@@ -8,8 +8,10 @@ use std::sync::Arc;
 
 use chatty_core::event::Identity;
 use chatty_core::event::Retention;
-use chatty_core::id::{EventId, Generation, Log, Origin, PersistToken, RoomId, ServerId, Slot};
-use chatty_core::io::{Input, Standing};
+use chatty_core::id::{
+    EventId, Generation, Log, Origin, PersistToken, RoomId, ServerId, ServerName,
+};
+use chatty_core::io::{DiskHealth, Input};
 use chatty_core::replica::Replica;
 use chatty_core::rng::Rng;
 use chatty_core::session::ServerAddr;
@@ -30,14 +32,14 @@ const FIRST_PORT: u16 = 7;
 pub(crate) struct Server {
     /// Its index in the configuration. A copy has the index of its original.
     pub(crate) index: usize,
-    pub(crate) slot: Slot,
+    pub(crate) server_name: ServerName,
     /// Its port, which changes when it moves.
     pub(crate) port: u16,
     pub(crate) generation: Generation,
     pub(crate) id: ServerId,
     pub(crate) origin: Origin,
     /// The health of its disk when its run started.
-    pub(crate) disk_health: Standing,
+    pub(crate) disk_health: DiskHealth,
     /// How many times it started.
     pub(crate) run: u64,
     pub(crate) disk: Disk,
@@ -101,8 +103,8 @@ enum Lifecycle {
     Retired,
 }
 
-pub(crate) fn slot_of(n: usize) -> Slot {
-    Slot::new(format!("s{}", n + 1)).unwrap_or_else(|name| panic!("{name} is no slot"))
+pub(crate) fn name_of_server(n: usize) -> ServerName {
+    ServerName::new(format!("s{}", n + 1)).unwrap_or_else(|name| panic!("{name} is no slot"))
 }
 
 pub(crate) fn addr_of(n: usize) -> String {
@@ -116,15 +118,16 @@ fn can_tear(batch: &Batch) -> bool {
 
 impl Server {
     pub(crate) fn new(n: usize, all: usize, rng: &mut Rng) -> Self {
-        let cluster = (0..all).map(|n| ServerAddr { name: slot_of(n), addr: addr_of(n) }).collect();
+        let cluster =
+            (0..all).map(|n| ServerAddr { name: name_of_server(n), addr: addr_of(n) }).collect();
         Self {
             index: n,
-            slot: slot_of(n),
+            server_name: name_of_server(n),
             port: FIRST_PORT,
             generation: 1,
             id: ServerId::new(rng.bits128()),
             origin: Origin::new(0),
-            disk_health: Standing::Sound,
+            disk_health: DiskHealth::Sound,
             run: 0,
             disk: Disk::default(),
             lost_disks: Vec::new(),
@@ -198,7 +201,7 @@ impl Server {
 
     /// Its current address.
     pub(crate) fn addr(&self) -> String {
-        format!("{}:{}", self.slot, self.port)
+        format!("{}:{}", self.server_name, self.port)
     }
 
     /// Whether it has not joined the cluster, or has left it.
@@ -212,7 +215,7 @@ impl Server {
         self.id = ServerId::new(rng.bits128());
         self.last_origin = None;
         self.disk.roster = None;
-        self.disk.standing = Standing::Sound;
+        self.disk.standing = DiskHealth::Sound;
     }
 
     /// Lets it start again, with a certificate of this generation.

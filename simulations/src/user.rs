@@ -35,7 +35,7 @@ use crate::experiments::load_balancing::ConnectionHistory;
 use crate::faults::Swarm;
 use crate::history::ClientOp;
 use crate::injection::effects::Cause;
-use crate::server::{addr_of, slot_of};
+use crate::server::{addr_of, name_of_server};
 use crate::world::Edition;
 
 use annotations::KnownDeletions;
@@ -182,7 +182,7 @@ pub(crate) struct SimUser {
 impl SimUser {
     pub(crate) fn new(n: usize, swarm: &Swarm, rng: &mut Rng, edition: Edition) -> Self {
         let servers: Vec<ServerAddr> = (0..swarm.founders())
-            .map(|n| ServerAddr { name: slot_of(n), addr: addr_of(n) })
+            .map(|n| ServerAddr { name: name_of_server(n), addr: addr_of(n) })
             .collect();
         let first = addr_of(rng.below(swarm.founders() as u64) as usize);
         let mut config = Config {

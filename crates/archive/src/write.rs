@@ -295,7 +295,7 @@ impl Writer {
                 .reply
                 .filter(|reply| reply.root != reply.parent)
                 .map(|reply| message_id(reply.root)),
-            mentions: event.besides().mentions.iter().map(AccountId::to_string).collect(),
+            mentions: event.trailing_fields().mentions.iter().map(AccountId::to_string).collect(),
             reactions,
             pinned: self.pins.contains(&reference),
             thread_only: details.attention.is_thread_only,

@@ -42,13 +42,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use chatty_protocol::client::{
-    Answer, Ask, DRAFTS_MAX, Failure, Journal, LostWhy, Refusals, Ticket, WINDOW_MAX, Waiting,
+    Answer, ClientRequest, DRAFTS_MAX, Failure, Journal, LostWhy, Refusals, Ticket, WINDOW_MAX,
+    Waiting,
 };
 use chatty_protocol::features::Feature;
 use chatty_protocol::features::account::approval::AwaitApproval;
 use chatty_protocol::features::account::reset::ResetPassword;
-use chatty_protocol::id::{AccountId, Slot};
-use chatty_protocol::session::{Code, Level, ServerAddr, Target, Why};
+use chatty_protocol::id::{AccountId, ServerName};
+use chatty_protocol::session::{Code, ErrorReason, Level, ServerAddr, Target};
 use chatty_protocol::types::secret::Secret;
 use chatty_view::connection::reason;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
@@ -125,7 +126,7 @@ pub struct Left {
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct State {
     /// The server, while connected.
-    pub server: Option<Slot>,
+    pub server: Option<ServerName>,
     /// The account, once known.
     pub account: Option<AccountId>,
     /// The account's current name.
@@ -403,7 +404,7 @@ impl Chat {
     /// Why a message was refused, in more detail than its [`Code`]. Available once
     /// [`Event::Failed`] has reported it. Returns `None` if it failed for another reason. For old
     /// refusals only the code is known.
-    pub fn why(&self, ticket: Ticket, failure: &Failure) -> Option<Why> {
+    pub fn why(&self, ticket: Ticket, failure: &Failure) -> Option<ErrorReason> {
         self.refusals.borrow().why(ticket, failure)
     }
 
@@ -411,9 +412,9 @@ impl Chat {
         Ticket(self.tickets.fetch_add(1, Ordering::Relaxed) + 1)
     }
 
-    async fn request(&self, request: Ask) -> Result<Answer, Failure> {
+    async fn request(&self, request: ClientRequest) -> Result<Answer, Failure> {
         let (reply, answer) = oneshot::channel();
-        let call = Call::Ask { ticket: self.ticket(), ask: request, reply };
+        let call = Call::Request { ticket: self.ticket(), request, reply };
         self.calls.send(call).await.map_err(|_| Failure::Ended)?;
         answer.await.unwrap_or(Err(Failure::Ended))
     }
@@ -427,7 +428,7 @@ impl Chat {
         let (reply, answer) = oneshot::channel();
         let ticket = self.ticket();
         let request = Box::new(move |driver: &mut Driver| driver.ask(ticket, &feature));
-        let call = Call::Feature { ticket, ask: request, reply };
+        let call = Call::Feature { ticket, request, reply };
         self.calls.send(call).await.map_err(|_| Failure::Ended)?;
         answer.await.unwrap_or(Err(Failure::Ended))
     }

@@ -7,7 +7,7 @@ mod remembered;
 use std::path::{Path, PathBuf};
 
 use chatty_net::{Fingerprint, is_address};
-use chatty_protocol::id::{ClusterId, Slot};
+use chatty_protocol::id::{ClusterId, ServerName};
 use chatty_protocol::session::ServerAddr;
 use chatty_protocol::types::problem::Problem;
 use chatty_protocol::types::strings::encoding::decode_text;
@@ -267,8 +267,8 @@ impl Cluster {
         let authority = raw.authority.parse().map_err(|e| bad(format!("authority: {e}")))?;
         let mut servers = Vec::new();
         for RawServer { name, addr } in raw.servers {
-            let name =
-                Slot::new(name).map_err(|n| bad(format!("{n:?} is not a valid server name")))?;
+            let name = ServerName::new(name)
+                .map_err(|n| bad(format!("{n:?} is not a valid server name")))?;
             if !is_address(&addr) {
                 return Err(bad(format!("the addr {addr:?} of {name} is not host:port")));
             }

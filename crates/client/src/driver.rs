@@ -29,8 +29,8 @@ use chatty_net::frame::FrameError;
 use chatty_net::{Endpoint, RawFrame, Trust};
 use chatty_protocol::client::{Client, Command, Config, Conn, Failure, Input, Output, Ticket};
 use chatty_protocol::features::account::login::Login;
-use chatty_protocol::features::{Feature, Tell};
-use chatty_protocol::session::{Fact, Item, Request};
+use chatty_protocol::features::{Feature, FeatureUpdate};
+use chatty_protocol::session::{Item, RawUpdate, Request};
 use chatty_protocol::time::Time;
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::wire::{DecodeError, Wire as _};
@@ -98,7 +98,7 @@ pub struct Driver<M = Client> {
     outbox_writer: Option<OutboxWriter>,
     renewal: Option<Renewal>,
     /// Updates for a program that collects them with an answer.
-    updates: VecDeque<Fact>,
+    updates: VecDeque<RawUpdate>,
 }
 
 type Dial = Pin<Box<dyn Future<Output = Result<Box<ServerConnection>, DialFailure>> + Send>>;
@@ -143,12 +143,15 @@ impl Driver {
     }
 
     /// Removes and returns the queued updates of one kind.
-    pub fn take_told<T: Tell>(&mut self) -> Vec<T> {
+    pub fn take_told<T: FeatureUpdate>(&mut self) -> Vec<T> {
         self.take_matching(|_| true)
     }
 
     /// Like [`Self::take_told`], but leaves the updates that don't match.
-    pub(crate) fn take_matching<T: Tell>(&mut self, matches: impl Fn(&T) -> bool) -> Vec<T> {
+    pub(crate) fn take_matching<T: FeatureUpdate>(
+        &mut self,
+        matches: impl Fn(&T) -> bool,
+    ) -> Vec<T> {
         let mut taken = Vec::new();
         self.updates.retain(|update| match T::read(update).filter(&matches) {
             Some(output) => {

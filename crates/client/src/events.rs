@@ -4,7 +4,7 @@ use chatty_protocol::client::{
     Attached, Client, ClientEvent, Failure, LostWhy, MessageState, Ticket,
 };
 use chatty_protocol::event::{Body, Identity, Rank, Retention};
-use chatty_protocol::id::{AccountId, Mid, RoomId, Slot};
+use chatty_protocol::id::{AccountId, Mid, RoomId, ServerName};
 use chatty_protocol::session::{Line, RoomClosed};
 use chatty_protocol::time::Key;
 
@@ -16,7 +16,7 @@ pub enum Event {
     /// The connection was lost. Another server is being dialled.
     Lost {
         /// The lost server.
-        server: Slot,
+        server: ServerName,
         /// The reason.
         why: LostWhy,
     },
@@ -30,7 +30,7 @@ pub enum Event {
     /// No known server accepts writes right now. Messages are held and retried on this server.
     Held {
         /// The current server.
-        server: Slot,
+        server: ServerName,
         /// Why it accepts no writes.
         why: LostWhy,
     },

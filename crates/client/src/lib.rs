@@ -87,7 +87,9 @@ pub use chatty_protocol::features::timeline::plans::{NotSent, Scheduled, Schedul
 pub use chatty_protocol::features::timeline::search::Search;
 pub use chatty_protocol::features::timeline::typing::Typing;
 pub use chatty_protocol::id::{AccountId, Mid, RoomId};
-pub use chatty_protocol::session::{Code, Direct, Level, Mode, Target, Why};
+#[doc(hidden)]
+pub use chatty_protocol::session::ErrorReason as Why;
+pub use chatty_protocol::session::{Code, Direct, ErrorReason, Level, Mode, Target};
 pub use chatty_protocol::types::attention::{Attention, RoomMention};
 pub use chatty_protocol::types::file::{Attachment, Dimensions};
 pub use chatty_protocol::types::message::{

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::{BufMut as _, BytesMut};
 use chatty_net::{Endpoint, FrameReader, FrameWriter, Trust};
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::check_name::CheckName;
 use chatty_protocol::features::admin::file_status::FileStatus;
 use chatty_protocol::features::admin::health::{GetHealth, HealthReport, HealthWarnings};

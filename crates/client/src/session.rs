@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use chatty_protocol::client::{Answer, ClientEvent, Input, Output};
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 use chatty_protocol::time::Time;
 use chatty_protocol::types::file::Attachment;
 use chatty_view::{
@@ -427,7 +427,9 @@ impl ViewSession {
             ClientEvent::Ended(reason) => {
                 self.save();
                 let outbox = match self.driver.machine().client().end_reason() {
-                    Some(Why::LoginExpired | Why::SecondFactorRequired) if self.has_outbox => {
+                    Some(ErrorReason::LoginExpired | ErrorReason::SecondFactorRequired)
+                        if self.has_outbox =>
+                    {
                         ". Then start chatty again; any unsent messages are saved"
                     }
                     _ => "",

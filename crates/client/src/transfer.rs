@@ -14,7 +14,7 @@ use std::io;
 use std::time::Duration;
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::id::Slot;
+use chatty_protocol::id::ServerName;
 use chatty_protocol::wire::transfer::TransferRefusal;
 
 use crate::driver::dial::DialTarget;
@@ -27,14 +27,14 @@ const DEFAULT_PATIENCE: Duration = Duration::from_mins(1);
 /// session, so they can run in their own tasks.
 #[derive(Clone)]
 pub struct FileServers {
-    servers: Vec<(Slot, DialTarget)>,
+    servers: Vec<(ServerName, DialTarget)>,
     /// How long to wait for QUIC before also trying TCP.
     head_start: Duration,
     patience: Duration,
 }
 
 impl FileServers {
-    pub(crate) const fn new(servers: Vec<(Slot, DialTarget)>, head_start: Duration) -> Self {
+    pub(crate) const fn new(servers: Vec<(ServerName, DialTarget)>, head_start: Duration) -> Self {
         Self { servers, head_start, patience: DEFAULT_PATIENCE }
     }
 
@@ -62,7 +62,7 @@ pub struct Progress {
 #[non_exhaustive]
 pub struct Uploaded {
     /// The server that reported it.
-    pub server: Slot,
+    pub server: ServerName,
     /// How many servers are known to have the whole file on disk.
     pub replicas: u16,
     /// The bytes that were sent, including those that were repeated after a failover.

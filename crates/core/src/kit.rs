@@ -6,17 +6,17 @@ mod servers;
 pub use chatty_replication::kit::*;
 
 use crate::chat::features::feature;
-use crate::wire::session::{Asked, Request};
+use crate::wire::session::{RawRequest, Request};
 
 pub use server::{Fsync, Server};
 pub use servers::{DeliveredItem, Servers};
 
 /// Removes the trailing bytes that a request's feature does not read. A request that the feature
 /// cannot decode is unchanged.
-pub fn trim_request(feature_request: &Asked) -> Request {
+pub fn trim_request(feature_request: &RawRequest) -> Request {
     let upto = |end: usize| {
         let payload = feature_request.what[..end].to_vec();
-        Request::Feature(Asked { what: payload, ..*feature_request })
+        Request::Feature(RawRequest { what: payload, ..*feature_request })
     };
     let all = feature_request.what.len();
     (0..=all).map(upto).find(|cut| feature(cut).is_some()).unwrap_or_else(|| upto(all))
@@ -25,23 +25,23 @@ pub fn trim_request(feature_request: &Asked) -> Request {
 /// A roster of this many servers, of which the fourth is at a site.
 #[cfg(test)]
 pub(crate) fn roster_with_site(count: u8) -> std::sync::Arc<crate::types::roster::StoredRoster> {
-    use crate::types::id::Slot;
+    use crate::types::id::ServerName;
     use crate::types::roster::{ClusterView, Member, Roster, RosterKey, Stage, StoredRoster};
     use crate::types::site::Site;
 
     let member = |n| Member {
-        name: slot(n),
+        name: nth_name(n),
         generation: 0,
         disk: peer(n).server,
         stage: Stage::Full,
         first_address: format!("s{n}:1"),
     };
     let mut roster = Roster::first((1..=count).map(member).collect(), None);
-    roster.voters.remove(&slot(4));
+    roster.voters.remove(&nth_name(4));
     let mut view = ClusterView::of(roster);
     view.set_site(
         peer(4).server,
-        Some(&Site { name: Slot::new("ship").unwrap(), is_voter: false }),
+        Some(&Site { name: ServerName::new("ship").unwrap(), is_voter: false }),
         0,
     );
     std::sync::Arc::new(StoredRoster::new(RosterKey::derive(b"key"), view))

@@ -47,7 +47,7 @@ use crate::node::health::HealthAction;
 use crate::node::membership::{Greeting, Membership, Progress, RosterChange};
 use crate::node::settings::{PeerSettings, Settings};
 use crate::store::{Committed, LoadedState, Rows};
-use crate::types::id::{LinkId, PersistToken, ReadToken, Slot};
+use crate::types::id::{LinkId, PersistToken, ReadToken, ServerName};
 use crate::types::rng::Rng;
 use crate::types::roster::StoredRoster;
 use crate::types::secret::Secret;
@@ -73,15 +73,15 @@ pub struct DrainStatus {
     /// Clients still attached.
     pub sessions: usize,
     /// Linked servers whose disks still lack required events, and how many.
-    pub missing: Vec<(Slot, u64)>,
+    pub missing: Vec<(ServerName, u64)>,
     /// How many required events are not on a majority of the voters' disks.
     pub not_replicated: u64,
     /// Linked servers that still lack required files, and how many.
-    pub missing_files: Vec<(Slot, u64)>,
+    pub missing_files: Vec<(ServerName, u64)>,
     /// How many files that were uploaded to this run are not on a majority of the voters' disks.
     pub files_not_replicated: u64,
     /// Configured servers that are not linked. They are waited for only as part of a majority.
-    pub unreachable: Vec<Slot>,
+    pub unreachable: Vec<ServerName>,
 }
 
 impl DrainStatus {
@@ -260,7 +260,7 @@ impl Replica {
     }
 
     /// Records what another server has announced, in its `Hello` or to an earlier run.
-    pub fn set_peer_settings(&mut self, server: Slot, settings: Settings) {
+    pub fn set_peer_settings(&mut self, server: ServerName, settings: Settings) {
         self.node.settings.peers.insert(server, settings);
     }
 

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use chatty_core::node::setting_table::{ALL, Setting};
-use chatty_core::session::Why;
+use chatty_core::session::ErrorReason;
 use chatty_core::types::audit::AuditAction;
 use sources::sources;
 
@@ -131,7 +131,10 @@ fn macros_and_messages_agree() {
 #[test]
 fn reasons_settings_and_audit_actions_have_messages() {
     let messages = messages().unwrap();
-    let reasons = Why::ALL.iter().chain([&Why::Other]).map(|why| format!("why-{}", why.word()));
+    let reasons = ErrorReason::ALL
+        .iter()
+        .chain([&ErrorReason::Other])
+        .map(|reason| format!("why-{}", reason.word()));
     let settings = (ALL.iter().filter(|setting| setting.label.is_some()))
         .flat_map(|it| [Setting::label_text(it.key, ""), Setting::description_text(it.key, "")])
         .map(|text| text.code().unwrap().to_owned());

@@ -1,6 +1,6 @@
 //! Why a command failed, and which numeric stands for which rejection.
 
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 
 use crate::host::Rejection;
 use crate::numeric::*;
@@ -39,7 +39,7 @@ impl Error {
     }
 
     /// The reason, if the server rejected a request.
-    pub(crate) const fn reason(&self) -> Option<Why> {
+    pub(crate) const fn reason(&self) -> Option<ErrorReason> {
         match self {
             Self::Rejected(rejection) => Some(rejection.why),
             _ => None,
@@ -50,14 +50,18 @@ impl Error {
     pub(crate) fn about(self, channel: &str, nick: &str) -> Self {
         let Self::Rejected(rejection) = self else { return self };
         let (number, params): (_, &[&str]) = match rejection.why {
-            Why::NoSuchRoom => return Self::no_such_channel(channel),
-            Why::NoSuchPerson => return Self::no_such_nick(nick),
-            Why::PersonNotIn => (ERR_USERNOTINCHANNEL, &[nick, channel]),
-            Why::PersonIn => (ERR_USERONCHANNEL, &[nick, channel]),
-            Why::NotIn | Why::JoinFirst | Why::Kicked | Why::ByInvitation | Why::WrongKey => {
-                (ERR_NOTONCHANNEL, &[channel])
+            ErrorReason::NoSuchRoom => return Self::no_such_channel(channel),
+            ErrorReason::NoSuchPerson => return Self::no_such_nick(nick),
+            ErrorReason::PersonNotIn => (ERR_USERNOTINCHANNEL, &[nick, channel]),
+            ErrorReason::PersonIn => (ERR_USERONCHANNEL, &[nick, channel]),
+            ErrorReason::NotIn
+            | ErrorReason::JoinFirst
+            | ErrorReason::Kicked
+            | ErrorReason::ByInvitation
+            | ErrorReason::WrongKey => (ERR_NOTONCHANNEL, &[channel]),
+            ErrorReason::OpsOnly | ErrorReason::Forbidden | ErrorReason::Banned => {
+                (ERR_CHANOPRIVSNEEDED, &[channel])
             }
-            Why::OpsOnly | Why::Forbidden | Why::Banned => (ERR_CHANOPRIVSNEEDED, &[channel]),
             _ => return Self::Rejected(rejection),
         };
         Self::numeric(number, params, rejection.reason)

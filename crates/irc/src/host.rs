@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::certificate::Fingerprint;
 use chatty_protocol::features::account::login::{LoggedIn, Login};
 use chatty_protocol::features::account::positions::ReadTimeChanged;
@@ -11,7 +11,7 @@ use chatty_protocol::features::members::lookup::User;
 use chatty_protocol::features::room::entry::UserInvited;
 use chatty_protocol::features::room::modes::ModeChanged;
 use chatty_protocol::id::AccountId;
-use chatty_protocol::session::{Item, Request, Why};
+use chatty_protocol::session::{ErrorReason, Item, Request};
 
 use crate::messages::Post;
 
@@ -86,7 +86,7 @@ pub struct Disconnected;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejection {
     /// The machine-readable reason.
-    pub why: Why,
+    pub why: ErrorReason,
     /// The message for the user.
     pub reason: String,
     /// When to try again, or 0 if that would not help.

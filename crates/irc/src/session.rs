@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use chatty_protocol::features::account::gateway::Synchronize;
 use chatty_protocol::features::refusal_detail::RefusalDetail;
-use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::features::{Feature, FeatureUpdate};
 use chatty_protocol::id::{Mid, RequestId};
-use chatty_protocol::session::{Asked, Fact, Item, Refused, Request, Why};
+use chatty_protocol::session::{ErrorReason, Item, RawRequest, RawUpdate, Refused, Request};
 use chatty_protocol::types::to_bytes;
 
 use crate::connection::Connection;
@@ -62,7 +62,7 @@ impl Response {
     }
 
     /// Its updates of one type.
-    pub(crate) fn updates<T: Tell>(&self) -> impl Iterator<Item = T> {
+    pub(crate) fn updates<T: FeatureUpdate>(&self) -> impl Iterator<Item = T> {
         self.items().filter_map(|item| match item {
             Item::Fact(update) => T::read(update),
             _ => None,
@@ -70,7 +70,7 @@ impl Response {
     }
 
     /// The update that the request is answered by.
-    pub(crate) fn update<T: Tell>(&self) -> Outcome<T> {
+    pub(crate) fn update<T: FeatureUpdate>(&self) -> Outcome<T> {
         self.updates()
             .next()
             .ok_or_else(|| Error::Closing("The server's response is incomplete".into()))
@@ -97,7 +97,7 @@ impl SessionState {
     }
 
     /// Remembers an update if it is the reason for the next refusal.
-    fn note_detail(&mut self, update: &Fact) {
+    fn note_detail(&mut self, update: &RawUpdate) {
         self.detail = RefusalDetail::read(update).or(self.detail);
     }
 }
@@ -239,7 +239,7 @@ impl<H: Host> Connection<H> {
                 Item::Refused(refused) if refused.request == id => {
                     let rejection = self.session.rejection(refused);
                     let at = self.host.elapsed() + Duration::from_millis(rejection.retry_ms.into());
-                    if rejection.why != Why::Busy || id == RequestId(0) || at >= deadline {
+                    if rejection.why != ErrorReason::Busy || id == RequestId(0) || at >= deadline {
                         return Err(Error::Rejected(rejection));
                     }
                     retry_at = Some(at);
@@ -274,7 +274,8 @@ impl<H: Host> Connection<H> {
     pub(crate) async fn request<F: Feature + Sync>(&mut self, feature: &F) -> Outcome<Response> {
         let mid = self.next_mid();
         let what = to_bytes(feature);
-        self.call(|request| Request::Feature(Asked { request, mid, number: F::NUMBER, what })).await
+        self.call(|request| Request::Feature(RawRequest { request, mid, number: F::NUMBER, what }))
+            .await
     }
 
     /// Like [`Self::request`], for a request whose effects other users see.

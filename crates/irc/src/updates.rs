@@ -1,7 +1,7 @@
 //! Shows what happens to users and rooms, apart from messages.
 
 use chatty_protocol::event::{Body, Event};
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::durability::{ChangeStatus, STORED_WARNING};
 use chatty_protocol::features::majority::{CUT_OFF_NOTICE, MajorityStatus};
 use chatty_protocol::features::members::activity::{RoomEntered, UserChange, UserChanged};
@@ -9,7 +9,7 @@ use chatty_protocol::features::members::lookup::User;
 use chatty_protocol::features::room::entry::UserInvited;
 use chatty_protocol::features::room::modes::{ModeChanged, RoomMode};
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::{ClosedWhy, Fact, Item, Level, RoomClosed};
+use chatty_protocol::session::{ClosedWhy, Item, Level, RawUpdate, RoomClosed};
 
 use crate::capabilities::Cap;
 use crate::client::{Client, away_text};
@@ -34,7 +34,7 @@ impl Client {
         true
     }
 
-    fn on_update(&mut self, update: &Fact, delivery: &Delivery) -> bool {
+    fn on_update(&mut self, update: &RawUpdate, delivery: &Delivery) -> bool {
         let login = |account| delivery.user(account).and_then(|user| user.login.as_deref());
         if let Some(changed) = UserChanged::read(update) {
             self.on_user_changed(&changed);
@@ -255,7 +255,7 @@ mod tests {
         }));
 
         for has_majority in [true, false, false, true, true, false] {
-            let update = MajorityStatus::new(has_majority, vec![]).to_fact();
+            let update = MajorityStatus::new(has_majority, vec![]).to_raw();
             let delivery = Delivery::new(Item::Fact(update), |_| unreachable!("it names no user"));
             assert!(client.on_delivery(&delivery));
         }

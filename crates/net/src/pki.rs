@@ -11,7 +11,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
-use chatty_protocol::id::{ClusterId, Generation, ServerId, Slot};
+use chatty_protocol::id::{ClusterId, Generation, ServerId, ServerName};
 use chatty_protocol::types::roster::RosterKey;
 use chatty_protocol::types::strings::hex;
 use rcgen::{
@@ -107,7 +107,7 @@ pub struct Identity {
     /// The cluster.
     pub cluster: ClusterId,
     /// The server's name in the configuration.
-    pub slot: Slot,
+    pub slot: ServerName,
     /// How many identities this name had before. The highest generation holds the name.
     pub generation: Generation,
     /// The ID of the server's data.
@@ -180,15 +180,15 @@ impl Identity {
     }
 
     fn uri(&self) -> String {
-        let Self { cluster, slot, generation, server } = self;
-        format!("{SCHEME}{cluster}/{slot}/{generation}/{server}")
+        let Self { cluster, slot: server_name, generation, server } = self;
+        format!("{SCHEME}{cluster}/{server_name}/{generation}/{server}")
     }
 
     fn from_path(path: &str) -> Option<Self> {
         let mut parts = path.split('/');
         let identity = Self {
             cluster: parts.next()?.parse().ok()?,
-            slot: Slot::new(parts.next()?).ok()?,
+            slot: ServerName::new(parts.next()?).ok()?,
             generation: parts.next()?.parse().ok()?,
             server: parts.next()?.parse().ok()?,
         };

@@ -12,7 +12,7 @@ use chatty_protocol::client::{
 };
 use chatty_protocol::features::cause::Cause;
 use chatty_protocol::id::RequestId;
-use chatty_protocol::session::{Code, Direct, Item, Request, ServerAddr, Why};
+use chatty_protocol::session::{Code, Direct, ErrorReason, Item, Request, ServerAddr};
 use chatty_protocol::time::Time;
 use chatty_protocol::token::Token;
 use chatty_protocol::types::secret_link::parts;
@@ -548,8 +548,10 @@ impl Machine {
         let Failure::Refused(code, english) = failure else { return EndReason::Refused(shown) };
         let reason = self.view.client().end_reason();
         match (code, self.view.client().cause_of(english)) {
-            _ if reason == Some(Why::LoginExpired) => EndReason::Expired(shown),
-            _ if reason == Some(Why::SecondFactorRequired) => EndReason::FactorRequired(shown),
+            _ if reason == Some(ErrorReason::LoginExpired) => EndReason::Expired(shown),
+            _ if reason == Some(ErrorReason::SecondFactorRequired) => {
+                EndReason::FactorRequired(shown)
+            }
             (Code::BadToken, Some(Cause::ForeignToken)) => EndReason::Stranger(shown),
             (Code::BadToken, Some(cause)) if cause.is_account_deletion() => {
                 EndReason::Deleted(shown)

@@ -44,17 +44,17 @@ mod texts;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::features::Tell as _;
+use crate::features::FeatureUpdate as _;
 use crate::features::cause::Cause;
 use crate::features::majority::MajorityStatus;
 use crate::features::refusal_detail::RefusalDetail;
-use crate::types::id::{AccountId, Mid, RequestId, RoomId, Slot};
+use crate::types::id::{AccountId, Mid, RequestId, RoomId, ServerName};
 use crate::types::rng::Rng;
 use crate::types::secret::Secret;
 use crate::types::time::{Key, Time};
 use crate::types::translatable::Text;
 use crate::types::vector::Vector;
-use crate::wire::session::{Code, Item, Request, ServerAddr, Why};
+use crate::wire::session::{Code, ErrorReason, Item, Request, ServerAddr};
 
 pub use config::{Config, Roam, Timing};
 pub use io::{
@@ -63,7 +63,9 @@ pub use io::{
 pub use journal::{Journal, Note, Waiting};
 pub use outbox::{DRAFTS_MAX, WINDOW_MAX};
 pub use reasons::Refusals;
-pub use request::{Answer, Ask};
+#[doc(hidden)]
+pub use request::ClientRequest as Ask;
+pub use request::{Answer, ClientRequest};
 pub use room_ref::named;
 
 use changes::UnreplicatedChanges;
@@ -120,8 +122,8 @@ pub struct Client {
     token: Vec<u8>,
     /// The login or password reset to send before the next attach.
     login: Option<login::PendingLogin>,
-    login_refusal: Option<Why>,
-    end_reason: Option<Why>,
+    login_refusal: Option<ErrorReason>,
+    end_reason: Option<ErrorReason>,
     /// Whether to ask if the name is free before making an account.
     checks_name: bool,
     nick: Option<String>,
@@ -288,7 +290,7 @@ impl Client {
     }
 
     /// The server that the client is attached to.
-    pub const fn server(&self) -> Option<&Slot> {
+    pub const fn server(&self) -> Option<&ServerName> {
         match &self.phase {
             Phase::Attached(session) => Some(&session.server),
             _ => None,
@@ -331,9 +333,9 @@ impl Client {
         matches!(self.phase, Phase::Ended)
     }
 
-    /// Why the client has ended, if it was refused. After [`Why::LoginExpired`] and [`Why::SecondFactorRequired`], keep
+    /// Why the client has ended, if it was refused. After [`ErrorReason::LoginExpired`] and [`ErrorReason::SecondFactorRequired`], keep
     /// the token and the journal: the messages can be sent once the user has logged in again.
-    pub const fn end_reason(&self) -> Option<Why> {
+    pub const fn end_reason(&self) -> Option<ErrorReason> {
         self.end_reason
     }
 

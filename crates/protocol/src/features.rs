@@ -30,7 +30,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::types::to_bytes;
-use crate::wire::session::Fact;
+use crate::wire::session::{Item, RawUpdate};
 
 pub use account::nick::Nick;
 pub use legacy::{LegacyRequest, request_id, unread};
@@ -53,7 +53,7 @@ pub trait Numbered {
 /// A request that clients send by number. A change that is retried after a failover is applied
 /// once.
 pub trait Feature: Numbered + Serialize + DeserializeOwned {
-    /// Its number in [`Asked`](crate::wire::session::Asked).
+    /// Its number in [`RawRequest`](crate::wire::session::RawRequest).
     const NUMBER: u16 = Self::WIRE_NUMBER;
     /// Whether it reads or changes state.
     const EFFECT: Effect;
@@ -62,24 +62,37 @@ pub trait Feature: Numbered + Serialize + DeserializeOwned {
 }
 
 /// An update that a feature sends to clients.
-pub trait Tell: Numbered + Serialize + DeserializeOwned {
-    /// Its number in [`Fact`].
+pub trait FeatureUpdate: Numbered + Serialize + DeserializeOwned {
+    /// Its number in [`RawUpdate`].
     const NUMBER: u16 = Self::WIRE_NUMBER;
 
     /// Encodes it for the wire.
-    fn to_fact(&self) -> Fact {
-        Fact { number: Self::NUMBER, what: to_bytes(self) }
+    fn to_raw(&self) -> RawUpdate {
+        RawUpdate { number: Self::NUMBER, what: to_bytes(self) }
+    }
+
+    /// Encodes it as the item that a server sends.
+    fn to_item(&self) -> Item {
+        Item::Fact(self.to_raw())
+    }
+
+    #[doc(hidden)]
+    fn to_fact(&self) -> RawUpdate {
+        self.to_raw()
     }
 
     /// Decodes it, or returns `None` for another update. Trailing fields from newer servers are
     /// ignored.
-    fn read(update: &Fact) -> Option<Self> {
+    fn read(update: &RawUpdate) -> Option<Self> {
         if update.number != Self::NUMBER {
             return None;
         }
         postcard::take_from_bytes(&update.what).ok().map(|(decoded, _)| decoded)
     }
 }
+
+#[doc(hidden)]
+pub use FeatureUpdate as Tell;
 
 /// Whether a request changes state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

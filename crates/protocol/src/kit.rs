@@ -6,10 +6,10 @@ use serde::de::DeserializeOwned;
 
 use crate::features::Feature;
 use crate::types::event::Event;
-use crate::types::id::{AccountId, Mid, RequestId, RoomId, Slot};
+use crate::types::id::{AccountId, Mid, RequestId, RoomId, ServerName};
 use crate::types::time::{Hlc, Now, Time};
 use crate::wire::framing::LENGTH_BYTES;
-use crate::wire::session::{Asked, Request};
+use crate::wire::session::{RawRequest, Request};
 use crate::wire::{Raw, Wire};
 
 /// The initial wall-clock time, in Unix milliseconds.
@@ -25,8 +25,8 @@ pub fn later(now: Now, time: Duration) -> Now {
 }
 
 /// The name of server `n`: `s1`, `s2` and so on.
-pub fn slot(n: u8) -> Slot {
-    let Ok(server_name) = Slot::new(format!("s{n}")) else { unreachable!("s{n} is a name") };
+pub fn nth_name(n: u8) -> ServerName {
+    let Ok(server_name) = ServerName::new(format!("s{n}")) else { unreachable!("s{n} is a name") };
     server_name
 }
 
@@ -47,11 +47,11 @@ pub fn unknown_event() -> Event {
 /// Builds a feature request with the idempotency id `mid`.
 pub fn feature_request<F: Feature>(request: RequestId, mid: Mid, feature: &F) -> Request {
     let payload = crate::types::to_bytes(feature);
-    Request::Feature(Asked { request, mid, number: F::NUMBER, what: payload })
+    Request::Feature(RawRequest { request, mid, number: F::NUMBER, what: payload })
 }
 
 /// Decodes a client's request to a feature.
-pub fn read<Ask: DeserializeOwned>(Raw(payload): &Raw) -> Ask {
+pub fn read<ClientRequest: DeserializeOwned>(Raw(payload): &Raw) -> ClientRequest {
     let Ok(legacy_request) = postcard::from_bytes(payload) else {
         unreachable!("clients ask what can be read")
     };

@@ -17,7 +17,7 @@ mod tests {
 
     use super::Wire;
     use super::frame::Frame;
-    use super::session::{Item, Request, Why};
+    use super::session::{ErrorReason, Item, Request};
     use super::transfer::{TransferRequest, TransferResponse};
     use crate::types::event::Body;
 
@@ -42,6 +42,6 @@ mod tests {
 
     #[test]
     fn reference_lists_every_error_code() {
-        assert_current("errors.md", "errors", Why::table());
+        assert_current("errors.md", "errors", ErrorReason::table());
     }
 }

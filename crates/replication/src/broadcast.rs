@@ -55,7 +55,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use chatty_protocol::types::event::Event;
-use chatty_protocol::types::id::{LinkId, Log, ReadToken, ServerId, Slot};
+use chatty_protocol::types::id::{LinkId, Log, ReadToken, ServerId, ServerName};
 use chatty_protocol::types::rng::Rng;
 use chatty_protocol::types::server::LinkState;
 use chatty_protocol::types::time::{Hlc, Now, Time};
@@ -63,7 +63,7 @@ use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::frame::{Frame, Logs, SERVER_MINOR};
 
 use crate::config::{Config, Feeds, InitialPush, Limits, Members, Timing};
-use crate::io::{Output, Peer, Standing};
+use crate::io::{DiskHealth, Output, Peer};
 use crate::node::files::FileLedger;
 use crate::store::{Entry, LoadedState, NameHolder, RetentionCutoffs, SavedTime};
 
@@ -116,16 +116,16 @@ pub struct Broadcast {
     logs: BTreeMap<Log, LogState>,
     links: BTreeMap<LinkId, Link>,
     /// The log of each server's last run that was linked to this one.
-    last_runs: BTreeMap<Slot, Log>,
+    last_runs: BTreeMap<ServerName, Log>,
     /// Logs with a timer armed.
     waiting: BTreeSet<Log>,
     /// What is fsynced here, log by log.
     durable: Arc<Vector>,
     /// What other disks hold, as announced by their servers.
     disks: BTreeMap<ServerId, BTreeMap<Log, u64>>,
-    name_holders: BTreeMap<Slot, NameHolder>,
+    name_holders: BTreeMap<ServerName, NameHolder>,
     /// The health of this server's disk.
-    disk_health: Standing,
+    disk_health: DiskHealth,
     /// Disks that hold less than they announced.
     rolled_back: BTreeSet<ServerId>,
     /// Which disks hold which files. Marks cover these as well as the logs.
@@ -256,9 +256,9 @@ impl Broadcast {
         let known = if self.logs.contains_key(&log) { LogKnown::Before } else { LogKnown::Now };
         self.ensure_log(log);
         match peer.standing {
-            Standing::Sound => {}
-            Standing::Lossy => self.on_peer_reports_damage(&peer),
-            Standing::RolledBack => self.on_peer_reports_rollback(&peer),
+            DiskHealth::Sound => {}
+            DiskHealth::Lossy => self.on_peer_reports_damage(&peer),
+            DiskHealth::RolledBack => self.on_peer_reports_rollback(&peer),
         }
         self.links.insert(
             link,

@@ -5,7 +5,7 @@ mod members;
 use std::time::Duration;
 
 use chatty_protocol::types::event::Retention;
-use chatty_protocol::types::id::{ClusterId, Generation, Origin, ServerId, Slot};
+use chatty_protocol::types::id::{ClusterId, Generation, Origin, ServerId, ServerName};
 use chatty_protocol::types::server::ServerAddr;
 use chatty_protocol::types::token::TokenKey;
 use chatty_protocol::wire::frame::SharedConfig;
@@ -81,7 +81,7 @@ pub struct ServerIdentity {
     /// The cluster.
     pub cluster: ClusterId,
     /// The server's name in the configuration.
-    pub slot: Slot,
+    pub slot: ServerName,
     /// The generation of the certificate for that name.
     pub generation: Generation,
     /// The id of its disk.
@@ -391,15 +391,15 @@ impl Default for Limits {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kit::{config, slot};
+    use crate::kit::{config, nth_name};
 
     #[test]
     fn a_majority_is_more_than_half_of_at_most_seven_voters() {
         let majorities: Vec<usize> = (1..=9u8)
             .map(|servers| {
                 let members = config(1, servers).members();
-                let voters: Vec<&Slot> = members.voters().collect();
-                let names: Vec<Slot> = (1..=servers.min(7)).map(slot).collect();
+                let voters: Vec<&ServerName> = members.voters().collect();
+                let names: Vec<ServerName> = (1..=servers.min(7)).map(nth_name).collect();
                 assert_eq!(voters, names.iter().collect::<Vec<_>>());
                 members.majority()
             })

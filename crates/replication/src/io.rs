@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use chatty_protocol::types::id::{
-    Generation, LinkId, Origin, PersistToken, ReadToken, ServerId, SessionId, Slot,
+    Generation, LinkId, Origin, PersistToken, ReadToken, ServerId, ServerName, SessionId,
 };
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::wire::frame::{Class, Frame};
@@ -12,13 +12,15 @@ use chatty_protocol::wire::session::{Item, Request};
 
 use crate::store::{Batch, Committed, Entry, Query, Rows};
 
-pub use chatty_protocol::types::disk_health::Standing;
+pub use chatty_protocol::types::disk_health::DiskHealth;
+#[doc(hidden)]
+pub use chatty_protocol::types::disk_health::DiskHealth as Standing;
 
 /// Another server, as identified by its certificate and its `Hello`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Peer {
     /// Its name in the configuration.
-    pub slot: Slot,
+    pub slot: ServerName,
     /// The generation of its certificate.
     pub generation: Generation,
     /// Its disk.
@@ -26,7 +28,7 @@ pub struct Peer {
     /// Its run.
     pub origin: Origin,
     /// The health of its disk.
-    pub standing: Standing,
+    pub standing: DiskHealth,
     /// The minor version that it speaks: its release's [`SERVER_MINOR`](chatty_protocol::wire::frame::SERVER_MINOR).
     pub minor: u16,
 }
@@ -100,7 +102,7 @@ pub enum Input {
     ClusterUrls(Vec<String>),
     /// The address of each server's web app, as far as the configuration says, in its order. Given before the first
     /// link is up.
-    WebAddresses(Vec<(Slot, Option<String>)>),
+    WebAddresses(Vec<(ServerName, Option<String>)>),
     /// This server's TCP addresses (host:port), except on its usual port and 443, which clients try
     /// anyway. Given before the first link is up.
     TcpAddresses(Vec<String>),

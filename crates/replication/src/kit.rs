@@ -11,7 +11,7 @@ use chatty_protocol::wire::frame::SERVER_MINOR;
 use chatty_protocol::wire::session::ServerAddr;
 
 use crate::config::{Config, Feeds, InitialPush, Limits, Mesh, ServerIdentity, Timing};
-use crate::io::{PasswordDone, PasswordWork, Peer, Standing};
+use crate::io::{DiskHealth, PasswordDone, PasswordWork, Peer};
 use crate::store::{Batch, Committed, Entry, Outcome};
 
 pub use disk::{Disk, InterceptedDisk};
@@ -33,7 +33,7 @@ pub fn config(n: u8, servers: u8) -> Config {
             prev: None,
             addr: addr(n),
         },
-        servers: (1..=servers).map(|n| ServerAddr { name: slot(n), addr: addr(n) }).collect(),
+        servers: (1..=servers).map(|n| ServerAddr { name: nth_name(n), addr: addr(n) }).collect(),
         token_key: TokenKey::new([1; 32]),
         feeds: Feeds::DEFAULT,
         mesh: Mesh { start: InitialPush::Pruned, ..Mesh::default() },
@@ -46,11 +46,11 @@ pub fn config(n: u8, servers: u8) -> Config {
 /// Server `n` as the others see it, in its first run.
 pub fn peer(n: u8) -> Peer {
     Peer {
-        slot: slot(n),
+        slot: nth_name(n),
         generation: 0,
         server: ServerId::new(n.into()),
         origin: Origin::at(WALL_MS, n.into()),
-        standing: Standing::Sound,
+        standing: DiskHealth::Sound,
         minor: SERVER_MINOR,
     }
 }

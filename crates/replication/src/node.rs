@@ -32,7 +32,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use chatty_protocol::types::file::FileKey;
-use chatty_protocol::types::id::{LinkId, Log, PersistToken, Slot};
+use chatty_protocol::types::id::{LinkId, Log, PersistToken, ServerName};
 use chatty_protocol::types::rng::Rng;
 use chatty_protocol::types::roster::Stage;
 use chatty_protocol::types::server::{LinkState, ServerAddr, ServerState};
@@ -293,7 +293,7 @@ impl Node {
 
     /// Records traffic on a link and returns the peer's name.
     #[doc(hidden)]
-    pub fn record_traffic(&mut self, now: Now, link: LinkId) -> Option<Slot> {
+    pub fn record_traffic(&mut self, now: Now, link: LinkId) -> Option<ServerName> {
         let server_name = self.links.get(&link)?.slot.clone();
         if self.health.heard(now, link) {
             self.update_link_health(now, link);
@@ -483,7 +483,7 @@ impl Node {
     /// The other servers that respond, or all others if none does.
     #[doc(hidden)]
     pub fn other_servers(&self) -> Vec<ServerAddr> {
-        let answers = |server_name: &Slot| {
+        let answers = |server_name: &ServerName| {
             let mut links = self.links.iter().filter(|(_, peer)| peer.slot == *server_name);
             links.any(|(link, _)| self.health.link(*link).0 == LinkState::Up)
         };
@@ -497,7 +497,7 @@ impl Node {
 
     /// The names of the servers that should be linked and are not, except newcomers, which have no clients.
     #[doc(hidden)]
-    pub fn unreachable(&self) -> Vec<Slot> {
+    pub fn unreachable(&self) -> Vec<ServerName> {
         let servers = self.members().stages().filter(|(_, stage)| *stage != Stage::Joining);
         let names = servers.map(|(server, _)| &server.name);
         names
@@ -514,11 +514,11 @@ impl Node {
 
     /// Whether the server is this one, or linked.
     #[doc(hidden)]
-    pub fn is_reachable(&self, server_name: &Slot) -> bool {
+    pub fn is_reachable(&self, server_name: &ServerName) -> bool {
         *server_name == self.members().me || self.is_linked(server_name)
     }
 
-    pub(crate) fn is_linked(&self, server_name: &Slot) -> bool {
+    pub(crate) fn is_linked(&self, server_name: &ServerName) -> bool {
         self.links.values().any(|peer| peer.slot == *server_name)
     }
 

@@ -34,10 +34,10 @@ use std::fmt;
 use std::sync::Arc;
 
 use chatty_protocol::bugs::bug;
-use chatty_protocol::types::disk_health::Standing;
+use chatty_protocol::types::disk_health::DiskHealth;
 use chatty_protocol::types::event::{Event, Identity, first_eight};
 use chatty_protocol::types::id::{
-    AccountId, EventId, Generation, Log, Mid, RoomId, ServerId, Slot,
+    AccountId, EventId, Generation, Log, Mid, RoomId, ServerId, ServerName,
 };
 use chatty_protocol::types::message::Annotations;
 use chatty_protocol::types::roster::StoredRoster;
@@ -81,7 +81,7 @@ pub struct Batch {
     /// holder are dropped.
     pub slots: Vec<NameHolder>,
     /// The disk's new health state.
-    pub disk_health: Option<Standing>,
+    pub disk_health: Option<DiskHealth>,
     /// The cluster time. It is saved with other writes and causes none by itself.
     pub time: Option<SavedTime>,
     /// The retention cutoffs that are replicated. Messages before them need not be stored.
@@ -158,7 +158,7 @@ impl Batch {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NameHolder {
     /// The server name.
-    pub slot: Slot,
+    pub slot: ServerName,
     /// The disk.
     pub server: ServerId,
     /// The generation of its certificate.
@@ -340,7 +340,7 @@ pub enum Row {
     /// The holder of a server name.
     Slot(NameHolder),
     /// The disk's health.
-    DiskHealth(Standing),
+    DiskHealth(DiskHealth),
     /// The cluster time.
     Time(SavedTime),
 }
@@ -472,7 +472,7 @@ pub trait View {
     ///
     /// # Errors
     /// The read failed.
-    fn slot(&self, server_name: &Slot) -> Result<Option<NameHolder>, Self::Error>;
+    fn name(&self, server_name: &ServerName) -> Result<Option<NameHolder>, Self::Error>;
 }
 
 /// The state that a server loads from disk at startup.
@@ -491,7 +491,7 @@ pub struct LoadedState {
     /// The holder of each server name.
     pub slots: Vec<NameHolder>,
     /// The disk's health.
-    pub disk_health: Standing,
+    pub disk_health: DiskHealth,
     /// The cluster time at the last write. Older releases and backups have none.
     pub time: Option<SavedTime>,
     /// The roster, unless the server has a fixed list.

@@ -45,7 +45,7 @@ async fn accept(
             Accepted::Peer { connection, identity } => {
                 let greeter = greeter.clone();
                 tokio::spawn(async move {
-                    let slot = identity.slot.clone();
+                    let server_name = identity.slot.clone();
                     let dialled_by = identity.server;
                     match greeter.introduce(connection, identity, dialled_by).await {
                         Ok(()) => {}
@@ -55,9 +55,9 @@ async fn accept(
                             | GreetError::Duplicate
                             | GreetError::ConfigMismatch(_)),
                         ) => {
-                            tracing::debug!(peer = %slot, "no link: {error}");
+                            tracing::debug!(peer = %server_name, "no link: {error}");
                         }
-                        Err(error) => tracing::info!(peer = %slot, "no link: {error}"),
+                        Err(error) => tracing::info!(peer = %server_name, "no link: {error}"),
                     }
                 });
             }

@@ -2,7 +2,7 @@
 
 use chatty_core::config::Members;
 use chatty_core::id::ServerId;
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::node::membership::MemberStatus;
 use chatty_core::node::setting_table::SettingValues;
 use chatty_core::replica::Replica;
@@ -21,7 +21,7 @@ pub struct ClusterState {
     /// The linked members that have the same roster.
     pub roster_holders: Vec<ServerId>,
     pub status: MemberStatus,
-    pub disk_health: Standing,
+    pub disk_health: DiskHealth,
     /// The stored cluster settings.
     pub settings: SettingValues,
 }
@@ -46,7 +46,7 @@ impl ClusterState {
             roster: None,
             roster_holders: Vec::new(),
             status,
-            disk_health: Standing::Sound,
+            disk_health: DiskHealth::Sound,
             settings: SettingValues::default(),
         }
     }

@@ -16,8 +16,8 @@ use std::collections::BTreeMap;
 use std::pin::pin;
 use std::time::{Duration, Instant, SystemTime};
 
-use chatty_core::id::{Origin, SessionId, Slot};
-use chatty_core::io::{Input, Output, Severity, Standing};
+use chatty_core::id::{Origin, ServerName, SessionId};
+use chatty_core::io::{DiskHealth, Input, Output, Severity};
 use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
 use chatty_core::store::Query;
@@ -135,7 +135,7 @@ pub struct Driver {
     probe: Probe,
     recent_logs: BTreeMap<String, Instant>,
     /// Runs whose last link was short-lived.
-    short_lived: BTreeMap<Slot, Origin>,
+    short_lived: BTreeMap<ServerName, Origin>,
     /// The database damage that was found, if any.
     damage: Option<String>,
     /// Whether a stop was requested.
@@ -389,7 +389,7 @@ impl Driver {
         }
         let old = self.cluster.send_replace(ClusterState::of(&self.replica));
         let health = self.replica.broadcast().disk_health();
-        if health == Standing::RolledBack && old.disk_health != health {
+        if health == DiskHealth::RolledBack && old.disk_health != health {
             self.announce_rollback();
         }
         self.stop_if_no_member();

@@ -26,7 +26,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use chatty_core::id::{LinkId, Origin, ServerId, Slot};
+use chatty_core::id::{LinkId, Origin, ServerId, ServerName};
 use chatty_core::io::Peer;
 use chatty_core::node::sites::Traffic;
 use chatty_core::wire::frame::Class;
@@ -131,8 +131,8 @@ impl Links {
     }
 
     /// Returns the linked run of a server.
-    pub(crate) fn run(&self, slot: &Slot) -> Option<Origin> {
-        self.live.values().find(|link| link.peer.slot == *slot).map(|link| link.peer.origin)
+    pub(crate) fn run(&self, server_name: &ServerName) -> Option<Origin> {
+        self.live.values().find(|link| link.peer.slot == *server_name).map(|link| link.peer.origin)
     }
 
     /// Adopts a connection as the link to its server, or closes it.
@@ -186,7 +186,7 @@ impl Links {
     }
 
     /// Adds what each link has carried since the last call.
-    pub(crate) fn count_traffic(&mut self, totals: &mut BTreeMap<Slot, Traffic>) {
+    pub(crate) fn count_traffic(&mut self, totals: &mut BTreeMap<ServerName, Traffic>) {
         for link in self.live.values_mut() {
             let header_bytes = if canonical(link.info.address).is_ipv4() { 28 } else { 48 };
             let stats = link.connection.stats();
@@ -235,8 +235,8 @@ impl Links {
         self.live.iter().find(|(_, link)| at(link)).map(|(id, _)| *id)
     }
 
-    fn publish(&self, slot: &Slot, state: Linked) {
-        self.gates.of(slot).linked.send_replace(state);
+    fn publish(&self, server_name: &ServerName, state: Linked) {
+        self.gates.of(server_name).linked.send_replace(state);
         self.announcements.publish(Topic::PeerAddresses, &self.gates.linked());
     }
 }
@@ -282,15 +282,16 @@ mod tests {
 
     #[test]
     fn only_other_configured_servers_may_link() {
-        let slot = |name: &str| Slot::new(name).unwrap();
+        let server_name = |name: &str| ServerName::new(name).unwrap();
         let identity = |name: &str, server| Identity {
             cluster: ClusterId::new(1),
-            slot: slot(name),
+            slot: server_name(name),
             generation: 0,
             server: ServerId::new(server),
         };
-        let all = ["s1", "s2"].map(|name| ServerAddr { name: slot(name), addr: String::new() });
-        let cluster = ClusterState::among(Members::fixed(slot("s1"), all.into()));
+        let all =
+            ["s1", "s2"].map(|name| ServerAddr { name: server_name(name), addr: String::new() });
+        let cluster = ClusterState::among(Members::fixed(server_name("s1"), all.into()));
         let is_allowed =
             |name, server| may_link(&cluster, &identity("s1", 1), &identity(name, server));
         assert_eq!(is_allowed("s2", 2), Ok(()));

@@ -60,8 +60,8 @@ use crate::system::files;
 use crate::system::wall_clock::unix_ms;
 
 use encoding::{
-    FORMAT, read_disk, read_health, read_log, read_register, read_register_key, read_slot,
-    read_sum, read_time, slot_key, slot_value, tag,
+    FORMAT, name_holder_key, name_holder_value, read_disk, read_health, read_log, read_name_holder,
+    read_register, read_register_key, read_sum, read_time, tag,
 };
 use integrity::high_water::HighWaterMark;
 use purge::Purger;
@@ -396,9 +396,9 @@ pub(crate) fn free_bytes(folder: &Path) -> Option<u64> {
 /// downgraded too.
 fn forget_versions(tables: &Tables) -> Result<(), StoreError> {
     let mut batch = tables.db.batch();
-    for holder in meta_rows(tables, tag::SLOT, read_slot) {
+    for holder in meta_rows(tables, tag::NAME_HOLDER, read_name_holder) {
         let holder = NameHolder { minor: None, ..holder? };
-        batch.insert(&tables.meta, slot_key(&holder.slot), slot_value(&holder));
+        batch.insert(&tables.meta, name_holder_key(&holder.slot), name_holder_value(&holder));
     }
     batch.commit().map_err(store_error)
 }
@@ -427,7 +427,8 @@ impl Store for FjallStore {
             loaded.files =
                 meta_rows(tables, tag::FILE, encoding::read_file).collect::<Result<_, _>>()?;
             loaded.disks = meta_rows(tables, tag::DISK, read_disk).collect::<Result<_, _>>()?;
-            loaded.slots = meta_rows(tables, tag::SLOT, read_slot).collect::<Result<_, _>>()?;
+            loaded.slots =
+                meta_rows(tables, tag::NAME_HOLDER, read_name_holder).collect::<Result<_, _>>()?;
             if let Some(row) = tables.meta.get(tag::HEALTH).map_err(store_error)? {
                 loaded.disk_health = read_health(&row)?;
             }

@@ -36,7 +36,7 @@ use std::io::{self, IsTerminal as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs as _, UdpSocket};
 use std::str::FromStr;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::types::setting_kind::{public_name, unquote};
 use chatty_net::is_address;
 use chatty_services::system::console::print_err;
@@ -149,8 +149,8 @@ fn any_ip() -> IpAddr {
 }
 
 /// Parses a server's name on the command line.
-pub(crate) fn server_name(text: &str) -> Result<Slot, &'static str> {
-    Slot::new(text).map_err(|_| "a server's name has 1 to 32 of a-z, 0-9 and '-', as in s2")
+pub(crate) fn server_name(text: &str) -> Result<ServerName, &'static str> {
+    ServerName::new(text).map_err(|_| "a server's name has 1 to 32 of a-z, 0-9 and '-', as in s2")
 }
 
 /// Says what will happen, and asks whether to go on if there is a terminal.

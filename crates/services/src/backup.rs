@@ -29,7 +29,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use chatty_core::event::{Event, Identity};
-use chatty_core::id::{ClusterId, Generation, Log, ServerId, Slot};
+use chatty_core::id::{ClusterId, Generation, Log, ServerId, ServerName};
 use chatty_core::store::redact::Redactor;
 use chatty_core::store::{ChainVerifier, Query, Reader, Rows, Store, StoreError};
 use chatty_core::types::file::Attachment;
@@ -74,7 +74,7 @@ pub struct Source {
     /// The cluster.
     pub cluster: ClusterId,
     /// The server's name.
-    pub slot: Slot,
+    pub slot: ServerName,
     /// The ID of the server's data.
     pub server: ServerId,
 }
@@ -84,7 +84,7 @@ enum Record {
     Head {
         source: Source,
         taken_ms: u64,
-        holders: Vec<(Slot, ServerId, Generation)>,
+        holders: Vec<(ServerName, ServerId, Generation)>,
     },
     /// Events `base..` of a log, and the chain at the last.
     Piece {
@@ -186,7 +186,7 @@ pub enum BackupError {
         /// The server's ID.
         server: ServerId,
         /// The server's name.
-        slot: Slot,
+        slot: ServerName,
     },
     /// The server is in a roster, whose members get their data from each other.
     #[error(
@@ -196,7 +196,7 @@ pub enum BackupError {
     )]
     HasRoster {
         /// The server's name.
-        name: Slot,
+        name: ServerName,
     },
     /// The server has a fixed list.
     #[error(

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs as _, UdpSocket};
 use std::time::Duration;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_media::{Addresses, Media, MediaThread, Statistics};
 use chatty_net::Endpoint;
 use chatty_net::endpoint::{can_reach, canonical};
@@ -81,8 +81,8 @@ fn is_only_local(listen: SocketAddr, addresses: &[SocketAddr]) -> bool {
 }
 
 /// The addresses from which the linked servers get this one's packets.
-fn seen_by_peers(announcements: &Announcements, me: &Slot) -> Vec<SocketAddr> {
-    let peers = announcements.read::<BTreeMap<Slot, SocketAddr>>(Topic::PeerAddresses);
+fn seen_by_peers(announcements: &Announcements, me: &ServerName) -> Vec<SocketAddr> {
+    let peers = announcements.read::<BTreeMap<ServerName, SocketAddr>>(Topic::PeerAddresses);
     let seen = peers.into_iter().filter_map(|peer| peer.document?.remove(me).map(canonical));
     seen.filter(|address| !address.ip().is_loopback()).collect()
 }

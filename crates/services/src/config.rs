@@ -26,7 +26,7 @@ use std::time::Duration;
 
 use chatty_core::config::{Feeds, Limits, Timing};
 use chatty_core::event::Retention;
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::node::settings::Settings;
 use chatty_core::session::ServerAddr;
 use chatty_core::types::file::FILE_BYTES_MAX;
@@ -84,7 +84,7 @@ pub struct Config {
     /// The file it was read from.
     pub file: PathBuf,
     /// This server's name.
-    pub name: Slot,
+    pub name: ServerName,
     /// The UDP address for peers and clients.
     pub listen: SocketAddr,
     /// The data folder.
@@ -226,9 +226,9 @@ pub fn load(file: &Path) -> Result<Config, ConfigError> {
 
 /// The server's name in a configuration file, which need not be valid otherwise.
 #[doc(hidden)]
-pub fn name_in(file: &Path) -> Option<Slot> {
+pub fn name_in(file: &Path) -> Option<ServerName> {
     let table: toml::Table = files::read(file).ok()?.parse().ok()?;
-    Slot::new(table.get("name")?.as_str()?).ok()
+    ServerName::new(table.get("name")?.as_str()?).ok()
 }
 
 /// Parses one of our TOML files, with an error that shows the offending line.
@@ -273,8 +273,8 @@ fn parse_with(
 ) -> Result<Config, ConfigError> {
     let mut top = Section::parse_file(Source { file, text }, keys::TOP)?;
     let (name, at) = top.text("name", "s1")?;
-    let name =
-        Slot::new(name).map_err(|_| at.error("use 1 to 32 of a-z, 0-9 and '-', as in \"s1\""))?;
+    let name = ServerName::new(name)
+        .map_err(|_| at.error("use 1 to 32 of a-z, 0-9 and '-', as in \"s1\""))?;
     let (listen, at) = top.text("listen", "[::]:7400")?;
     let address = listen.parse::<SocketAddr>().ok().filter(|address| address.port() != 0);
     let listen = address.ok_or_else(|| {
@@ -467,7 +467,7 @@ fn log(top: &mut Section<'_>) -> Result<LogConfig, ConfigError> {
 /// The servers of a roster. Only the `page` keys of a `[[servers]]` list still apply.
 fn roster_servers(
     top: &mut Section<'_>,
-    me: &Slot,
+    me: &ServerName,
     listen: SocketAddr,
     mut members: Vec<ServerAddr>,
 ) -> Result<(Vec<ServerAddr>, Vec<ListedServer>), ConfigError> {
@@ -488,7 +488,7 @@ fn roster_servers(
 
 fn servers_of(
     top: &mut Section<'_>,
-    me: &Slot,
+    me: &ServerName,
 ) -> Result<(Vec<ServerAddr>, Vec<ListedServer>), ConfigError> {
     let example = "servers = [{ name = \"s1\", addr = \"10.0.0.1:7400\" }]";
     let sections = top.sections("servers", keys::SERVERS, example)?;
@@ -540,7 +540,7 @@ pub(crate) fn servers(raw: &[RawServer]) -> Result<Vec<ServerAddr>, ServerListEr
     let mut servers: Vec<ServerAddr> = Vec::new();
     for (at, RawServer { name, addr }) in raw.iter().enumerate() {
         let wrong = |what| Err(ServerListError { at: Some(at), what });
-        let name = match Slot::new(name.as_str()) {
+        let name = match ServerName::new(name.as_str()) {
             Ok(name) => name,
             Err(name) => {
                 return wrong(format!(

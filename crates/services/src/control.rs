@@ -10,7 +10,7 @@
 mod client;
 mod socket;
 
-use chatty_core::id::{AccountId, RoomId, Slot};
+use chatty_core::id::{AccountId, RoomId, ServerName};
 use chatty_core::time::Key;
 use chatty_core::types::secret::Secret;
 use serde::{Deserialize, Serialize};
@@ -128,15 +128,15 @@ pub enum RosterCommand {
     /// Make all join links invalid.
     RevokeLinks,
     /// Remove a server.
-    Remove { name: Slot },
+    Remove { name: ServerName },
     /// Correct a server's host:port.
-    SetAddress { name: Slot, address: String },
+    SetAddress { name: ServerName, address: String },
     /// Set its host:port for clients.
-    SetClientAddress { name: Slot, address: String },
+    SetClientAddress { name: ServerName, address: String },
     /// Move a server to a site, or to the main one.
-    SetSite { name: Slot, site: Option<chatty_core::types::site::Site> },
+    SetSite { name: ServerName, site: Option<chatty_core::types::site::Site> },
     /// Start a new era without these servers.
-    Recover { lost: Vec<Slot> },
+    Recover { lost: Vec<ServerName> },
     /// Wait until this server is a full member that accepts clients.
     AwaitReady,
 }
@@ -148,16 +148,16 @@ pub struct LinkSummary {
     /// Whether it accepts clients.
     pub is_ready: bool,
     /// The members that respond on a link.
-    pub linked: Vec<Slot>,
+    pub linked: Vec<ServerName>,
     /// The voters and the servers of its own site that don't.
-    pub missing: Vec<Slot>,
+    pub missing: Vec<ServerName>,
     /// Whether it is at a site without a vote, and reaches no majority.
     pub is_away: bool,
     pub is_rolled_back: bool,
     pub has_forks: bool,
     /// Servers before 0.5.0 name none.
     #[serde(default)]
-    pub versions: std::collections::BTreeMap<Slot, String>,
+    pub versions: std::collections::BTreeMap<ServerName, String>,
     /// Whether it rejects writes. Servers before 0.5.0 don't say.
     #[serde(default)]
     pub is_read_only: bool,

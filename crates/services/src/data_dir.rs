@@ -370,7 +370,7 @@ fn try_lock(dir: &Path, lock: &File) -> Result<(), DataDirError> {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::Slot;
+    use chatty_core::id::ServerName;
     use chatty_core::types::roster::{ClusterView, Member, Roster, RosterKey, Stage};
     use tempfile::TempDir;
 
@@ -380,7 +380,8 @@ mod tests {
     fn a_roster_raises_the_format_and_must_then_be_there() {
         let cluster = ClusterId::new(1);
         let server = ServerId::new(5);
-        let identity = Identity { cluster, slot: Slot::new("s1").unwrap(), generation: 0, server };
+        let identity =
+            Identity { cluster, slot: ServerName::new("s1").unwrap(), generation: 0, server };
         let folder = TempDir::new().unwrap();
         let format = || IdentityFile::read(folder.path()).unwrap().format;
         let data = DataDir::open(folder.path(), &identity).unwrap();
@@ -405,7 +406,7 @@ mod tests {
     fn identity_mismatch_says_where_the_old_certificate_is() {
         let identity = |generation, server| Identity {
             cluster: ClusterId::new(1),
-            slot: Slot::new("s2").unwrap(),
+            slot: ServerName::new("s2").unwrap(),
             generation,
             server: ServerId::new(server),
         };

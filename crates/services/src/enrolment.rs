@@ -16,7 +16,7 @@ pub mod settings;
 
 use std::collections::BTreeSet;
 
-use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
+use chatty_core::id::{ClusterId, Generation, ServerId, ServerName};
 use chatty_core::types::roster::ClusterView;
 use chatty_core::types::secret::Secret;
 use chatty_core::types::site::Site;
@@ -39,7 +39,7 @@ pub enum Request {
     /// The same for a server at another site. Older servers refuse it, instead of ignoring the site.
     JoinSite { site: Site, request: JoinRequest },
     /// Query a linked server. The reply is that server's items.
-    Relay { server: Slot, query: relay::Query },
+    Relay { server: ServerName, query: relay::Query },
     /// Dial the member that this [`JoinRequest::proof`] belongs to, to see if it can be reached.
     DialBack { proof: Secret },
     /// Prove the secret of `serve`, and say whether this server is a member. See `discovery`.
@@ -64,7 +64,7 @@ pub struct JoinRequest {
     /// Its public key: a SubjectPublicKeyInfo in DER.
     pub public_key: Vec<u8>,
     /// Its name, unless the cluster may choose.
-    pub name: Option<Slot>,
+    pub name: Option<ServerName>,
     /// Whether to remove an unreachable member with that name first.
     pub replace: bool,
     /// Whether the name must be that of a current or former member.
@@ -74,7 +74,7 @@ pub struct JoinRequest {
     pub host: Option<String>,
     pub port: u16,
     /// The name of the server that was configured in its folder before.
-    pub previous_name: Option<Slot>,
+    pub previous_name: Option<ServerName>,
     /// The cluster and disk of the data in its folder.
     pub previous_data: Option<(ClusterId, ServerId)>,
     /// The lowest generation that it needs.

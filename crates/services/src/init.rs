@@ -26,7 +26,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
+use chatty_core::id::{ClusterId, Generation, ServerId, ServerName};
 use chatty_core::session::ServerAddr;
 use chatty_core::types::secret_link::main_web_address;
 use chatty_net::CredentialsError;
@@ -49,7 +49,7 @@ pub use next_steps::quoted;
 pub use plan::ClusterSpec;
 #[doc(hidden)]
 pub use plan::{PORT, SERVERS, Setup};
-use record::{Record, SlotRecord};
+use record::{NameRecord, Record};
 
 /// The contents of the marker that exists until the owner link has been printed.
 const PENDING_MARKER: &str = "The link for the owner of this new cluster was not printed yet. The next `chatty-server init` \
@@ -113,7 +113,7 @@ pub enum InitError {
         /// Where it belongs.
         file: PathBuf,
         /// The server's name.
-        name: Slot,
+        name: ServerName,
     },
     /// A file cannot be read or written.
     #[error(transparent)]
@@ -147,9 +147,9 @@ pub enum InitError {
         /// The file.
         file: PathBuf,
         /// The name in the certificate.
-        of: Slot,
+        of: ServerName,
         /// The expected name.
-        name: Slot,
+        name: ServerName,
     },
     /// The cluster has been adopted, so its servers issue the certificates.
     #[error("the cluster in {} has been adopted, and now manages its own servers; {advice}", dir.display())]
@@ -304,8 +304,8 @@ pub fn init_with(dir: &Path, spec: &ClusterSpec, setup: Setup) -> Result<Cluster
         let text = token_key_text(record.cluster, &key);
         files::write(&layout.token_key(), &text, Readable::ByOwner)?;
     }
-    for slot in &record.slots {
-        make_server(&layout, &authority, &record, slot, setup)?;
+    for server_name in &record.slots {
+        make_server(&layout, &authority, &record, server_name, setup)?;
     }
     write_client(&layout, &authority, &record)?;
     open(dir)
@@ -342,13 +342,13 @@ pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
     let mut record = load_record(dir)?;
     let authority = load_authority(&layout)?;
     let at = record.position(name)?;
-    let Some(slot) = record.slots.get_mut(at) else { return Err(record.unknown(name)) };
-    slot.generation += 1;
-    slot.server = ServerId::new(random::bits128()?);
-    let slot = slot.clone();
+    let Some(server_name) = record.slots.get_mut(at) else { return Err(record.unknown(name)) };
+    server_name.generation += 1;
+    server_name.server = ServerId::new(random::bits128()?);
+    let server_name = server_name.clone();
     // Save the record first, so that a generation is never issued twice.
     record.save(&layout)?;
-    let identity = identity(&record, &slot);
+    let identity = identity(&record, &server_name);
     key_pair::issue(&layout, &authority, &identity)?;
     key_pair::save_copy(&layout, &identity.slot)?;
     Ok(identity)
@@ -367,31 +367,36 @@ pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Ide
     for name in names {
         record.position(name)?;
     }
-    let wanted = |slot: &&SlotRecord| names.is_empty() || names.contains(&slot.name.to_string());
+    let wanted = |server_name: &&NameRecord| {
+        names.is_empty() || names.contains(&server_name.name.to_string())
+    };
     let adoption = Adoption::load(&layout)?;
     let mut renewed = Vec::new();
-    for slot in record.slots.iter().filter(wanted) {
-        if adoption.as_ref().is_some_and(|adoption| !adoption.awaits(slot.server)) {
-            print_err(format!("{}: nothing to renew since the cluster was adopted", slot.name));
+    for server_name in record.slots.iter().filter(wanted) {
+        if adoption.as_ref().is_some_and(|adoption| !adoption.awaits(server_name.server)) {
+            print_err(format!(
+                "{}: nothing to renew since the cluster was adopted",
+                server_name.name
+            ));
             continue;
         }
-        let server = layout.server(&slot.name);
+        let server = layout.server(&server_name.name);
         let file = server.cert();
-        if !key_pair::restore_copy(&layout, &slot.name)? {
-            return Err(InitError::NoCertificate { file, name: slot.name.clone() });
+        if !key_pair::restore_copy(&layout, &server_name.name)? {
+            return Err(InitError::NoCertificate { file, name: server_name.name.clone() });
         }
         let old = files::read(&file)?;
         let (identity, _) = identity_of(&old)
             .map_err(|source| InitError::Certificate { file: file.clone(), source })?;
-        if identity.slot != slot.name {
+        if identity.slot != server_name.name {
             return Err(InitError::OtherServerName {
                 file,
                 of: identity.slot,
-                name: slot.name.clone(),
+                name: server_name.name.clone(),
             });
         }
         key_pair::renew(&server, &authority, &identity, &old, validity)?;
-        key_pair::save_copy(&layout, &slot.name)?;
+        key_pair::save_copy(&layout, &server_name.name)?;
         renewed.push(identity);
     }
     Ok(renewed)
@@ -443,15 +448,15 @@ fn make_server(
     layout: &Layout,
     authority: &Authority,
     record: &Record,
-    slot: &SlotRecord,
+    server_name: &NameRecord,
     setup: Setup,
 ) -> Result<(), InitError> {
-    let server = layout.server(&slot.name);
+    let server = layout.server(&server_name.name);
     files::create_folder(&server.dir, Readable::ByOwner)?;
     files::create_folder(&server.data(), Readable::ByOwner)?;
     if !server.config().exists() {
-        let listen = plan::listen(&slot.addr);
-        let text = config::template(&slot.name, listen, &record.servers());
+        let listen = plan::listen(&server_name.addr);
+        let text = config::template(&server_name.name, listen, &record.servers());
         files::write(&server.config(), &setup.configure(text, listen), Readable::ByAll)?;
     }
     if !server.authority().exists() {
@@ -461,31 +466,31 @@ fn make_server(
         let key = files::read(&layout.token_key())?;
         files::write(&server.token_key(), &key, Readable::ByOwner)?;
     }
-    let newest = identity(record, slot);
+    let newest = identity(record, server_name);
     let is_new = layout.owner_link_pending().exists();
-    let is_local = slot.addr.parse().is_ok_and(|addr: SocketAddr| addr.ip().is_loopback());
+    let is_local = server_name.addr.parse().is_ok_and(|addr: SocketAddr| addr.ip().is_loopback());
     let needs_key = is_new || (setup.starts_here && is_local);
     let note = if !needs_key && key_pair::is_key_elsewhere(&server, &newest)? {
-        Some(key_pair::leave_key_elsewhere(layout, &slot.name)?)
+        Some(key_pair::leave_key_elsewhere(layout, &server_name.name)?)
     } else {
         let old_key = files::read(&server.key()).ok();
         let note = key_pair::repair(layout, authority, &newest)?;
         let is_replaced = !is_new && files::read(&server.key()).ok() != old_key;
-        note.or_else(|| is_replaced.then(|| key_pair::new_key_note(&server, &slot.name)))
+        note.or_else(|| is_replaced.then(|| key_pair::new_key_note(&server, &server_name.name)))
     };
     if let Some(note) = note {
         // Printed here because `up` also creates clusters through this function.
         print_err(note);
     }
-    key_pair::save_copy(layout, &slot.name)
+    key_pair::save_copy(layout, &server_name.name)
 }
 
-fn identity(record: &Record, slot: &SlotRecord) -> Identity {
+fn identity(record: &Record, server_name: &NameRecord) -> Identity {
     Identity {
         cluster: record.cluster,
-        slot: slot.name.clone(),
-        generation: slot.generation,
-        server: slot.server,
+        slot: server_name.name.clone(),
+        generation: server_name.generation,
+        server: server_name.server,
     }
 }
 
@@ -504,8 +509,8 @@ fn write_client(layout: &Layout, authority: &Authority, record: &Record) -> Resu
 /// The generation of a server's first certificate.
 const FIRST_GENERATION: Generation = 0;
 
-impl SlotRecord {
-    fn first(name: Slot, addr: String) -> Result<Self, NoRandomness> {
+impl NameRecord {
+    fn first(name: ServerName, addr: String) -> Result<Self, NoRandomness> {
         Ok(Self {
             name,
             addr,

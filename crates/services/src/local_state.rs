@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 
 use chatty_core::config::Members;
-use chatty_core::id::{ServerId, Slot};
+use chatty_core::id::{ServerId, ServerName};
 use chatty_core::types::problem::Problem;
 use chatty_core::types::roster::ClusterView;
 use chatty_core::types::secret::Secret;
@@ -79,10 +79,10 @@ pub struct FormerServers {
     /// Those that no member has had since.
     pub addresses: BTreeSet<String>,
     /// The servers that serve a site and have not joined since, each with its site and address.
-    pub at_sites: BTreeMap<Slot, (Slot, String)>,
+    pub at_sites: BTreeMap<ServerName, (ServerName, String)>,
     /// The servers that have not joined since the keys were replaced, with their addresses.
     #[serde(default)]
-    pub with_old_keys: BTreeMap<Slot, String>,
+    pub with_old_keys: BTreeMap<ServerName, String>,
     /// The disk whose backup this server was restored from.
     pub own_disk: Option<ServerId>,
     /// The site that it was at.
@@ -102,7 +102,7 @@ impl FormerServers {
     }
 
     /// Adds those members of a view that are left behind.
-    pub fn add(&mut self, view: &ClusterView, is_left: impl Fn(&Slot) -> bool) {
+    pub fn add(&mut self, view: &ClusterView, is_left: impl Fn(&ServerName) -> bool) {
         for member in view.roster.members.iter().filter(|member| is_left(&member.name)) {
             if self.addresses.len() >= ADDRESSES_MAX {
                 self.addresses.pop_first();

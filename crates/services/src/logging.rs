@@ -11,7 +11,7 @@ use std::io::{self, IsTerminal, Write};
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use serde::Serialize;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::MakeWriter;
@@ -29,7 +29,7 @@ const FLUSH_LIMIT: Duration = Duration::from_secs(1);
 static LOG: OnceLock<Log> = OnceLock::new();
 
 struct Log {
-    server: Slot,
+    server: ServerName,
     format: LogFormat,
     level: Mutex<String>,
     set_filter: SetFilter,
@@ -42,7 +42,7 @@ type SetFilter = Box<dyn Fn(EnvFilter) -> bool + Send + Sync>;
 ///
 /// # Errors
 /// The writer thread cannot be created.
-pub(crate) fn start(name: &Slot, config: &LogConfig) -> io::Result<()> {
+pub(crate) fn start(name: &ServerName, config: &LogConfig) -> io::Result<()> {
     let server = name.clone();
     let format = config.format;
     let queue = Queue::start(move |entry| write_entry(&server, format, entry))?;
@@ -94,7 +94,7 @@ pub(crate) fn start(name: &Slot, config: &LogConfig) -> io::Result<()> {
 }
 
 /// Runs on the writer thread. Errors are ignored: there is nowhere to report them.
-fn write_entry(server: &Slot, format: LogFormat, entry: Entry) {
+fn write_entry(server: &ServerName, format: LogFormat, entry: Entry) {
     let _ = match entry {
         Entry::Stderr(line) => write_line(&line),
         Entry::Stdout(line) => io::stdout().write_all(&line),
@@ -187,13 +187,13 @@ fn timestamp() -> Option<String> {
     Some(timestamp)
 }
 
-fn line(server: &Slot, level: &str, message: &str) -> Option<String> {
+fn line(server: &ServerName, level: &str, message: &str) -> Option<String> {
     let timestamp = timestamp()?;
     serde_json::to_string(&Line { server: server.as_str(), timestamp, level, message }).ok()
 }
 
 /// Writes the time, followed by the server's name.
-struct NamedTimer(Slot);
+struct NamedTimer(ServerName);
 
 impl FormatTime for NamedTimer {
     fn format_time(&self, to: &mut Writer<'_>) -> fmt::Result {
@@ -251,7 +251,7 @@ mod tests {
     #[test]
     fn direct_message_is_one_json_object_with_the_log_fields() {
         let text = "it \"failed\"\nand has two lines";
-        let line = line(&Slot::new("s1").unwrap(), "ERROR", text).unwrap();
+        let line = line(&ServerName::new("s1").unwrap(), "ERROR", text).unwrap();
         assert!(line.starts_with("{\"server\":\"s1\",\"timestamp\":\"2"), "{line}");
         assert!(!line.contains('\n'), "{line}");
         let object: serde_json::Value = serde_json::from_str(&line).unwrap();

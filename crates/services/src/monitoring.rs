@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::node::files::FILES_MAX;
 use chatty_core::node::setting_table::FILES;
 use chatty_core::node::setting_table::{BACKUP_FOLDER, BACKUP_OFFSITE};
@@ -60,7 +60,7 @@ pub(crate) struct Monitor {
     pub(crate) is_sso_failing: watch::Sender<bool>,
     pub(crate) backups: watch::Sender<BackupStatus>,
     pub(crate) peer_problem: watch::Sender<Option<PeerProblem>>,
-    unanswered: watch::Sender<Vec<Slot>>,
+    unanswered: watch::Sender<Vec<ServerName>>,
     pub(crate) proxy: watch::Sender<ProxyState>,
     last_check: Arc<Mutex<Check>>,
 }
@@ -174,7 +174,7 @@ impl Monitor {
             findings.version = env!("CARGO_PKG_VERSION").into();
             findings.has_offsite_copy = backups.has_recent_copy;
             findings.unanswered.clone_from(&self.unanswered.borrow());
-            let is_unanimous = |name: &&Slot| {
+            let is_unanimous = |name: &&ServerName| {
                 at_site
                     .iter()
                     .all(|(prober, peer)| prober == *name || peer.unanswered.contains(name))

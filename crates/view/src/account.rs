@@ -52,9 +52,9 @@ use chatty_protocol::features::moderation::quiet::{self, GetReadOnly};
 use chatty_protocol::features::room::directory::DirectoryMarks;
 use chatty_protocol::features::room::modes::{RoomMode, RoomModes};
 use chatty_protocol::features::room::naming::DeleteRoom;
-use chatty_protocol::features::{Feature, Tell as _};
+use chatty_protocol::features::{Feature, FeatureUpdate as _};
 use chatty_protocol::id::{AccountId, RoomId};
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::types::secret_link::LinkPurpose;
 
@@ -502,7 +502,7 @@ impl Account {
 
     /// Stores account and administration updates. Lists arrive in chunks, and restart with the
     /// first.
-    pub(crate) fn on_update(&mut self, update: &Fact, session: &mut Session) {
+    pub(crate) fn on_update(&mut self, update: &RawUpdate, session: &mut Session) {
         self.login_step.on_update(update);
         let state = &mut self.state;
         if invitations::store(state, update)

@@ -16,9 +16,9 @@ use chatty_protocol::features::apps::{
 };
 use chatty_protocol::features::room::add::AddMember;
 use chatty_protocol::features::user_ref::UserRef;
-use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::features::{Feature, FeatureUpdate};
 use chatty_protocol::id::{AccountId, Mid};
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::time::Time;
 use chatty_protocol::types::text::MentionMatcher;
 use interactions::{Origin, Sent};
@@ -196,7 +196,7 @@ impl Apps {
     /// Handles an update if it is about apps, and returns whether it was.
     pub(crate) fn on_update(
         &mut self,
-        update: &Fact,
+        update: &RawUpdate,
         conversations: &mut Conversations,
         session: &Session,
     ) -> bool {

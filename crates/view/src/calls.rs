@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::Tell;
+use chatty_protocol::features::FeatureUpdate;
 use chatty_protocol::features::call::{
     Call, CallConnection, CallDeclined, CallList, CallParticipant, CallThrottled, DeclineCall,
     JoinCall, LeaveCall, TestCall, UpdateCall, WatchCalls,
 };
 use chatty_protocol::id::{AccountId, RoomId};
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::types::call::{
     CALLS_SINCE, CallEnd, Sending, Throttle, Track, Viewing, announcement,
 };
@@ -150,7 +150,7 @@ impl Calls {
     }
 
     /// Handles an update if it is about calls, and returns whether it was.
-    pub(crate) fn on_update(&mut self, update: &Fact, session: &mut Session) -> bool {
+    pub(crate) fn on_update(&mut self, update: &RawUpdate, session: &mut Session) -> bool {
         if let Some(list) = CallList::read(update) {
             self.on_list(list, session);
         } else if let Some(CallConnection { attempt, answer, .. }) = CallConnection::read(update) {

@@ -9,7 +9,7 @@ use chatty_protocol::features::timeline::conversations::{
     ConversationKind, ConversationsUpdate, FollowAccount, LastMessage,
 };
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 use chatty_protocol::types::message_style::Manner;
 use chatty_protocol::types::summary;
 
@@ -130,8 +130,11 @@ impl Follower {
             {
                 conversation.join_policy = *join_policy;
                 conversation.rank = Some(*rank);
-                conversation.read_only_reason =
-                    translate_reason(session.client(), read_only_reason, Some(Why::CannotWrite));
+                conversation.read_only_reason = translate_reason(
+                    session.client(),
+                    read_only_reason,
+                    Some(ErrorReason::CannotWrite),
+                );
             }
             let counts = &mut conversation.counts;
             let has_more = listing.mentions > counts.mentions;

@@ -5,9 +5,9 @@ use chatty_protocol::features::account::ntfy::{Ntfy, NtfyStatus, SetNtfy, TestPa
 use chatty_protocol::features::room::paging::{
     AcknowledgeAlerts, GetPaging, PagingStatus, RevokePagingWebhook, SetFallback,
 };
-use chatty_protocol::features::{Feature, Tell as _};
+use chatty_protocol::features::{Feature, FeatureUpdate as _};
 use chatty_protocol::id::AccountId;
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::time::Key;
 use chatty_protocol::types::alert::{PAGES_FOR_MS, State, acknowledgers};
 
@@ -29,7 +29,7 @@ pub(crate) struct Paging {
 
 impl Paging {
     /// Handles an update if it is about paging, and returns whether it was.
-    pub(crate) fn on_update(&mut self, update: &Fact) -> bool {
+    pub(crate) fn on_update(&mut self, update: &RawUpdate) -> bool {
         if let Some(ntfy) = NtfyStatus::read(update) {
             self.state.ntfy = ntfy;
         } else if let Some(status) = PagingStatus::read(update) {

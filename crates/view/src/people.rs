@@ -11,9 +11,9 @@ use chatty_protocol::client::{Answer, ClientEvent, Failure, Ticket};
 use chatty_protocol::features::account::settings::Settings;
 use chatty_protocol::features::admin::chat_name::ChatInfo;
 use chatty_protocol::features::profiles::{PeoplePage, ProfileList, UserProfile};
-use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::features::{Feature, FeatureUpdate};
 use chatty_protocol::id::AccountId;
-use chatty_protocol::session::{ACTIVITY_SINCE, Fact};
+use chatty_protocol::session::{ACTIVITY_SINCE, RawUpdate};
 use chatty_protocol::time::Time;
 
 use self::changes::LatestChange;
@@ -139,7 +139,7 @@ impl People {
         self.version += 1;
     }
 
-    pub(crate) fn on_update(&mut self, update: &Fact, session: &Session) {
+    pub(crate) fn on_update(&mut self, update: &RawUpdate, session: &Session) {
         if let Some(list) = ProfileList::read(update) {
             self.searches.on_profiles(&list.profiles);
             self.profiles.on_profiles(list.profiles);

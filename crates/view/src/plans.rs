@@ -9,8 +9,8 @@ use chatty_protocol::features::timeline::plans::{
     self, CancelScheduled, Cancellation, ListPlans, PLANS_SINCE, PlansChanged, Reminder,
     ScheduleMessage, Scheduled,
 };
-use chatty_protocol::features::{Feature, Tell};
-use chatty_protocol::session::{EXTENSIONS_SINCE, Fact, Target, by_id};
+use chatty_protocol::features::{Feature, FeatureUpdate};
+use chatty_protocol::session::{EXTENSIONS_SINCE, RawUpdate, Target, by_id};
 use chatty_protocol::time::Time;
 
 use crate::conversations::Conversations;
@@ -165,7 +165,7 @@ impl Plans {
     /// Handles an update if it is about plans, and returns whether it was.
     pub(crate) fn on_update(
         &mut self,
-        update: &Fact,
+        update: &RawUpdate,
         preferences: &Preferences,
         conversations: &Conversations,
         session: &mut Session,

@@ -1,8 +1,8 @@
 //! Shows polls, and votes in them.
 
-use chatty_protocol::features::Tell;
+use chatty_protocol::features::FeatureUpdate;
 use chatty_protocol::features::timeline::polls::{ClosePoll, ListVoters, Poll, Voters};
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::types::content::Content;
 use chatty_protocol::types::markup::{Markup, Tables};
 use chatty_protocol::types::message::Reaction;
@@ -46,7 +46,7 @@ fn own_choices(conv: ConversationId, entry: &RawEntry, session: &Session) -> u16
 
 impl Polls {
     /// Handles an update if it is about polls, and returns whether it was.
-    pub(crate) fn on_update(&mut self, update: &Fact) -> bool {
+    pub(crate) fn on_update(&mut self, update: &RawUpdate) -> bool {
         Voters::read(update).map(|voters| self.voters = Some(voters)).is_some()
     }
 

@@ -5,11 +5,11 @@ pub(crate) mod notifications;
 
 use std::collections::BTreeMap;
 
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::push::NotifyAllRooms;
 use chatty_protocol::features::account::settings::{SETTINGS_MAX, Setting, Settings};
 use chatty_protocol::id::{AccountId, RoomId};
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 
 use crate::conversations::state::room_of;
 use crate::conversations::{Conversations, timeline};
@@ -45,7 +45,7 @@ impl Preferences {
     }
 
     /// Stores an update of the settings. Returns whether it was one.
-    pub(crate) fn on_update(&mut self, update: &Fact) -> bool {
+    pub(crate) fn on_update(&mut self, update: &RawUpdate) -> bool {
         if let Some(Settings { mut settings }) = Settings::read(update) {
             settings.sort();
             self.settings = settings;

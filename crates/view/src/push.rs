@@ -1,11 +1,11 @@
 //! This device's Web Push subscription. The front end gets it from the browser, and the view keeps the servers informed.
 
 use chatty_protocol::client::{Failure, Ticket};
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::push::{
     GetPushKey, PushKey, SubscribePush, TestPush, UnsubscribePush,
 };
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::types::push::Subscription;
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::types::strings::hex;
@@ -119,7 +119,7 @@ impl Push {
     }
 
     /// Stores an update with the push key. Returns whether it was one.
-    pub(crate) fn on_update(&mut self, update: &Fact) -> bool {
+    pub(crate) fn on_update(&mut self, update: &RawUpdate) -> bool {
         let Some(PushKey { key, .. }) = PushKey::read(update) else { return false };
         self.key = Some(hex::encode(&key));
         true

@@ -4,11 +4,11 @@ use std::collections::VecDeque;
 
 use chatty_protocol::client::Answer;
 use chatty_protocol::event::Identity;
-use chatty_protocol::features::Tell;
+use chatty_protocol::features::FeatureUpdate;
 use chatty_protocol::features::timeline::annotations::MessagesStale;
 use chatty_protocol::features::timeline::previews::RemovePreview;
 use chatty_protocol::features::timeline::read_messages::{ReadMessages, Selection};
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::types::content::{Content, Kind, forward_url};
 use chatty_protocol::types::markup;
 use chatty_protocol::types::message::MessageUpdate;
@@ -57,7 +57,7 @@ impl Quotations {
         self.read.clear();
     }
 
-    pub(crate) fn on_update(&mut self, update: &Fact) {
+    pub(crate) fn on_update(&mut self, update: &RawUpdate) {
         if self.read.is_empty() {
             return;
         }

@@ -294,7 +294,11 @@ pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Sessio
         if has_activity {
             session.request_feature(conv, RequestPurpose::Background, &MarkPosition::new(shown));
         } else {
-            session.request(conv, RequestPurpose::Background, client::Ask::Mark { shown });
+            session.request(
+                conv,
+                RequestPurpose::Background,
+                client::ClientRequest::Mark { shown },
+            );
         }
     }
 }

@@ -8,7 +8,7 @@ mod convert;
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::account::settings::Switch;
 use chatty_protocol::features::members::member_list::Person;
-use chatty_protocol::id::{AccountId, DeviceId, RoomId, Slot};
+use chatty_protocol::id::{AccountId, DeviceId, RoomId, ServerName};
 use chatty_protocol::types::secret::Secret;
 
 pub use crate::model::{ConversationId as Conv, EntryId as LineId};
@@ -96,7 +96,7 @@ pub enum Standing {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerSeen {
     /// Its name.
-    pub name: Slot,
+    pub name: ServerName,
     /// Whether it is running, as far as the current server knows.
     pub is_up: bool,
     /// Whether this session is connected to it.

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use chatty_protocol::client::{Ask, Failure};
+use chatty_protocol::client::{ClientRequest, Failure};
 use chatty_protocol::event::Identity;
-use chatty_protocol::features::Tell;
+use chatty_protocol::features::FeatureUpdate;
 use chatty_protocol::features::admin::administrators::AdministratorStatus;
 use chatty_protocol::features::admin::suspend::{Suspend, Term};
 use chatty_protocol::features::moderation::reports::{
@@ -12,7 +12,7 @@ use chatty_protocol::features::moderation::reports::{
     ReportMessage, ReportsChanged,
 };
 use chatty_protocol::features::timeline::annotations::DeleteMessage;
-use chatty_protocol::session::{Fact, by_id};
+use chatty_protocol::session::{RawUpdate, by_id};
 use chatty_protocol::types::summary::from_english;
 
 use crate::account::NO_CONVERSATION;
@@ -76,7 +76,7 @@ impl Reports {
     }
 
     /// Handles an update if it is about reports, and returns whether it was.
-    pub(crate) fn on_update(&mut self, update: &Fact, session: &mut Session) -> bool {
+    pub(crate) fn on_update(&mut self, update: &RawUpdate, session: &mut Session) -> bool {
         if let Some(list) = reports::Reports::read(update) {
             self.deleted
                 .retain(|message| list.reports.iter().any(|report| report.message == *message));
@@ -141,7 +141,7 @@ impl Reports {
                 session.request(
                     NO_CONVERSATION,
                     purpose,
-                    Ask::Kick { room, nick, reason: String::new() },
+                    ClientRequest::Kick { room, nick, reason: String::new() },
                 );
             }
             ReportAction::Suspend(link) => {

@@ -14,9 +14,9 @@ use chatty_protocol::features::room::flags::ArchiveStatus;
 use chatty_protocol::features::room::group::GroupMembers;
 use chatty_protocol::features::room::imported_direct::ImportedDirect;
 use chatty_protocol::features::room::section::RoomSection;
-use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::features::{Feature, FeatureUpdate};
 use chatty_protocol::id::{AccountId, RoomId};
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::types::strings::name::fold;
 
 use crate::conversations::state::room_of;
@@ -91,7 +91,7 @@ impl RoomList {
 }
 
 /// The room whose details an update has, if any.
-pub(crate) fn described_by(update: &Fact) -> Option<RoomId> {
+pub(crate) fn described_by(update: &RawUpdate) -> Option<RoomId> {
     (ArchiveStatus::read(update).map(|status| status.room))
         .or_else(|| RoomSection::read(update).map(|section| section.room))
         .or_else(|| ExternalMembers::read(update).map(|members| members.room))
@@ -106,7 +106,7 @@ fn other_user(user: (AccountId, String)) -> Author {
 
 impl Rooms {
     /// Handles an update if it is about the organisation of rooms, and returns whether it was.
-    pub(crate) fn on_update(&mut self, update: &Fact, conversations: &Conversations) -> bool {
+    pub(crate) fn on_update(&mut self, update: &RawUpdate, conversations: &Conversations) -> bool {
         if let Some(favourites) = Favourites::read(update) {
             self.favourites = RoomList::new(favourites.rooms);
         } else if let Some(defaults) = DefaultRooms::read(update) {

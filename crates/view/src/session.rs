@@ -195,7 +195,7 @@ impl Session {
     /// See [`View::has_given_up_journal`](crate::View::has_given_up_journal).
     pub(crate) fn has_given_up_journal(&self) -> bool {
         self.changes.is_some()
-            && self.client.end_reason() == Some(chatty_protocol::session::Why::Forbidden)
+            && self.client.end_reason() == Some(chatty_protocol::session::ErrorReason::Forbidden)
             && self.client.login_refusal().is_none()
             && !self.client.token().is_empty()
     }
@@ -409,7 +409,7 @@ impl Session {
         &mut self,
         conv: ConversationId,
         purpose: RequestPurpose,
-        request: client::Ask,
+        request: client::ClientRequest,
     ) {
         let Some(ticket) = self.register(conv, purpose) else { return };
         self.client.handle(self.now, client::Input::Command(Command::Ask { ticket, ask: request }));

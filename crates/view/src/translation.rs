@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use chatty_protocol::client::{Client, ClientEvent, Failure, LostWhy};
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 use chatty_protocol::types::translatable::{Arg, Text, ToArg};
 
 /// Like [`chatty_protocol::text!`], but returns a `String` in the user's language.
@@ -40,7 +40,7 @@ pub fn format(id: &str, template: &str, args: &[(&str, &dyn ToArg)]) -> String {
 
 /// An English text from the client or a server, in the user's language. If it has no known code, a user of another
 /// language gets the general sentence for `fallback` instead.
-pub fn translate_reason(client: &Client, english: &str, fallback: Option<Why>) -> String {
+pub fn translate_reason(client: &Client, english: &str, fallback: Option<ErrorReason>) -> String {
     if english.is_empty() || TRANSLATOR.get().is_none() {
         return english.to_owned();
     }
@@ -54,10 +54,14 @@ pub(crate) fn instead_of_english(id: &str, args: &[(&str, &dyn ToArg)]) -> Optio
     lookup(&Text::new(id, "", args)).filter(|_| tr!("view-language", "en") != "en")
 }
 
-/// Translates the reason in a failure, given its detailed [`Why`] if that is known.
-pub fn translate_failure(client: &Client, mut failure: Failure, why: Option<Why>) -> Failure {
+/// Translates the reason in a failure, given its detailed [`ErrorReason`] if that is known.
+pub fn translate_failure(
+    client: &Client,
+    mut failure: Failure,
+    cause: Option<ErrorReason>,
+) -> Failure {
     if let Failure::Refused(code, reason) | Failure::Unsure(code, reason) = &mut failure {
-        *reason = translate_reason(client, reason, why.or(Some(Why::from(*code))));
+        *reason = translate_reason(client, reason, cause.or(Some(ErrorReason::from(*code))));
     }
     failure
 }
@@ -67,18 +71,20 @@ pub(crate) fn translate_event(client: &Client, event: &ClientEvent) -> ClientEve
     let mut event = event.clone();
     match &mut event {
         ClientEvent::Failed { ticket, failure } => {
-            let why = client.refusals().why(*ticket, failure);
-            *failure = translate_failure(client, failure.clone(), why);
+            let cause = client.refusals().why(*ticket, failure);
+            *failure = translate_failure(client, failure.clone(), cause);
         }
         ClientEvent::Ended(Some(failure)) => {
             *failure = translate_failure(client, failure.clone(), None)
         }
-        ClientEvent::Notice(text) => *text = translate_reason(client, text, Some(Why::Other)),
-        ClientEvent::Lost { why, .. }
-        | ClientEvent::Unreachable { why, .. }
-        | ClientEvent::Held { why, .. } => {
-            if let LostWhy::Unable(code, reason) = why {
-                *reason = translate_reason(client, reason, Some(Why::from(*code)));
+        ClientEvent::Notice(text) => {
+            *text = translate_reason(client, text, Some(ErrorReason::Other))
+        }
+        ClientEvent::Lost { why: cause, .. }
+        | ClientEvent::Unreachable { why: cause, .. }
+        | ClientEvent::Held { why: cause, .. } => {
+            if let LostWhy::Unable(code, reason) = cause {
+                *reason = translate_reason(client, reason, Some(ErrorReason::from(*code)));
             }
         }
         _ => {}

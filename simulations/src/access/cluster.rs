@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use chatty_core::chat::email::{Email, EmailOutcome};
-use chatty_core::chat::features::Tell;
+use chatty_core::chat::features::FeatureUpdate;
 use chatty_core::chat::features::account::login::LoggedIn;
 use chatty_core::chat::rooms::Rooms;
 use chatty_core::config::Config;
@@ -49,7 +49,7 @@ impl Reply {
         self.refusal.is_none()
     }
 
-    pub(super) fn updates<T: Tell>(&self) -> impl Iterator<Item = T> {
+    pub(super) fn updates<T: FeatureUpdate>(&self) -> impl Iterator<Item = T> {
         self.items.iter().filter_map(|item| match &**item {
             Item::Fact(update) => T::read(update),
             _ => None,

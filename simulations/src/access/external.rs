@@ -5,7 +5,7 @@ use std::mem::discriminant;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::chat::features::Tell;
+use chatty_core::chat::features::FeatureUpdate;
 use chatty_core::chat::features::account::gateway::StartGateway;
 use chatty_core::chat::features::account::positions::{Cursor, ReplayEnd};
 use chatty_core::chat::features::admin::external::InviteExternal;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use chatty_core::chat::access::{Permission, authorize};
 use chatty_core::chat::email::EmailContent;
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::invite::LinkPreview;
 use chatty_core::chat::features::moderation::reports::Reports;
 use chatty_core::chat::features::room::entry::JoinRoom;

@@ -1,12 +1,12 @@
 //! Checks every message, update and preview that a server sends to a client: users wrote it, the
 //! server has not deleted it, and its recipient was not removed before it.
 
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;
 use chatty_core::chat::features::timeline::typing::Typing;
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RoomId, SessionId};
-use chatty_core::session::{Fact, Item, Line};
+use chatty_core::session::{Item, Line, RawUpdate};
 use chatty_core::store::Entry;
 use chatty_core::types::message::{Annotations, MessageUpdate};
 use chatty_core::vector::Vector;
@@ -56,7 +56,7 @@ impl World {
             }
             _ => entries_of(item).iter().try_for_each(|message| delivery.check_line(message)),
         };
-        checked.map_err(|what| format!("{} sent {what}", self.servers[server].slot))
+        checked.map_err(|what| format!("{} sent {what}", self.servers[server].server_name))
     }
 
     /// Whether a disk was ever lost, damaged, rolled back or copied.
@@ -70,7 +70,7 @@ impl World {
     }
 
     /// Indicators have no IDs, so this counts those that a removed user could have received.
-    fn check_typing(&mut self, sessions: &[SessionId], update: &Fact) -> Result<(), String> {
+    fn check_typing(&mut self, sessions: &[SessionId], update: &RawUpdate) -> Result<(), String> {
         let Some(typing) = Typing::read(update) else { return Ok(()) };
         if typing.room != RoomId::public(PRIVATE_ROOM) || self.may_have_lost_events() {
             return Ok(());
@@ -91,7 +91,7 @@ impl World {
 }
 
 impl Delivery<'_> {
-    fn check_update(&self, payload: &Fact) -> Result<(), String> {
+    fn check_update(&self, payload: &RawUpdate) -> Result<(), String> {
         if let Some(update) = MessageUpdate::read(payload).filter(|it| !it.annotations.is_deleted) {
             let cause = update.cause.and_then(|cause| self.action(cause.mid));
             if cause.is_some_and(|cause| self.is_hidden(cause)) {

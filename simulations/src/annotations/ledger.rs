@@ -13,7 +13,7 @@ use chatty_core::chat::features::timeline::typing::StartTyping;
 use chatty_core::chat::features::timeline::urgent::SendMessage;
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RequestId, RoomId, SessionId};
-use chatty_core::session::{Asked, Request};
+use chatty_core::session::{RawRequest, Request};
 use chatty_core::store::{Batch, Entry};
 use chatty_core::time::Time;
 use chatty_core::types::annotation::ERASED_ACCOUNT;
@@ -154,7 +154,7 @@ impl Ledger {
     }
 }
 
-fn decode<F: Feature>(feature: &Asked) -> Option<F> {
+fn decode<F: Feature>(feature: &RawRequest) -> Option<F> {
     (feature.number == F::NUMBER).then(|| postcard::from_bytes(&feature.what).ok()).flatten()
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use chatty_core::event::Identity;
 use chatty_core::id::{EventId, Log, RoomId};
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::kit;
 use chatty_core::rng::Rng;
 use chatty_core::store::Successor;
@@ -78,7 +78,7 @@ impl Disk {
             };
             drawn.min(self.rot.intact_prefix(log))
         });
-        retained.standing = Standing::Lossy;
+        retained.standing = DiskHealth::Lossy;
         retained
     }
 
@@ -89,7 +89,7 @@ impl Disk {
         let at = usize::try_from(damaged.seq).unwrap_or(usize::MAX);
         let mut retained = self
             .rebuilt(|log, events| if log == damaged.log { events.min(at - 1) } else { events });
-        retained.standing = Standing::Lossy;
+        retained.standing = DiskHealth::Lossy;
         let behind = self.logs.get(&damaged.log).and_then(|log| log.get(at..));
         (retained, behind.unwrap_or_default().to_vec())
     }
@@ -109,7 +109,7 @@ impl Disk {
     #[must_use]
     pub(crate) fn salvage_rot(&self) -> Self {
         let mut retained = self.rebuilt(|log, events| events.min(self.rot.intact_prefix(log)));
-        retained.standing = Standing::Lossy;
+        retained.standing = DiskHealth::Lossy;
         retained
     }
 
@@ -206,7 +206,7 @@ impl Disk {
     }
 
     /// The disk's health.
-    pub const fn health(&self) -> Standing {
+    pub const fn health(&self) -> DiskHealth {
         self.written.standing
     }
 

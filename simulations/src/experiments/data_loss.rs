@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use chatty_core::client::{Ask, Command, Input as ClientInput};
+use chatty_core::client::{ClientRequest, Command, Input as ClientInput};
 use chatty_core::event::VOID;
 use chatty_core::id::{EventId, LinkId, Mid, RoomId};
-use chatty_core::io::{Input, Standing};
+use chatty_core::io::{DiskHealth, Input};
 use chatty_core::rng::Rng;
 use chatty_core::session::{Level, Mode, Target};
 use chatty_core::store::register::{Register, RegisterKey};
@@ -31,7 +31,7 @@ pub fn the_only_winner_is_lost(seed: u64) -> Result<usize, Failure> {
     let everybody = |text: &'static str| {
         move |world: &World| world.servers.iter().all(|server| topic(&server.disk) == text)
     };
-    world.user_request(p, Ask::Open { room: room_name(0), last: 0, mode: Mode::Join })?;
+    world.user_request(p, ClientRequest::Open { room: room_name(0), last: 0, mode: Mode::Join })?;
     for text in ["first", "second"] {
         world.set_topic(p, text)?;
         world.expect(everybody(text), "a topic does not reach all servers")?;
@@ -40,7 +40,7 @@ pub fn the_only_winner_is_lost(seed: u64) -> Result<usize, Failure> {
     let Some(alone) = world.users[p].client().server().cloned() else {
         return Err(world.failure("a user has no server".into()));
     };
-    let alone = world.servers.iter().position(|server| server.slot == alone).unwrap_or(0);
+    let alone = world.servers.iter().position(|server| server.server_name == alone).unwrap_or(0);
     world.sever_server(alone);
     world.set_topic(p, "third")?;
     let here = move |world: &World| topic(&world.servers[alone].disk) == "third";
@@ -83,11 +83,11 @@ pub fn messages_after_damage_are_recovered(seed: u64) -> Result<(), Failure> {
     world.wait_for_clients()?;
     let users = world.users.len() as u64;
     let p = world.randomness.of(RandomStream::Injection).below(users) as usize;
-    world.user_request(p, Ask::Open { room: room_name(0), last: 0, mode: Mode::Join })?;
+    world.user_request(p, ClientRequest::Open { room: room_name(0), last: 0, mode: Mode::Join })?;
     let Some(alone) = world.users[p].client().server().cloned() else {
         return Err(world.failure("a user has no server".into()));
     };
-    let alone = world.servers.iter().position(|server| server.slot == alone).unwrap_or(0);
+    let alone = world.servers.iter().position(|server| server.server_name == alone).unwrap_or(0);
     world.expect(|world| world.differences().is_none(), "the servers do not agree")?;
     let before = messages(&world.servers[alone].disk).len();
     world.sever_server(alone);
@@ -104,7 +104,7 @@ pub fn messages_after_damage_are_recovered(seed: u64) -> Result<(), Failure> {
     let (damaged, event) = sent.remove(before + DAMAGED);
     let behind = world.servers[alone].salvage_before(event);
     world.restart_severed(alone);
-    let is_healthy = move |world: &World| world.servers[alone].disk.health() == Standing::Sound;
+    let is_healthy = move |world: &World| world.servers[alone].disk.health() == DiskHealth::Sound;
     world.expect(is_healthy, "the damaged disk does not get what the others have")?;
     let salvaged = world.servers[alone].salvaged(behind);
     world.send_input(alone, salvaged);
@@ -169,10 +169,10 @@ impl World {
     }
 
     fn set_topic(&mut self, p: usize, text: &str) -> Result<(), Failure> {
-        self.user_request(p, Ask::Topic { room: room_name(0), text: Some(text.into()) })
+        self.user_request(p, ClientRequest::Topic { room: room_name(0), text: Some(text.into()) })
     }
 
-    fn user_request(&mut self, p: usize, request: Ask) -> Result<(), Failure> {
+    fn user_request(&mut self, p: usize, request: ClientRequest) -> Result<(), Failure> {
         let ticket = self.users[p].ticket();
         let result =
             self.drive(p, Some(ClientInput::Command(Command::Ask { ticket, ask: request })));

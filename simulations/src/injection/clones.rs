@@ -291,8 +291,8 @@ impl World {
         for fork in &self.forks {
             let Some(entries) = self.servers[n].disk.logs().get(&fork.log) else { continue };
             if fork.runs_of(entries).is_empty() {
-                let slot = &self.servers[n].slot;
-                return Err(format!("{slot} mixes the two runs of {}", fork.log));
+                let server_name = &self.servers[n].server_name;
+                return Err(format!("{server_name} mixes the two runs of {}", fork.log));
             }
         }
         Ok(())
@@ -302,7 +302,7 @@ impl World {
     pub(crate) fn on_fork_reported(&mut self, n: usize, what: &str) -> Result<(), String> {
         let named = |fork: &&mut Fork| what.contains(&fork.log.to_string());
         let Some(fork) = self.forks.iter_mut().find(named) else {
-            return Err(format!("{} was never cloned: {what}", self.servers[n].slot));
+            return Err(format!("{} was never cloned: {what}", self.servers[n].server_name));
         };
         fork.reported = true;
         let nth = fork.injection;
@@ -319,12 +319,12 @@ impl World {
             return Ok(());
         };
         let next = replica.broadcast().next_seq();
-        let slot = &server.slot;
+        let server_name = &server.server_name;
         if *server.forked_from.get_or_insert(next) != next {
-            return Err(format!("{slot} runs twice, and took a write"));
+            return Err(format!("{server_name} runs twice, and took a write"));
         }
         if replica.state() == ServerState::Ready {
-            return Err(format!("{slot} runs twice, and calls itself ready"));
+            return Err(format!("{server_name} runs twice, and calls itself ready"));
         }
         Ok(())
     }

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use chatty_core::id::ServerId;
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::vector::Vector;
 
 use super::{FaultStep, InjectionStart};
@@ -33,7 +33,7 @@ impl World {
 
     pub(super) fn may_lose_a_disk(&self) -> bool {
         let well = self.insiders().all(|server| server.is_alive());
-        let is_healthy = self.insiders().all(|server| server.disk.health() == Standing::Sound);
+        let is_healthy = self.insiders().all(|server| server.disk.health() == DiskHealth::Sound);
         let whole = self.insiders().all(|server| server.disk.rot.is_none());
         let judged = !self.is_current_edition() || self.rollback_detected_at <= self.time;
         well && is_healthy
@@ -57,7 +57,7 @@ impl World {
     /// Whether this server's disk may be lost, because no other is being repaired.
     pub(super) fn others_are_healthy(&self, n: usize) -> bool {
         let whole = |server: &crate::server::Server| {
-            let is_healthy = server.disk.health() == Standing::Sound && server.disk.rot.is_none();
+            let is_healthy = server.disk.health() == DiskHealth::Sound && server.disk.rot.is_none();
             server.index == n || server.is_alive() && is_healthy
         };
         self.insiders().all(whole)
@@ -172,7 +172,7 @@ impl World {
 
     /// Simulates the operator wiping a disk that is reported as rolled back.
     pub(super) fn readmit(&mut self, n: usize) {
-        if self.servers[n].disk.health() == Standing::RolledBack {
+        if self.servers[n].disk.health() == DiskHealth::RolledBack {
             self.replace_disk(n, 100_000);
         }
     }

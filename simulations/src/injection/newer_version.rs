@@ -190,8 +190,10 @@ impl World {
                 if forked {
                     continue; // the other run's
                 }
-                let slot = &self.servers[n].slot;
-                return Err(format!("{slot} holds {id:?} of an unknown kind as something else"));
+                let server_name = &self.servers[n].server_name;
+                return Err(format!(
+                    "{server_name} holds {id:?} of an unknown kind as something else"
+                ));
             }
             written.on.insert(index);
             let nth = written.injection;
@@ -210,8 +212,12 @@ impl World {
         }
         let shown = |event: &Event| {
             let known = event.kind == Change::KIND || is_known(event.kind, Body::KINDS);
-            let slot = &self.servers[n].slot;
-            if known { Ok(()) } else { Err(format!("{slot} shows an event of an unknown kind")) }
+            let server_name = &self.servers[n].server_name;
+            if known {
+                Ok(())
+            } else {
+                Err(format!("{server_name} shows an event of an unknown kind"))
+            }
         };
         match item {
             Item::Event(event) => shown(&event.line.event),
@@ -235,11 +241,16 @@ impl World {
                     Some(held) if *held.event == written.event => {}
                     None if written.on.len() < most => {}
                     None => {
-                        return Err(format!("{} lacks {id:?} of an unknown kind", server.slot));
+                        return Err(format!(
+                            "{} lacks {id:?} of an unknown kind",
+                            server.server_name
+                        ));
                     }
                     Some(_) => {
-                        let slot = &server.slot;
-                        return Err(format!("{slot} shows {id:?} of an unknown kind otherwise"));
+                        let server_name = &server.server_name;
+                        return Err(format!(
+                            "{server_name} shows {id:?} of an unknown kind otherwise"
+                        ));
                     }
                 }
             }

@@ -216,9 +216,9 @@ impl World {
     pub(crate) fn run_operator(&mut self) {
         self.repair_forks();
         self.verify_healed();
-        use chatty_core::io::Standing;
+        use chatty_core::io::DiskHealth;
         for n in 0..self.servers.len() {
-            let accused = self.servers[n].disk.health() == Standing::RolledBack;
+            let accused = self.servers[n].disk.health() == DiskHealth::RolledBack;
             if !accused || self.servers[n].is_retired() {
                 self.servers[n].accused_at = None;
                 continue;

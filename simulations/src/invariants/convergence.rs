@@ -1,7 +1,7 @@
 //! Convergence checks: what must become equal on all servers once the faults are healed, and what
 //! must hold then.
 
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 
 use crate::faults::Fault;
 use crate::server::Server;
@@ -47,13 +47,13 @@ impl World {
                 ));
             }
             match replica.broadcast().disk_health() {
-                Standing::Sound => {}
-                Standing::Lossy => {
+                DiskHealth::Sound => {}
+                DiskHealth::Lossy => {
                     return Some(format!("{} has not made good what it lost", server.slot));
                 }
                 // In the simulator's first version, the operator checks only once.
-                Standing::RolledBack if !self.is_current_edition() => {}
-                Standing::RolledBack => {
+                DiskHealth::RolledBack if !self.is_current_edition() => {}
+                DiskHealth::RolledBack => {
                     return Some(format!("{} has to be wiped", server.slot));
                 }
             }
@@ -78,7 +78,7 @@ impl World {
             .any(|h| [Fault::RollBack, Fault::Copy, Fault::Clone].contains(&h.injection.fault));
         self.check_unknown()?;
         for server in self.originals() {
-            if server.disk.health() == Standing::RolledBack && !put_back {
+            if server.disk.health() == DiskHealth::RolledBack && !put_back {
                 return Err(format!("{} was accused, and no older disk was put back", server.slot));
             }
             if server.disk.chains() != first.disk.chains() {

@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use chatty_core::client::Ticket;
 use chatty_core::event::Identity;
-use chatty_core::id::{RoomId, Slot};
-use chatty_core::io::Standing;
+use chatty_core::id::{RoomId, ServerName};
+use chatty_core::io::DiskHealth;
 use chatty_core::kit::WALL_MS;
 use chatty_core::node::membership::MemberStatus;
 use chatty_core::session::ServerState;
@@ -126,7 +126,7 @@ impl World {
         let is_disk_well = !server.full
             && server.slow_micros == 0
             && server.disk_stall(self.time).is_none()
-            && replica.broadcast().disk_health() == Standing::Sound;
+            && replica.broadcast().disk_health() == DiskHealth::Sound;
         let is_in_service = server.status() == Some(MemberStatus::Member(Stage::Full))
             && !matches!(replica.state(), ServerState::Stopping | ServerState::Fenced);
 
@@ -163,7 +163,7 @@ impl World {
             .is_quorum(|name| self.machine_of(name).is_some_and(|peer| peer == n || includes(peer)))
     }
 
-    fn machine_of(&self, name: &Slot) -> Option<usize> {
+    fn machine_of(&self, name: &ServerName) -> Option<usize> {
         self.originals().position(|server| server.slot == *name)
     }
 
@@ -224,7 +224,7 @@ impl World {
             return Ok(());
         };
         let broken = |what: &str| {
-            let at = self.users[p].client().server().map_or("no server", Slot::as_str);
+            let at = self.users[p].client().server().map_or("no server", ServerName::as_str);
             let working = &self.servers[*working].slot;
             format!("person{p} {what} after {PROMISE:?}: it is at {at}, and {working} works")
         };

@@ -13,7 +13,7 @@ use chatty_core::client::Timing;
 use chatty_core::session::ServerState;
 use chatty_core::time::Time;
 
-use crate::server::slot_of;
+use crate::server::name_of_server;
 use crate::world::World;
 
 /// An allowance for network delay and the interval between checks.
@@ -52,15 +52,15 @@ impl World {
                 reach.attaches = user.movements.moves;
                 reach.served = now;
             }
-            let slot = user.client().server();
-            let at = (0..takes.len()).find(|n| slot == Some(&slot_of(*n)));
+            let server_name = user.client().server();
+            let at = (0..takes.len()).find(|n| server_name == Some(&name_of_server(*n)));
             if at.is_some_and(|n| self.servers[n].is_alive() && !self.servers[n].is_paused(now)) {
                 reach.served = now;
             }
             let known = self.swarm.founding.map(|_| user.client().servers());
             let addresses = known.as_ref().map_or(takes.len(), Vec::len);
             for (n, free) in reach.free.iter_mut().enumerate() {
-                let name = &self.servers[n].slot;
+                let name = &self.servers[n].server_name;
                 let is_known =
                     known.as_ref().is_none_or(|all| all.iter().any(|it| it.name == *name));
                 if !takes[n] || !is_known || at == Some(n) {
@@ -75,7 +75,7 @@ impl World {
                 return Err(format!(
                     "person{p} has had no server for {:?}, and {} would have taken it for {:?}",
                     now.since(reach.served),
-                    self.servers[n].slot,
+                    self.servers[n].server_name,
                     now.since(reach.free[n])
                 ));
             }

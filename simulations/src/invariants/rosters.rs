@@ -8,8 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use chatty_core::id::{Log, Slot};
-use chatty_core::io::Standing;
+use chatty_core::id::{Log, ServerName};
+use chatty_core::io::DiskHealth;
 use chatty_core::types::roster::{Roster, Stage};
 use chatty_core::vector::Vector;
 
@@ -46,8 +46,8 @@ pub(crate) fn era_of(server: &Server) -> EraKey {
 
 impl World {
     /// The machines with these names.
-    pub(crate) fn machines(&self, names: &BTreeSet<Slot>) -> BTreeSet<usize> {
-        self.originals().filter(|it| names.contains(&it.slot)).map(|it| it.index).collect()
+    pub(crate) fn machines(&self, names: &BTreeSet<ServerName>) -> BTreeSet<usize> {
+        self.originals().filter(|it| names.contains(&it.server_name)).map(|it| it.index).collect()
     }
 
     /// Records the voters of a roster, unless its era has a newer one.
@@ -101,9 +101,14 @@ impl World {
         };
         let was_copied =
             self.servers[self.swarm.servers..].iter().any(|it| it.index == server.index);
-        if broadcast.disk_health() == Standing::RolledBack && !server.was_rolled_back && !was_copied
+        if broadcast.disk_health() == DiskHealth::RolledBack
+            && !server.was_rolled_back
+            && !was_copied
         {
-            return Err(format!("{} was accused, and no older disk was put back", server.slot));
+            return Err(format!(
+                "{} was accused, and no older disk was put back",
+                server.server_name
+            ));
         }
         let replicated = &mut self.rosters.eras.entry(era).or_default().replicated;
         for (log, upto) in broadcast.durable().iter() {
@@ -158,7 +163,8 @@ impl World {
                 (Some(view) != first).then_some("has another roster than the first server")
             }
         };
-        let found = self.originals().find_map(|it| Some(format!("{} {}", it.slot, problem(it)?)));
+        let found =
+            self.originals().find_map(|it| Some(format!("{} {}", it.server_name, problem(it)?)));
         let running = || Some(format!("{:?} does not end", self.operator.running().next()?.change));
         let last = self.operator.commands.last().map(|it| (&it.change, &it.outcome));
         found.or_else(running).map(|what| format!("{what}; the last command was {last:?}"))

@@ -31,12 +31,12 @@ impl World {
                 continue;
             }
             for (log, _) in replica.durable().iter() {
-                let counted = replica.broadcast().on_disk_of(&far.slot, log);
+                let counted = replica.broadcast().on_disk_of(&far.server_name, log);
                 let held = far.disk.upto(log);
                 if counted > held {
                     return Err(format!(
                         "{} counts {counted} events of {log} on the disk of {}, which holds {held}",
-                        self.servers[n].slot, far.slot
+                        self.servers[n].server_name, far.server_name
                     ));
                 }
             }
@@ -60,7 +60,7 @@ impl World {
             if upto > held {
                 return Err(format!(
                     "{} takes {} to hold {upto} events of {log}, which holds {held}",
-                    self.servers[n].slot, far.slot
+                    self.servers[n].server_name, far.server_name
                 ));
             }
         }
@@ -75,7 +75,7 @@ impl World {
             if have.upto > upto {
                 return Err(format!(
                     "{} announced {} events of {}, its disk holds {upto}",
-                    self.servers[n].slot, have.upto, have.log
+                    self.servers[n].server_name, have.upto, have.log
                 ));
             }
         }
@@ -94,29 +94,35 @@ impl World {
             Item::Event(shown) => {
                 let log = shown.line.key().event().log;
                 if self.servers[n].disk.upto(log) < shown.line.event.seq {
-                    return Err(format!("{} showed what it had not synced", self.servers[n].slot));
+                    return Err(format!(
+                        "{} showed what it had not synced",
+                        self.servers[n].server_name
+                    ));
                 }
             }
             Item::Welcome(_)
                 if self.servers[n].status() == Some(MemberStatus::Member(Stage::Joining)) =>
             {
-                return Err(format!("{} accepted a client while joining", self.servers[n].slot));
+                return Err(format!(
+                    "{} accepted a client while joining",
+                    self.servers[n].server_name
+                ));
             }
             Item::Sent(sent) if sent.level == Level::Replicated => {
                 for connection in sessions.iter().filter_map(|id| self.connections.get(&id.0)) {
                     let Some(account) = self.users[connection.user].account() else { continue };
                     let identity = Identity { room: sent.room, account, mid: sent.mid };
                     let had = |server: &&Server| server.ever_had(&identity);
-                    let slots: BTreeSet<usize> =
+                    let server_names: BTreeSet<usize> =
                         self.servers.iter().filter(had).map(|server| server.index).collect();
-                    let disks = slots.len();
+                    let disks = server_names.len();
                     // This guarantee doesn't cover messages that a machine accepted while it was
                     // cloned.
                     let twins = || self.forked_messages().contains_key(&(sent.room, sent.mid));
                     if disks <= self.current_voters(n) / 2 && !twins() {
                         return Err(format!(
                             "{} called a message replicated that is on {disks} disks",
-                            self.servers[n].slot
+                            self.servers[n].server_name
                         ));
                     }
                 }

@@ -6,13 +6,13 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use chatty_core::config::Config;
-use chatty_core::id::{LinkId, Log, Origin, Slot};
+use chatty_core::id::{LinkId, Log, Origin, ServerName};
 use chatty_core::node::broadcast::{Broadcast, Timer};
 use chatty_core::node::clock::Clock;
 use chatty_core::wire::frame::{Class, Frame};
 
 use crate::environment::disk::Disk;
-use crate::server::slot_of;
+use crate::server::name_of_server;
 
 /// The frame classes used here. Order is preserved within a class.
 pub(super) const CLASSES: [Class; 3] = [Class::Control, Class::Live, Class::CatchUp];
@@ -85,7 +85,7 @@ pub(super) struct Server {
     pub(super) starts: u8,
     /// The log and sequence number of each message that it sent, in order.
     pub(super) sent: Arc<Vec<(Log, u64)>>,
-    pub(super) slot: Slot,
+    pub(super) server_name: ServerName,
     fingerprint: u64,
     /// Whether it has changed since the fingerprint was computed.
     changed: bool,
@@ -114,7 +114,7 @@ impl Server {
             disk: Arc::new(Disk::default()),
             starts: 0,
             sent: Arc::new(Vec::new()),
-            slot: slot_of(n),
+            server_name: name_of_server(n),
             fingerprint: 0,
             changed: true,
         }

@@ -67,7 +67,7 @@ impl Cluster {
     fn disks(&self) -> impl Iterator<Item = u64> {
         self.servers
             .iter()
-            .map(|server| fingerprint((&server.slot, server.disk.logs(), &server.sent)))
+            .map(|server| fingerprint((&server.server_name, server.disk.logs(), &server.sent)))
     }
 
     fn final_fingerprint(&self) -> u64 {
@@ -81,9 +81,10 @@ impl Cluster {
                 });
                 (pair, each.collect::<Vec<_>>(), broadcast.has_announced(link))
             });
-            let slots = self.servers.iter().map(|server| &server.slot);
-            let counted = slots.flat_map(|slot| logs.iter().map(move |log| (slot, *log)));
-            let counted = counted.map(|(slot, log)| broadcast.on_disk_of(slot, log));
+            let server_names = self.servers.iter().map(|server| &server.server_name);
+            let counted = server_names
+                .flat_map(|server_name| logs.iter().map(move |log| (server_name, *log)));
+            let counted = counted.map(|(server_name, log)| broadcast.on_disk_of(server_name, log));
             let run = server.run.as_ref()?;
             let lasting = (broadcast.held(), broadcast.durable().clone(), run.clock.last());
             Some((lasting, counted.collect::<Vec<_>>(), ends.collect::<Vec<_>>()))

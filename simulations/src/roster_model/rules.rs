@@ -1,6 +1,6 @@
 //! The safety rules. They use the disks' real contents and their own arithmetic for majorities.
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::types::roster::Roster;
 
 use super::memo::{Known, Shared, fingerprint};
@@ -22,7 +22,7 @@ pub(super) struct RosterSummary {
 
 impl RosterSummary {
     fn of(roster: &Roster) -> Self {
-        let servers = |includes: &dyn Fn(&Slot) -> bool| -> Servers {
+        let servers = |includes: &dyn Fn(&ServerName) -> bool| -> Servers {
             let members = roster.members.iter().filter(|member| includes(&member.name));
             members.map(|member| 1_u8 << member.disk.bits()).sum()
         };

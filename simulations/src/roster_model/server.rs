@@ -7,7 +7,7 @@ use std::time::Duration;
 use chatty_core::config::{Config, Feeds, InitialPush, Mesh, ServerIdentity, Timing};
 use chatty_core::event::Event;
 use chatty_core::id::{LinkId, Log, Origin, ServerId};
-use chatty_core::io::{Output, Peer, Severity, Standing};
+use chatty_core::io::{DiskHealth, Output, Peer, Severity};
 use chatty_core::kit::{self, Disk, WALL_MS};
 use chatty_core::node::broadcast::{Broadcast, Restarts, Timer};
 use chatty_core::node::membership::{Greeting, MemberStatus, Membership, Progress, RosterChange};
@@ -353,12 +353,17 @@ impl Server {
             Fault::Damage => {
                 self.lost |= messages(scope, |log| disk.upto(log));
                 let roster = disk.roster.take();
-                let slots = std::mem::take(&mut disk.slots);
-                *disk = Disk { roster, slots, standing: Standing::Lossy, ..Disk::default() };
+                let server_names = std::mem::take(&mut disk.slots);
+                *disk = Disk {
+                    roster,
+                    slots: server_names,
+                    standing: DiskHealth::Lossy,
+                    ..Disk::default()
+                };
             }
             Fault::RollBack => {
                 self.lost |= messages(scope, |log| disk.upto(log));
-                *disk = Disk { standing: Standing::RolledBack, ..first_disk(scope) };
+                *disk = Disk { standing: DiskHealth::RolledBack, ..first_disk(scope) };
             }
         }
         self.process = if fault == Fault::Kill { Process::Killed } else { Process::Restarting };
@@ -368,13 +373,13 @@ impl Server {
 /// A disk with the first roster and nothing else.
 fn first_disk(scope: &Scope) -> Disk {
     let member = |n: u8| Member {
-        name: kit::slot(n),
+        name: kit::nth_name(n),
         generation: 0,
         disk: disk_id(n),
         stage: if n <= scope.voters { Stage::Full } else { Stage::Joining },
         first_address: format!("s{n}:1"),
     };
-    let voters = (1..=scope.voters).map(kit::slot).collect();
+    let voters = (1..=scope.voters).map(kit::nth_name).collect();
     let roster = Roster { voters, ..Roster::first(scope.servers().map(member).collect(), None) };
     let stored = StoredRoster::new(RosterKey::derive(b"key"), ClusterView::of(roster));
     Disk { roster: Some(Arc::new(stored)), ..Disk::default() }

@@ -10,12 +10,12 @@ use std::time::{Duration, Instant};
 
 use chatty_core::chat::features::members::member_list::{MembersUpdate, WatchMembers};
 use chatty_core::chat::features::timeline::conversations::{ConversationsUpdate, FollowAccount};
-use chatty_core::chat::features::{Feature as _, Tell as _};
+use chatty_core::chat::features::{Feature as _, FeatureUpdate as _};
 use chatty_core::event::{Body, Event, Join, Msg, Nick, RoomCreate};
 use chatty_core::id::{AccountId, Log, Mid, Origin, RequestId, RoomId, SessionId};
 use chatty_core::io::{Input, Output, Severity};
 use chatty_core::kit::{self, Disk, Servers, WALL_MS, wire_bytes};
-use chatty_core::session::{Asked, Attach, CLIENT_MINOR, Direct, Item, Opened, Request};
+use chatty_core::session::{Attach, CLIENT_MINOR, Direct, Item, Opened, RawRequest, Request};
 use chatty_core::time::{Hlc, Time};
 use chatty_core::token::Token;
 use chatty_core::vector::Vector;
@@ -319,7 +319,7 @@ impl FailoverCluster {
         for (nth, (number, what)) in (1..).zip(asks) {
             let request = RequestId(nth);
             let mid = Mid::new(nth.into());
-            let requested = Request::Feature(Asked { request, mid, number, what });
+            let requested = Request::Feature(RawRequest { request, mid, number, what });
             self.servers.input(server, Input::Request(session, requested));
         }
     }

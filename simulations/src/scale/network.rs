@@ -25,7 +25,7 @@ use chatty_core::wire::frame::{Class, Frame};
 
 use super::spread::Spread;
 use super::traffic::Traffic;
-use crate::server::slot_of;
+use crate::server::name_of_server;
 
 /// The longest time to detect a dead process through the kernel's signal and the probe that
 /// follows.
@@ -99,7 +99,7 @@ impl Network {
         rng: Rng,
     ) -> Self {
         let names = (0..graph.len())
-            .map(|n| ServerAddr { name: slot_of(n), addr: String::new() })
+            .map(|n| ServerAddr { name: name_of_server(n), addr: String::new() })
             .collect();
         let server = || Server {
             run: 0,
@@ -172,7 +172,7 @@ impl Network {
         let loaded = LoadedState { logs: logs.collect(), ..LoadedState::default() };
         let usual = kit::config(1, 1);
         let config = Config {
-            me: ServerIdentity { slot: slot_of(n), server: disk_id, origin, ..usual.me },
+            me: ServerIdentity { slot: name_of_server(n), server: disk_id, origin, ..usual.me },
             servers: self.names.clone(),
             feeds: self.feeds,
             mesh: self.mesh,
@@ -316,7 +316,7 @@ impl Network {
         self.connections.insert(link, connection);
         for side in 0..2 {
             let other = ends[1 - side];
-            let slot = slot_of(other);
+            let slot = name_of_server(other);
             let server = ServerId::new(other as u128 + 1);
             let peer = Peer { slot, server, origin: self.servers[other].origin, ..kit::peer(1) };
             if let Some((broadcast, _)) = &mut self.servers[ends[side]].core {

@@ -1,6 +1,6 @@
 //! Scenarios on admission by token and by invitation.
 
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
 use chatty_core::chat::features::account::login::{LoggedIn, Login};
 use chatty_core::chat::features::admin::cluster_settings::SetClusterSetting;

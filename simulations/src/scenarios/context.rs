@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use chatty_core::chat::rooms::Rooms;
-use chatty_core::id::{LinkId, Log, Slot};
+use chatty_core::id::{LinkId, Log, ServerName};
 use chatty_core::io::Input;
 use chatty_core::rng::Rng;
 use chatty_core::session::ServerState;
@@ -54,7 +54,7 @@ impl ScenarioContext<'_> {
     }
 
     /// A server's name.
-    pub(super) fn server_name(&self, n: usize) -> &Slot {
+    pub(super) fn server_name(&self, n: usize) -> &ServerName {
         &self.world.servers[n].slot
     }
 

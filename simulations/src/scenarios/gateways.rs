@@ -1,6 +1,6 @@
 //! Gateway sessions: the names of users without an account, the order of what others see, and replays.
 
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::account::gateway::{StartGateway, Synchronize};
 use chatty_core::chat::features::account::positions::{Cursor, GetCursor, SaveCursor};
 use chatty_core::chat::features::members::activity::{UserChange, UserChanged};

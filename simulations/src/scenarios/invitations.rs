@@ -2,7 +2,7 @@
 
 use chatty_core::chat::features::account::password::ChangePassword;
 use chatty_core::chat::features::invite::{InvitationIs, Invite, RevokeInvitations, UseInvitation};
-use chatty_core::chat::features::{LegacyRequest as _, Role, Tell as _};
+use chatty_core::chat::features::{FeatureUpdate as _, LegacyRequest as _, Role};
 use chatty_core::event::Rank;
 use chatty_core::id::RoomId;
 use chatty_core::session::{Item, Mode};

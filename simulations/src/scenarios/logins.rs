@@ -7,7 +7,7 @@ use chatty_core::chat::features::account::provider::{
     AccountChoice, ProviderIdentity, ProviderLogin,
 };
 use chatty_core::chat::features::account::second_factor::FactorSetup;
-use chatty_core::chat::features::{Feature, Tell as _};
+use chatty_core::chat::features::{Feature, FeatureUpdate as _};
 use chatty_core::kit;
 use chatty_core::node::setting_table::SSO_ISSUER;
 use chatty_core::session::Item;

@@ -1,6 +1,6 @@
 //! Password reset links across partitions.
 
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::account::login::LoggedIn;
 use chatty_core::chat::features::account::reset::{MakeResetLink, ResetLink, ResetPassword};
 use chatty_core::id::Mid;

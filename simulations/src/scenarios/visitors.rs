@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::chat::features::{Close, Feature, Open, Tell};
+use chatty_core::chat::features::{Close, Feature, FeatureUpdate, Open};
 use chatty_core::event::Body;
 use chatty_core::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use chatty_core::io::Input;
@@ -147,7 +147,7 @@ impl ScenarioContext<'_> {
     }
 
     /// The updates of one kind that a visitor has received.
-    pub(super) fn updates<T: Tell>(&self, visitor: Visitor) -> impl Iterator<Item = T> {
+    pub(super) fn updates<T: FeatureUpdate>(&self, visitor: Visitor) -> impl Iterator<Item = T> {
         let items = self.visit_of(visitor).into_iter().flat_map(|visit| &visit.received);
         items.filter_map(
             |item| if let Item::Fact(update) = &**item { T::read(update) } else { None },

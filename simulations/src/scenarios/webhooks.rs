@@ -1,6 +1,6 @@
 //! Webhooks while the network is partitioned.
 
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::moderation::transfer::TransferRoom;
 use chatty_core::chat::features::room::webhooks::{
     CreateWebhook, CreatedWebhook, PostWebhook, RetryIds, RevokeWebhook,

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::io::Peer;
 use chatty_core::node::membership::{Greeting, MemberStatus};
 
@@ -15,14 +15,14 @@ use crate::world::World;
 pub(crate) struct Hello {
     pub(crate) peer: Peer,
     greeting: Greeting,
-    voters: BTreeSet<Slot>,
+    voters: BTreeSet<ServerName>,
 }
 
 impl Server {
     /// This run as its peers see it.
     pub(crate) fn peer(&self) -> Peer {
         Peer {
-            slot: self.slot.clone(),
+            slot: self.server_name.clone(),
             generation: self.generation,
             server: self.id,
             origin: self.origin,
@@ -39,15 +39,15 @@ impl Server {
     /// Whether it has the other server in its list, at the address where that server is.
     fn dials(&self, other: &Self) -> bool {
         let mut listed = self.replica.iter().flat_map(|replica| replica.members().others());
-        listed.any(|server| server.name == other.slot && server.addr == other.addr())
-            && self.replica.iter().all(|it| it.members().relies_on(&other.slot))
+        listed.any(|server| server.name == other.server_name && server.addr == other.addr())
+            && self.replica.iter().all(|it| it.members().relies_on(&other.server_name))
     }
 
     /// Whether it sends the other server a hello. With a fixed list, it ignores unknown names.
     fn answers(&self, other: &Self) -> bool {
         self.replica.as_ref().is_some_and(|replica| {
             replica.membership().announced().is_some()
-                || replica.members().others().any(|server| server.name == other.slot)
+                || replica.members().others().any(|server| server.name == other.server_name)
         })
     }
 }
@@ -63,7 +63,7 @@ impl World {
     /// A running server's hello, or `None` in a world without rosters.
     pub(crate) fn hello(&self, n: usize) -> Option<Hello> {
         let replica = self.swarm.founding.and(self.servers[n].replica.as_ref())?;
-        let voters: BTreeSet<Slot> = replica.members().voters().cloned().collect();
+        let voters: BTreeSet<ServerName> = replica.members().voters().cloned().collect();
         let roster = replica.membership().announced().cloned();
         Some(Hello {
             peer: Peer { standing: replica.broadcast().disk_health(), ..self.servers[n].peer() },
@@ -80,7 +80,7 @@ impl World {
         let now = self.now_of(n);
         self.tick_soon(n);
         let Some(replica) = &mut self.servers[n].replica else { return false };
-        let voters: BTreeSet<Slot> = replica.members().voters().cloned().collect();
+        let voters: BTreeSet<ServerName> = replica.members().voters().cloned().collect();
         (replica.membership().announced().is_some() || voters == hello.voters)
             && replica.greet(now, &hello.peer, &hello.greeting).is_ok()
     }

@@ -3,7 +3,7 @@
 use chatty_core::chat::features::account::delete::DeleteAccount;
 use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
 use chatty_core::chat::features::user_ref::UserRef;
-use chatty_core::client::{Ask, Command, Input, Ticket};
+use chatty_core::client::{ClientRequest, Command, Input, Ticket};
 use chatty_core::id::RoomId;
 use chatty_core::session::{Level, Mode, Target};
 
@@ -66,15 +66,16 @@ impl World {
             UserAction::Read { room, lines } => {
                 let name = room_name(*room);
                 user.reads.insert(ticket, (RoomId::public(&name), now));
-                Ask::History { of: Target::Room(name), before: None, limit: *lines }
+                ClientRequest::History { of: Target::Room(name), before: None, limit: *lines }
             }
-            UserAction::Rename(name) => Ask::Nick { nick: format!("name{name}") },
-            UserAction::Topic(topic) => {
-                Ask::Topic { room: BUSY_ROOM.into(), text: Some(format!("topic {topic}")) }
-            }
+            UserAction::Rename(name) => ClientRequest::Nick { nick: format!("name{name}") },
+            UserAction::Topic(topic) => ClientRequest::Topic {
+                room: BUSY_ROOM.into(),
+                text: Some(format!("topic {topic}")),
+            },
             UserAction::Kick(client) => {
                 let nick = format!("person{client}");
-                Ask::Kick { room: BUSY_ROOM.into(), nick, reason: "out".into() }
+                ClientRequest::Kick { room: BUSY_ROOM.into(), nick, reason: "out".into() }
             }
             UserAction::SendBusy { level, length } => {
                 let to = Target::Room(BUSY_ROOM.into());
@@ -82,17 +83,22 @@ impl World {
             }
             UserAction::ReadBusy(lines) => {
                 user.reads.insert(ticket, (RoomId::public(BUSY_ROOM), now));
-                Ask::History { of: Target::Room(BUSY_ROOM.into()), before: None, limit: *lines }
+                ClientRequest::History {
+                    of: Target::Room(BUSY_ROOM.into()),
+                    before: None,
+                    limit: *lines,
+                }
             }
             UserAction::JoinBusy => {
                 user.rooms.insert(BUSY_ROOM.into());
                 user.opens.insert(ticket, BUSY_ROOM.into());
-                Ask::Open { room: BUSY_ROOM.into(), last: 5, mode: Mode::Join }
+                ClientRequest::Open { room: BUSY_ROOM.into(), last: 5, mode: Mode::Join }
             }
             UserAction::JoinPrivate => {
                 user.rooms.insert(PRIVATE_ROOM.into());
                 user.opens.insert(ticket, PRIVATE_ROOM.into());
-                let request = Ask::Open { room: PRIVATE_ROOM.into(), last: 5, mode: Mode::Join };
+                let request =
+                    ClientRequest::Open { room: PRIVATE_ROOM.into(), last: 5, mode: Mode::Join };
                 self.drive(p, Some(Input::Command(Command::Ask { ticket, ask: request })))?;
                 return self.open_initial_room(p, PRIVATE_ROOM.into());
             }

@@ -7,10 +7,10 @@ use chatty_core::chat::features::timeline::annotations::{
     DeleteMessage, EditMessage, MessagesStale, React,
 };
 use chatty_core::chat::features::timeline::typing::StartTyping;
-use chatty_core::chat::features::{Feature, Tell as _};
+use chatty_core::chat::features::{Feature, FeatureUpdate as _};
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::{Fact, Level, Target};
+use chatty_core::session::{Level, RawUpdate, Target};
 use chatty_core::types::message::{MessageUpdate, Reply};
 
 use super::{SimUser, TextOrigin};
@@ -25,7 +25,7 @@ pub(super) struct KnownDeletions {
 }
 
 impl KnownDeletions {
-    pub(super) fn learn(&mut self, payload: &Fact) {
+    pub(super) fn learn(&mut self, payload: &RawUpdate) {
         let deleted = MessageUpdate::read(payload).filter(|update| update.annotations.is_deleted);
         self.messages.extend(deleted.map(|update| update.message));
         self.accounts.extend(MessagesStale::read(payload).and_then(|stale| stale.erased));

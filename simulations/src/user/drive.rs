@@ -3,8 +3,8 @@
 use chatty_core::chat::features::account::delete::is_deletion;
 use chatty_core::chat::features::timeline::conversations::ConversationsUpdate;
 use chatty_core::chat::features::timeline::replies::SendReply;
-use chatty_core::chat::features::{Feature as _, Tell as _};
-use chatty_core::client::{Ask, ClientEvent, Command, Conn, Failure, Input, Output};
+use chatty_core::chat::features::{Feature as _, FeatureUpdate as _};
+use chatty_core::client::{ClientEvent, ClientRequest, Command, Conn, Failure, Input, Output};
 use chatty_core::event::Identity;
 use chatty_core::session::{Code, Item, Level, Mode, Request};
 
@@ -52,7 +52,8 @@ impl World {
                     let conn = self.users[p].world_conn(conn);
                     // Clients still reach a server at the address that it has moved from.
                     let host = addr.split(':').next();
-                    let server = self.originals().position(|it| host == Some(it.slot.as_str()));
+                    let server =
+                        self.originals().position(|it| host == Some(it.server_name.as_str()));
                     let delay = self.client_delay(p);
                     match server {
                         Some(server) => {
@@ -157,7 +158,7 @@ impl World {
                 } else {
                     Mode::Watch
                 };
-                let request = Ask::Open { room: room.clone(), last: 0, mode };
+                let request = ClientRequest::Open { room: room.clone(), last: 0, mode };
                 self.drive(p, Some(Input::Command(Command::Ask { ticket, ask: request })))?;
                 if mode == Mode::Join {
                     self.open_initial_room(p, room)?;

@@ -1,11 +1,11 @@
 //! What the checks and scripts of failover need to know about a user.
 
 use chatty_core::chat::features::durability::{ChangeLost, ChangeStatus, UnreplicatedRestriction};
-use chatty_core::chat::features::{Feature, Tell as _};
-use chatty_core::client::{Ask, Command, Input, Ticket};
+use chatty_core::chat::features::{Feature, FeatureUpdate as _};
+use chatty_core::client::{ClientRequest, Command, Input, Ticket};
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, RoomId};
-use chatty_core::session::{Fact, Level};
+use chatty_core::session::{Level, RawUpdate};
 
 use super::{SentMessage, SimUser, room_name};
 use crate::world::World;
@@ -32,7 +32,7 @@ pub(super) enum AwaitedRequest {
 
 impl SimUser {
     /// Follows what servers tell the client about access changes that can't be resent.
-    pub(super) fn track_pins(&mut self, update: &Fact) {
+    pub(super) fn track_pins(&mut self, update: &RawUpdate) {
         if let Some(restriction) = UnreplicatedRestriction::read(update) {
             self.has_carried_restriction = true;
             if restriction.sealed.is_none() {
@@ -130,7 +130,7 @@ impl World {
     }
 
     /// The same for a request of the first release.
-    pub(crate) fn ask_scripted(&mut self, p: usize, ask: Ask) -> Result<Ticket, String> {
+    pub(crate) fn ask_scripted(&mut self, p: usize, ask: ClientRequest) -> Result<Ticket, String> {
         let ticket = self.users[p].ticket();
         self.users[p].awaited.insert(ticket, AwaitedRequest::Scripted);
         self.drive(p, Some(Input::Command(Command::Ask { ticket, ask })))?;

@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::timeline::annotations::MessagesStale;
 use chatty_core::chat::features::timeline::read_messages::{ReadMessages, SELECTED_MAX, Selection};
 use chatty_core::client::{Answer, ClientEvent, Failure, Ticket};
 use chatty_core::event::{Event, Identity};
 use chatty_core::id::{AccountId, Mid};
-use chatty_core::session::{Fact, Line};
+use chatty_core::session::{Line, RawUpdate};
 use chatty_core::time::Time;
 use chatty_core::types::message::{Annotations, MessageUpdate};
 use chatty_protocol::features::majority::MajorityStatus;
@@ -52,7 +52,7 @@ impl Program {
 
 impl SimUser {
     /// Handles an update that the client passes on.
-    pub(super) fn on_update(&mut self, now: Time, payload: &Fact) -> Result<(), String> {
+    pub(super) fn on_update(&mut self, now: Time, payload: &RawUpdate) -> Result<(), String> {
         let Some(program) = &mut self.program else { return Ok(()) };
         if let Some(status) = MajorityStatus::read(payload) {
             self.majority_reports.push(status.has_majority);

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use chatty_core::client::Note;
 use chatty_core::event::{Body, CHAIN_START, Event, Msg};
-use chatty_core::id::{AccountId, ClusterId, Log, Mid, Origin, RoomId, ServerId, Slot};
+use chatty_core::id::{AccountId, ClusterId, Log, Mid, Origin, RoomId, ServerId, ServerName};
 use chatty_core::session::{Level, Target};
 use chatty_core::time::{Hlc, Key};
 use chatty_core::token::{Token, TokenKey};
@@ -95,16 +95,17 @@ impl Seeds {
         ] {
             self.keep("text", text.as_bytes());
         }
-        let slot = postcard::to_allocvec(&Slot::new("s1").expect("a name")).expect("a name");
-        self.keep("text", &slot);
+        let server_name =
+            postcard::to_allocvec(&ServerName::new("s1").expect("a name")).expect("a name");
+        self.keep("text", &server_name);
     }
 
     fn files(&mut self) {
         let authority = Authority::generate(ClusterId::new(9)).expect("an authority");
-        let slot = Slot::new("s1").expect("a name");
+        let server_name = ServerName::new("s1").expect("a name");
         let cluster = ClusterId::new(9);
         let server = ServerId::new(1);
-        let identity = Identity { cluster, slot, generation: 1, server };
+        let identity = Identity { cluster, slot: server_name, generation: 1, server };
         let issued = authority
             .issue_server(&identity, std::time::Duration::from_secs(90 * 86_400))
             .expect("a certificate");

@@ -8,10 +8,10 @@ use std::sync::Arc;
 
 use chatty_core::chat::features;
 use chatty_core::client::{
-    Ask, Client, Command, Config, Conn, Input as Happened, Journal, Output, Ticket,
+    Client, ClientRequest, Command, Config, Conn, Input as Happened, Journal, Output, Ticket,
 };
 use chatty_core::event::{Event, Msg};
-use chatty_core::id::{AccountId, ClusterId, Log, Mid, Origin, RequestId, RoomId, Slot};
+use chatty_core::id::{AccountId, ClusterId, Log, Mid, Origin, RequestId, RoomId, ServerName};
 use chatty_core::session::{
     Code, Direct, Gap, Item, Level, Line, Mode, Moved, OpenedRoom, Page, Plain, Pong, Refused,
     Replicated, Request, RoomOpened, Sent, ServerAddr, Shown, Target, TokenBytes, Welcome,
@@ -42,7 +42,7 @@ struct World {
 pub(crate) fn run(bytes: &[u8]) {
     let mut input = Input::new(bytes);
     let server = |name: &str| ServerAddr {
-        name: Slot::new(name).expect("a name"),
+        name: ServerName::new(name).expect("a name"),
         addr: format!("{name}:7"),
     };
     let config = Config {
@@ -130,10 +130,12 @@ impl World {
                 ]);
                 Command::Send { ticket, to, text: "hello".into(), level }
             }
-            3..=4 => request(Ask::Open { room: room(), last: 5, mode: Mode::Join }),
-            5 => request(Ask::History { of: Target::Room(room()), before: None, limit: 3 }),
-            6 => request(Ask::Status),
-            _ => request(Ask::Who { room: room() }),
+            3..=4 => request(ClientRequest::Open { room: room(), last: 5, mode: Mode::Join }),
+            5 => {
+                request(ClientRequest::History { of: Target::Room(room()), before: None, limit: 3 })
+            }
+            6 => request(ClientRequest::Status),
+            _ => request(ClientRequest::Who { room: room() }),
         };
         self.give(Happened::Command(command));
     }
@@ -309,7 +311,7 @@ fn welcome(input: &mut Input<'_>) -> Welcome {
     Welcome {
         minor: 0,
         cluster: ClusterId::new(1),
-        server: Slot::new("s1").expect("a name"),
+        server: ServerName::new("s1").expect("a name"),
         origin: ORIGIN,
         servers: Vec::new(),
         account: AccountId::new(1),

@@ -7,7 +7,7 @@ use std::task::{Context, Poll, Waker};
 use chatty_client::Cluster;
 use chatty_core::chat::features;
 use chatty_core::event::{Body, Event, VOID};
-use chatty_core::id::{AccountId, ClusterId, Log, Mid, Origin, RoomId, ServerId, Slot};
+use chatty_core::id::{AccountId, ClusterId, Log, Mid, Origin, RoomId, ServerId, ServerName};
 use chatty_core::session::{Item, Request, check_nick, check_room, check_text};
 use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::register::write_of;
@@ -151,12 +151,16 @@ pub(crate) fn text(bytes: &[u8]) {
         assert_eq!(id.to_string().parse(), Ok(id));
     }
     let _ = (text.parse::<Mid>(), text.parse::<AccountId>(), text.parse::<ServerId>());
-    if let Ok(slot) = Slot::new(text) {
-        let bytes = postcard::to_allocvec(&slot).expect("a name is encoded");
-        assert_eq!(postcard::from_bytes(&bytes), Ok(slot));
+    if let Ok(server_name) = ServerName::new(text) {
+        let bytes = postcard::to_allocvec(&server_name).expect("a name is encoded");
+        assert_eq!(postcard::from_bytes(&bytes), Ok(server_name));
     }
-    if let Ok(slot) = postcard::from_bytes::<Slot>(bytes) {
-        assert_eq!(Slot::new(slot.as_str()), Ok(slot.clone()), "a name from outside is a name");
+    if let Ok(server_name) = postcard::from_bytes::<ServerName>(bytes) {
+        assert_eq!(
+            ServerName::new(server_name.as_str()),
+            Ok(server_name.clone()),
+            "a name from outside is a name"
+        );
     }
     let _ = (check_nick(text), check_text(text));
     assert_eq!(

@@ -1,6 +1,6 @@
 //! The extensions of a message.
 
-use chatty_core::event::{Besides, Body, Event, Msg};
+use chatty_core::event::{Body, Event, Msg, TrailingFields};
 use chatty_core::types::extension::Extensions;
 use chatty_core::types::message::MessageDetails;
 
@@ -18,7 +18,7 @@ pub(crate) fn run(bytes: &[u8]) {
         actor,
         mid,
         kind: Msg::KIND,
-        body: details.encode_after(&body, &Besides::default()),
+        body: details.encode_after(&body, &TrailingFields::default()),
     };
     assert_eq!(event.details(), details);
     assert!(event.summary(200).is_some());

@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 
 use chatty_core::event::{Body, Event, Msg, Rank};
 use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId};
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::session::{Item, Request, Target};
 use chatty_core::time::{Hlc, Key};
 use chatty_core::types::file::{Attachment, PieceHashes};
@@ -55,7 +55,7 @@ use named;
 
 every! {
     RANKS: Rank = Member Op Founder;
-    STANDINGS: Standing = Sound Lossy RolledBack;
+    STANDINGS: DiskHealth = Sound Lossy RolledBack;
 }
 
 const LOG: Log = Log::of(Origin::new(5));

@@ -13,9 +13,9 @@ use chatty_core::chat::features::{History, Open, Who};
 use chatty_core::config::{Config, Limits};
 use chatty_core::event::{Event, Retention};
 use chatty_core::id::{
-    AccountId, LinkId, Log, Mid, Origin, RequestId, RoomId, ServerId, SessionId, Slot,
+    AccountId, LinkId, Log, Mid, Origin, RequestId, RoomId, ServerId, ServerName, SessionId,
 };
-use chatty_core::io::{Input as Happened, Output, Peer, Standing};
+use chatty_core::io::{DiskHealth, Input as Happened, Output, Peer};
 use chatty_core::kit::{self, Disk, Fsync, Server, WALL_MS};
 use chatty_core::session::{
     Attach, Direct, Item, Level, Mode, Plain, Request, Send, ServerAddr, Target,
@@ -48,8 +48,8 @@ pub(crate) struct World {
 }
 
 /// The names of this server and its two peers.
-fn slots() -> [Slot; 3] {
-    [1, 2, 3].map(kit::slot)
+fn server_names() -> [ServerName; 3] {
+    [1, 2, 3].map(kit::nth_name)
 }
 
 const fn peer_origin(nth: usize) -> Origin {
@@ -107,15 +107,15 @@ fn small() -> Limits {
 
 impl World {
     /// The three servers, and this one's name.
-    pub(crate) fn cluster() -> (Vec<ServerAddr>, Slot) {
-        let [me, ..] = slots();
-        let server = |name: Slot| ServerAddr { addr: format!("{name}:7"), name };
-        (slots().map(server).into(), me)
+    pub(crate) fn cluster() -> (Vec<ServerAddr>, ServerName) {
+        let [me, ..] = server_names();
+        let server = |name: ServerName| ServerAddr { addr: format!("{name}:7"), name };
+        (server_names().map(server).into(), me)
     }
 
     pub(crate) fn new(
         servers: Vec<ServerAddr>,
-        me: Slot,
+        me: ServerName,
         change: impl FnOnce(&mut Config),
     ) -> Self {
         Self::begin(servers, me, &LoadedState::default(), change)
@@ -123,12 +123,12 @@ impl World {
 
     pub(crate) fn begin(
         servers: Vec<ServerAddr>,
-        slot: Slot,
+        server_name: ServerName,
         loaded: &LoadedState,
         change: impl FnOnce(&mut Config),
     ) -> Self {
         let mut config = kit::config(1, 3);
-        config.me.slot = slot;
+        config.me.slot = server_name;
         config.servers = servers;
         change(&mut config);
         let mut server = Server::new(config.clone(), loaded, 1);
@@ -149,7 +149,7 @@ impl World {
     /// Runs an ordinary scenario: peers link, a user sends a message, and time passes.
     pub(crate) fn run_basic_scenario(&mut self) {
         for nth in 0..2 {
-            self.link_up(nth, peer_origin(nth), 1, Standing::Sound);
+            self.link_up(nth, peer_origin(nth), 1, DiskHealth::Sound);
             self.input(Happened::Frame(self.link(nth), Frame::Vector(frames::no_haves())));
         }
         self.session_up(0);
@@ -245,18 +245,20 @@ impl World {
             1 => Origin::at(WALL_MS, u128::from(input.byte())),
             _ => peer_origin(nth),
         };
-        let disk_health = input.one(&[Standing::Sound, Standing::Lossy, Standing::RolledBack]);
+        let disk_health =
+            input.one(&[DiskHealth::Sound, DiskHealth::Lossy, DiskHealth::RolledBack]);
         self.link_up(nth, origin, u64::from(input.byte() % 3), disk_health);
     }
 
-    fn link_up(&mut self, nth: usize, origin: Origin, generation: u64, disk_health: Standing) {
+    fn link_up(&mut self, nth: usize, origin: Origin, generation: u64, disk_health: DiskHealth) {
         self.last_link += 1;
         let link = LinkId(self.last_link);
         self.links[nth] = Some(link);
-        let slot = slots()[nth + 1].clone();
+        let server_name = server_names()[nth + 1].clone();
         let server = ServerId::new(10 * (nth as u128 + 1) + u128::from(generation));
         let minor = SERVER_MINOR;
-        let peer = Peer { slot, generation, server, origin, standing: disk_health, minor };
+        let peer =
+            Peer { slot: server_name, generation, server, origin, standing: disk_health, minor };
         self.input(Happened::LinkUp(link, peer));
     }
 

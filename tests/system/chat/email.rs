@@ -9,7 +9,7 @@ use std::process::{Child, Command, Stdio};
 use chatty_client::{Chat, Cluster, IdentityAt, Options};
 use chatty_core::chat::push::rank_score;
 use chatty_core::event::Identity;
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::types::secret::Secret;
 use chatty_tests::{LONG, TestCluster, eventually, http_get, http_request, repository};
 use serde_json::Value;
@@ -248,7 +248,9 @@ mod long {
 
         let mut ranked = cluster.names();
         let bob = bob.state().account.unwrap();
-        ranked.sort_by_key(|name| std::cmp::Reverse(rank_score(bob, &Slot::new(name).unwrap())));
+        ranked.sort_by_key(|name| {
+            std::cmp::Reverse(rank_score(bob, &ServerName::new(name).unwrap()))
+        });
         for (nth, server) in (2..).zip(&ranked[..2]) {
             smtp.wait_for(nth);
             cluster.ok(&["kill", server]);

@@ -9,7 +9,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use chatty_client::{Chat, Cluster, IdentityAt, Options};
 use chatty_core::chat::push::rank_score;
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::session::{Level, Target};
 use chatty_core::types::message::Extras;
 use chatty_core::types::push::Subscription;
@@ -242,7 +242,7 @@ mod long {
         ann.dm("bob", "call me").await.unwrap();
 
         test.wait_for("/stall-once/bob", 1);
-        let rank = |server: &&mut Server| rank_score(bob, &Slot::new(server.name()).unwrap());
+        let rank = |server: &&mut Server| rank_score(bob, &ServerName::new(server.name()).unwrap());
         test.servers.iter_mut().max_by_key(rank).unwrap().kill().unwrap();
         let push = test.wait_for("/stall-once/bob", 2);
         let tag = format!("@{}", ann.state().account.unwrap());

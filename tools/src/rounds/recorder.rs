@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
-use chatty_core::id::{AccountId, RoomId, Slot};
+use chatty_core::id::{AccountId, RoomId, ServerName};
 use chatty_core::time::Time;
 use chatty_simulations::history::{ClientOp, History, Op, OpKind, Server, Session};
 
@@ -67,7 +67,7 @@ impl Recorder {
     }
 
     /// A server's index, or `usize::MAX` if it is not one of the history's servers.
-    pub fn server(&self, name: &Slot) -> Server {
+    pub fn server(&self, name: &ServerName) -> Server {
         let live = self.live();
         let found = live.history.servers.iter().position(|server| server == name.as_str());
         found.unwrap_or(usize::MAX)

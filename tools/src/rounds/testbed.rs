@@ -325,8 +325,8 @@ pub fn links_up(status: &Status) -> usize {
 }
 
 fn brief(status: &Status) -> String {
-    let Status { state, standing, lag, .. } = status;
-    format!("it is {state}, {standing}, linked to {}, {lag} events behind", links_up(status))
+    let Status { state, standing: disk_health, lag, .. } = status;
+    format!("it is {state}, {disk_health}, linked to {}, {lag} events behind", links_up(status))
 }
 
 /// Describes why the servers have not converged, if they have not.

@@ -1,6 +1,6 @@
 //! Cluster administration: ownership, invitations and accounts.
 
-use chatty_protocol::client::{Answer, Ask, Failure};
+use chatty_protocol::client::{Answer, ClientRequest, Failure};
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::admin::appoint::Appoint;
 use chatty_protocol::features::admin::census::{
@@ -165,7 +165,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn account_of(&self, nick: &str) -> Result<AccountId, Failure> {
-        match self.request(Ask::Who { room: format!("@{nick}") }).await? {
+        match self.request(ClientRequest::Who { room: format!("@{nick}") }).await? {
             Answer::Who(who) => {
                 who.people.first().map(|who| who.account).ok_or_else(unexpected_answer)
             }

@@ -7,7 +7,7 @@ use chatty_protocol::features::account::approval::{
 };
 use chatty_protocol::features::account::login::{GetLoginStatus, Login, LoginWithCode};
 use chatty_protocol::features::account::provider::UnlinkProvider;
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 use chatty_protocol::types::secret::Secret;
 
 pub use chatty_protocol::features::account::app_passwords::AppPassword;
@@ -103,9 +103,9 @@ impl Chat {
         }
     }
 
-    /// Why the login or the session was refused, if it was. For example, [`Why::CodeRequired`] calls for another
+    /// Why the login or the session was refused, if it was. For example, [`ErrorReason::CodeRequired`] calls for another
     /// attempt with a code.
-    pub fn end_reason(&self) -> Option<Why> {
+    pub fn end_reason(&self) -> Option<ErrorReason> {
         self.why(SESSION, &self.state().ended.flatten()?)
     }
 

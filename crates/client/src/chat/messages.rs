@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use chatty_protocol::client::{Answer, Ask, Failure, MessageState, Ticket};
-use chatty_protocol::id::{RoomId, Slot};
+use chatty_protocol::client::{Answer, ClientRequest, Failure, MessageState, Ticket};
+use chatty_protocol::id::{RoomId, ServerName};
 use chatty_protocol::session::{
     CloseMode, Level, Line, MARKS_MAX, Mode, PAGE_LINES_MAX, Page, RoomOpened, Target, check_text,
 };
@@ -25,7 +25,7 @@ pub struct History {
     /// Whether this includes everything that any server had on disk a few seconds ago.
     pub complete: bool,
     /// The servers that the answering server cannot reach.
-    pub unreachable: Vec<Slot>,
+    pub unreachable: Vec<ServerName>,
 }
 
 /// Like [`History`], with edits, reactions and replies.
@@ -37,7 +37,7 @@ pub struct DetailedHistory {
     /// As in [`History`].
     pub complete: bool,
     /// As in [`History`].
-    pub unreachable: Vec<Slot>,
+    pub unreachable: Vec<ServerName>,
 }
 
 impl Chat {
@@ -60,7 +60,10 @@ impl Chat {
     async fn open(&self, room: &str, last: u32, mode: Mode) -> Result<RoomOpened, Failure> {
         check_room_ref(room)?;
         let room = room.to_owned();
-        match self.request(Ask::Open { room, last: last.min(PAGE_LINES_MAX), mode }).await? {
+        match self
+            .request(ClientRequest::Open { room, last: last.min(PAGE_LINES_MAX), mode })
+            .await?
+        {
             Answer::Opened(opened) => Ok(opened),
             _ => Err(unexpected_answer()),
         }
@@ -72,7 +75,9 @@ impl Chat {
     /// See [`Failure`].
     pub async fn close_room(&self, room: &str) -> Result<(), Failure> {
         check_room_ref(room)?;
-        self.request(Ask::Close { room: room.to_owned(), mode: CloseMode::Keep }).await.map(drop)
+        self.request(ClientRequest::Close { room: room.to_owned(), mode: CloseMode::Keep })
+            .await
+            .map(drop)
     }
 
     /// Leaves a room, which ends the membership.
@@ -81,7 +86,9 @@ impl Chat {
     /// See [`Failure`].
     pub async fn leave(&self, room: &str) -> Result<(), Failure> {
         check_room_ref(room)?;
-        self.request(Ask::Close { room: room.to_owned(), mode: CloseMode::Leave }).await.map(drop)
+        self.request(ClientRequest::Close { room: room.to_owned(), mode: CloseMode::Leave })
+            .await
+            .map(drop)
     }
 
     /// Sends a message to a room. Returns once it is replicated, or once it is stored if
@@ -272,9 +279,9 @@ impl Chat {
             let page = read(before, limit).await?;
             first = false;
             history.complete &= page.complete;
-            for slot in page.unreachable {
-                if !history.unreachable.contains(&slot) {
-                    history.unreachable.push(slot);
+            for server_name in page.unreachable {
+                if !history.unreachable.contains(&server_name) {
+                    history.unreachable.push(server_name);
                 }
             }
             before = page.lines.first().map(|entry| entry.key());
@@ -298,7 +305,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn page(&self, of: Target, before: Option<Key>, limit: u32) -> Result<Page, Failure> {
-        match self.request(Ask::History { of, before, limit }).await? {
+        match self.request(ClientRequest::History { of, before, limit }).await? {
             Answer::Page(page) => Ok(page),
             _ => Err(unexpected_answer()),
         }
@@ -312,7 +319,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn mark(&self, shown: &[(RoomId, Key)]) -> Result<(), Failure> {
         for shown in shown.chunks(MARKS_MAX) {
-            self.request(Ask::Mark { shown: shown.to_vec() }).await?;
+            self.request(ClientRequest::Mark { shown: shown.to_vec() }).await?;
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use chatty_protocol::client::{Answer, Ask, Failure};
+use chatty_protocol::client::{Answer, ClientRequest, Failure};
 use chatty_protocol::event::{Rank, Retention};
 use chatty_protocol::features::TopicLine;
 use chatty_protocol::features::account::settings::Switch;
@@ -126,7 +126,7 @@ impl Chat {
         check_room_ref(room)?;
         let room = room.to_owned();
         let text = text.map(str::to_owned);
-        match self.request(Ask::Topic { room, text }).await? {
+        match self.request(ClientRequest::Topic { room, text }).await? {
             Answer::Topic(topic) => Ok(topic.topic),
             _ => Err(unexpected_answer()),
         }
@@ -158,7 +158,7 @@ impl Chat {
         let room = room.to_owned();
         let nick = nick.to_owned();
         let reason = reason.to_owned();
-        self.request(Ask::Kick { room, nick, reason }).await.map(drop)
+        self.request(ClientRequest::Kick { room, nick, reason }).await.map(drop)
     }
 
     /// Grants or revokes a user's moderator role in a room.
@@ -169,7 +169,7 @@ impl Chat {
         check_room_ref(room)?;
         let room = room.to_owned();
         let nick = nick.to_owned();
-        self.request(Ask::Role { room, nick, rank }).await.map(drop)
+        self.request(ClientRequest::Role { room, nick, rank }).await.map(drop)
     }
 
     /// Sets how long a room's messages are retained.
@@ -178,6 +178,6 @@ impl Chat {
     /// See [`Failure`].
     pub async fn keep(&self, room: &str, retention: Retention) -> Result<(), Failure> {
         check_room_ref(room)?;
-        self.request(Ask::Keep { room: room.to_owned(), keep: retention }).await.map(drop)
+        self.request(ClientRequest::Keep { room: room.to_owned(), keep: retention }).await.map(drop)
     }
 }

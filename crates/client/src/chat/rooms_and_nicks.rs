@@ -3,7 +3,7 @@
 //! Calls about an existing room also accept its ID, as formatted by
 //! [`by_id`](chatty_protocol::session::by_id).
 
-use chatty_protocol::client::{Answer, Ask, Failure};
+use chatty_protocol::client::{Answer, ClientRequest, Failure};
 use chatty_protocol::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::{Code, Named, check_nick, check_room, id_and_name};
@@ -84,7 +84,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn find_room(&self, room: &str) -> Result<Option<String>, Failure> {
         check_room_ref(room)?;
-        match self.request(Ask::Topic { room: room.to_owned(), text: None }).await {
+        match self.request(ClientRequest::Topic { room: room.to_owned(), text: None }).await {
             Ok(Answer::Topic(topic)) => Ok(Some(topic.room)),
             Ok(_) => Err(unexpected_answer()),
             Err(Failure::Refused(Code::Unknown, _)) => Ok(None),
@@ -98,7 +98,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn nick(&self, nick: &str) -> Result<Named, Failure> {
         check_nick(nick).map_err(invalid)?;
-        match self.request(Ask::Nick { nick: nick.to_owned() }).await? {
+        match self.request(ClientRequest::Nick { nick: nick.to_owned() }).await? {
             Answer::Named(named) => Ok(named),
             _ => Err(unexpected_answer()),
         }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use chatty_protocol::client::{
-    Answer, Ask, Attached, ClientEvent, Command, Failure, LostWhy, MessageState, Refusals, Ticket,
+    Answer, Attached, ClientEvent, ClientRequest, Command, Failure, LostWhy, MessageState,
+    Refusals, Ticket,
 };
 use chatty_protocol::session::{Level, Target};
 use chatty_protocol::types::message::Extras;
@@ -43,21 +44,21 @@ pub(super) enum Call {
         extras: Extras,
         reply: Option<oneshot::Sender<Result<MessageState, Failure>>>,
     },
-    Ask {
+    Request {
         ticket: Ticket,
-        ask: Ask,
+        request: ClientRequest,
         reply: oneshot::Sender<Result<Answer, Failure>>,
     },
     /// A feature request with this ticket.
     Feature {
         ticket: Ticket,
-        ask: RequestFn,
+        request: RequestFn,
         reply: oneshot::Sender<Result<Answer, Failure>>,
     },
     /// A feature request whose result is the updates that the server sends for it.
     Query {
         ticket: Ticket,
-        ask: RequestFn,
+        request: RequestFn,
         done: CompletionFn,
     },
     /// The password has changed, so older tokens are invalid.
@@ -238,15 +239,15 @@ impl Task {
                     client.send_with(now, ticket, (to, text, level), extras);
                 });
             }
-            Call::Ask { ticket, ask: request, reply } => {
+            Call::Request { ticket, request, reply } => {
                 self.requests.insert(ticket, reply);
                 self.driver.command(Command::Ask { ticket, ask: request });
             }
-            Call::Feature { ticket, ask: request, reply } => {
+            Call::Feature { ticket, request, reply } => {
                 self.requests.insert(ticket, reply);
                 request(&mut self.driver);
             }
-            Call::Query { ticket, ask: request, done } => {
+            Call::Query { ticket, request, done } => {
                 self.queries.insert(ticket, done);
                 request(&mut self.driver);
             }

@@ -1,7 +1,7 @@
-//! Requests that are answered with updates: see [`Tell`].
+//! Requests that are answered with updates: see [`FeatureUpdate`].
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::{Feature, Tell};
+use chatty_protocol::features::{Feature, FeatureUpdate};
 use tokio::sync::oneshot;
 
 use super::Chat;
@@ -13,7 +13,7 @@ impl Chat {
     pub(super) async fn query_updates<F, T>(&self, feature: F) -> Result<Vec<T>, Failure>
     where
         F: Feature + Send + 'static,
-        T: Tell + Send + 'static,
+        T: FeatureUpdate + Send + 'static,
     {
         self.query_matching(feature, |_| true).await
     }
@@ -26,7 +26,7 @@ impl Chat {
     ) -> Result<Vec<T>, Failure>
     where
         F: Feature + Send + 'static,
-        T: Tell + Send + 'static,
+        T: FeatureUpdate + Send + 'static,
     {
         let (reply, answer) = oneshot::channel();
         let ticket = self.ticket();
@@ -36,10 +36,7 @@ impl Chat {
             // The caller may have given up.
             let _ = reply.send(failure.map_or(Ok(updates), Err));
         });
-        self.calls
-            .send(Call::Query { ticket, ask: request, done })
-            .await
-            .map_err(|_| Failure::Ended)?;
+        self.calls.send(Call::Query { ticket, request, done }).await.map_err(|_| Failure::Ended)?;
         answer.await.unwrap_or(Err(Failure::Ended))
     }
 }

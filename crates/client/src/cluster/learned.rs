@@ -83,7 +83,7 @@ impl LearnedServers {
 
 #[cfg(test)]
 mod tests {
-    use chatty_protocol::id::Slot;
+    use chatty_protocol::id::ServerName;
 
     use super::*;
 
@@ -94,8 +94,10 @@ mod tests {
             let cluster = Cluster::parse_url(&format!("chatty://{given}/#{}", "0".repeat(64)));
             LearnedServers::load_from(Some(folder.join("list.json")), &cluster.unwrap())
         };
-        let [a, b, c] = ["a", "b", "c"]
-            .map(|name| ServerAddr { name: Slot::new(name).unwrap(), addr: format!("{name}:1") });
+        let [a, b, c] = ["a", "b", "c"].map(|name| ServerAddr {
+            name: ServerName::new(name).unwrap(),
+            addr: format!("{name}:1"),
+        });
 
         load("a:1").update(std::slice::from_ref(&a), "a:1");
         assert!(!folder.exists() && load("a:1").first().is_none(), "nothing is new");

@@ -5,7 +5,7 @@
 
 use std::path::PathBuf;
 
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::admin::tcp_addresses::TcpAddresses;
 use chatty_protocol::session::Item;
 

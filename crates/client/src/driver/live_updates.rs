@@ -1,11 +1,11 @@
 //! Receives updates about messages in order with the client's events.
 
 use chatty_protocol::client::{ClientEvent, Output};
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::majority::MajorityStatus;
 use chatty_protocol::features::timeline::annotations::MessagesStale;
 use chatty_protocol::features::timeline::typing::Typing;
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::types::message::MessageUpdate;
 
 use super::Driver;
@@ -18,7 +18,7 @@ pub(crate) enum LiveUpdate {
 }
 
 impl LiveUpdate {
-    fn read(update: &Fact) -> Option<Self> {
+    fn read(update: &RawUpdate) -> Option<Self> {
         MessageUpdate::read(update)
             .map(Self::Message)
             .or_else(|| Typing::read(update).map(Self::Typing))

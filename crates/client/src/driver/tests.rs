@@ -8,10 +8,10 @@ use chatty_net::sink::{FlushingSink, FrameSink};
 use chatty_net::{
     Accepted, Authority, Credentials, FrameReader, FrameWriter, Identity, ServerEndpointConfig,
 };
-use chatty_protocol::client::{Ask, Attached};
+use chatty_protocol::client::{Attached, ClientRequest};
 use chatty_protocol::features::ListRooms;
 use chatty_protocol::features::admin::tcp_addresses::TcpAddresses;
-use chatty_protocol::id::{AccountId, ClusterId, Origin, RequestId, ServerId, Slot};
+use chatty_protocol::id::{AccountId, ClusterId, Origin, RequestId, ServerId, ServerName};
 use chatty_protocol::kit;
 use chatty_protocol::session::{Attach, Direct, Plain, Pong, RoomList, Welcome};
 use chatty_protocol::vector::Vector;
@@ -46,8 +46,9 @@ impl Server {
     async fn over_tcp_alone() -> Self {
         let authority = Authority::generate(ClusterId::new(1)).unwrap();
         let cluster = authority.cluster();
-        let slot = Slot::new("s1").unwrap();
-        let identity = Identity { cluster, slot, generation: 1, server: ServerId::new(1) };
+        let server_name = ServerName::new("s1").unwrap();
+        let identity =
+            Identity { cluster, slot: server_name, generation: 1, server: ServerId::new(1) };
         let credentials = authority.issue_server(&identity, SERVER_VALIDITY).unwrap();
         // Retry until a port is free for both UDP and TCP.
         loop {
@@ -144,7 +145,7 @@ fn welcome() -> Welcome {
     Welcome {
         minor: 0,
         cluster: ClusterId::new(1),
-        server: Slot::new("s1").unwrap(),
+        server: ServerName::new("s1").unwrap(),
         origin: Origin::new(1),
         servers: vec![],
         account: AccountId::new(7),
@@ -168,7 +169,7 @@ async fn attached(driver: &mut Driver) -> Vec<ClientEvent> {
 
 /// Requests the room list and waits for the answer.
 async fn round_trip(driver: &mut Driver) {
-    driver.command(Command::Ask { ticket: Ticket(1), ask: Ask::Rooms });
+    driver.command(Command::Ask { ticket: Ticket(1), ask: ClientRequest::Rooms });
     while !matches!(driver.next().await, ClientEvent::Answered { .. }) {}
 }
 
@@ -227,7 +228,7 @@ async fn new_client_uses_cached_tcp_listener() {
     let known = silence.local_addr().unwrap();
     let file = std::env::temp_dir().join(format!("chatty-listeners-{}", std::process::id()));
     let servers = [(known.to_string(), vec![server.addr.to_string()])].into();
-    let update = Item::Fact(TcpAddresses { servers }.to_fact());
+    let update = TcpAddresses { servers }.to_item();
     assert!(Listeners::load(file.clone()).handle_item(&update));
 
     let mut driver = server.client_of(known).with_listeners(Some(file.clone()));

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use chatty_net::transfer::TransferError;
 use chatty_protocol::features::cause::Cause;
-use chatty_protocol::id::Slot;
+use chatty_protocol::id::ServerName;
 use chatty_protocol::wire::transfer::{RefusalCode, TransferRefusal};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -50,7 +50,7 @@ pub(super) struct Failover<'a> {
     /// The index of the current server.
     current: usize,
     /// The failures in this round, at most one for each server.
-    failures: Vec<(&'a Slot, TransferRefusal)>,
+    failures: Vec<(&'a ServerName, TransferRefusal)>,
     /// The rounds since the last progress.
     rounds: u32,
     progressed_at: Instant,
@@ -65,7 +65,7 @@ impl<'a> Failover<'a> {
     }
 
     /// The current server.
-    pub(super) fn server(&self) -> &'a Slot {
+    pub(super) fn server(&self) -> &'a ServerName {
         &self.servers.servers[self.current].0
     }
 
@@ -145,7 +145,7 @@ mod tests {
         let trust = Trust::pinned("00".repeat(32).parse().unwrap()).unwrap();
         let target =
             DialTarget { sockets: Sockets::Own, trust, addr: String::new(), listeners: vec![] };
-        let servers = ["s1", "s2"].map(|name| (Slot::new(name).unwrap(), target.clone()));
+        let servers = ["s1", "s2"].map(|name| (ServerName::new(name).unwrap(), target.clone()));
         FileServers::new(servers.into(), Duration::ZERO).with_patience(timeout)
     }
 

@@ -39,9 +39,11 @@ pub use members::member_list as people;
 #[doc(hidden)]
 pub use room::policy as doors;
 
+#[doc(hidden)]
+pub use chatty_protocol::features::FeatureUpdate as Tell;
 pub use chatty_protocol::features::{
-    Close, Effect, Feature, History, Keep, Kick, LegacyRequest, ListRooms, Mark, Nick, Numbered,
-    Open, Role, Tell, Topic, TopicLine, Who, refusal_detail, text_code,
+    Close, Effect, Feature, FeatureUpdate, History, Keep, Kick, LegacyRequest, ListRooms, Mark,
+    Nick, Numbered, Open, Role, Topic, TopicLine, Who, refusal_detail, text_code,
 };
 pub(crate) use chatty_protocol::features::{effect, fixed_texts, request_id, unread};
 use serde::de::DeserializeOwned;
@@ -59,12 +61,12 @@ pub(crate) use crate::chat::sessions::request::context::RequestContext;
 
 use crate::types::event;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::{Asked, Fact, NICK_CHARS_MAX, ROOM_CHARS_MAX, Request};
+use crate::wire::session::{NICK_CHARS_MAX, ROOM_CHARS_MAX, RawRequest, RawUpdate, Request};
 use crate::wire::{DecodeError, Raw, Wire};
 
 macro_rules! dispatch {
     ($($request:ty),*) => {
-        fn numbered(request: &Asked) -> Option<Box<dyn Handler>> {
+        fn numbered(request: &RawRequest) -> Option<Box<dyn Handler>> {
             match request.number {
                 $(<$request>::NUMBER => read::<$request>(&request.what),)*
                 _ => None,
@@ -175,94 +177,98 @@ follow_up! {
 
 /// The state sent to a room's subscribers, in order. A feature that adds to it needs an entry here,
 /// and its register notifies the `Subscribers`.
-pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<Fact> {
+pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<RawUpdate> {
     let Chat { rooms, presence, away_statuses, .. } = chat;
     let mut updates = vec![
-        members::member_list::members_update(room, rooms, presence, away_statuses).to_fact(),
-        timeline::pins::pin_count(rooms, room).to_fact(),
+        members::member_list::members_update(room, rooms, presence, away_statuses).to_raw(),
+        timeline::pins::pin_count(rooms, room).to_raw(),
     ];
     // A server that has not received the room yet does not know its name. A client that has it open
     // does.
     if rooms.name(room).is_some() {
         updates.push(
-            room::policy::room_details(rooms, room, room::policy::RoomRelation::Open).to_fact(),
+            room::policy::room_details(rooms, room, room::policy::RoomRelation::Open).to_raw(),
         );
     }
     updates.extend(room::flags::subscriber_updates(rooms, room));
-    updates.extend(admin::external::members(rooms, room).map(|members| members.to_fact()));
-    updates.extend(timeline::pins::pinned_messages(rooms, room).map(|update| update.to_fact()));
+    updates.extend(admin::external::members(rooms, room).map(|members| members.to_raw()));
+    updates.extend(timeline::pins::pinned_messages(rooms, room).map(|update| update.to_raw()));
     updates
 }
 
 /// The state that precedes a room in a member's conversation list, initially and when it has changed. A feature that
 /// adds to it needs an entry here, and its register notifies the `Members`.
-pub(crate) fn conversation_updates(chat: &Chat, room: RoomId, account: AccountId) -> Vec<Fact> {
+pub(crate) fn conversation_updates(
+    chat: &Chat,
+    room: RoomId,
+    account: AccountId,
+) -> Vec<RawUpdate> {
     let updates = [
-        room::group::group_members(&chat.rooms, room, account).map(|update| update.to_fact()),
+        room::group::group_members(&chat.rooms, room, account).map(|update| update.to_raw()),
         room::imported_direct::imported_direct(&chat.rooms, room, account)
-            .map(|update| update.to_fact()),
-        room::add::added_by(&chat.rooms, room, account).map(|update| update.to_fact()),
+            .map(|update| update.to_raw()),
+        room::add::added_by(&chat.rooms, room, account).map(|update| update.to_raw()),
         admin::external::members(&chat.rooms, room)
             .filter(|members| members.count > 0)
-            .map(|members| members.to_fact()),
+            .map(|members| members.to_raw()),
     ];
     room::flags::member_updates(&chat.rooms, room).chain(updates.into_iter().flatten()).collect()
 }
 
 /// The state sent to an account's followers besides its conversations. A feature that adds to it
 /// needs an entry here, and its register notifies the `Author`.
-pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> Vec<Fact> {
-    let mut updates = vec![account::settings::settings_of(&chat.rooms, account).to_fact()];
+pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> Vec<RawUpdate> {
+    let mut updates = vec![account::settings::settings_of(&chat.rooms, account).to_raw()];
     updates.extend(
-        account::push::notify_all_rooms(&chat.rooms, account).map(|update| update.to_fact()),
+        account::push::notify_all_rooms(&chat.rooms, account).map(|update| update.to_raw()),
     );
-    updates.extend(account::ntfy::status(chat, account).map(|status| status.to_fact()));
+    updates.extend(account::ntfy::status(chat, account).map(|status| status.to_raw()));
     updates.extend(
-        admin::identities::own_identities(&chat.rooms, account).map(|update| update.to_fact()),
+        admin::identities::own_identities(&chat.rooms, account).map(|update| update.to_raw()),
     );
     let preferences = account::notifications::stored_preferences(&chat.rooms, account);
-    updates.extend(preferences.map(|update| update.to_fact()));
+    updates.extend(preferences.map(|update| update.to_raw()));
     updates.extend(
         admin::administrators::administrator_status(&chat.rooms, account)
-            .map(|update| update.to_fact()),
+            .map(|update| update.to_raw()),
     );
     if admin::owner::owner(&chat.rooms).is_some() || chat.rooms.is_administrator(account) {
-        updates.push(admin::chat_name::chat_info(&chat.rooms, account).to_fact());
+        updates.push(admin::chat_name::chat_info(&chat.rooms, account).to_raw());
     }
     if chat.rooms.can_administer(account) {
-        updates.push(admin::health::health_report(chat).to_fact());
+        updates.push(admin::health::health_report(chat).to_raw());
     }
     updates.extend(
-        account::favourites::favourites_of(&chat.rooms, account).map(|update| update.to_fact()),
+        account::favourites::favourites_of(&chat.rooms, account).map(|update| update.to_raw()),
     );
-    updates.extend(admin::external::status(&chat.rooms, account).map(|update| update.to_fact()));
+    updates.extend(admin::external::status(&chat.rooms, account).map(|update| update.to_raw()));
     let is_internal = !chat.rooms.is_external(account);
     updates.extend(
         admin::external::guest_setting(&chat.rooms)
             .filter(|_| is_internal)
-            .map(|setting| setting.to_fact()),
+            .map(|setting| setting.to_raw()),
     );
     updates.extend(
         room::defaults::default_rooms(&chat.rooms)
             .filter(|_| is_internal)
-            .map(|update| update.to_fact()),
+            .map(|update| update.to_raw()),
     );
     updates.extend(
         account::login::status::login_status_if_in_use(&chat.rooms, account)
-            .map(|update| update.to_fact()),
+            .map(|update| update.to_raw()),
     );
     updates.extend(
-        account::email::email_status(&chat.rooms, now_ms, account).map(|update| update.to_fact()),
+        account::email::email_status(&chat.rooms, now_ms, account).map(|update| update.to_raw()),
     );
-    updates.extend(chat.emails.refused_for(account).map(|refused| refused.to_fact()));
+    updates.extend(chat.emails.refused_for(account).map(|refused| refused.to_raw()));
     let warning = account::second_factor::wrong_codes(&chat.rooms, now_ms, account);
-    updates.extend(warning.map(|update| update.to_fact()));
-    updates.extend(timeline::files::file_setting(&chat.rooms).map(|setting| setting.to_fact()));
-    updates.extend(admin::offline::offline_policy(&chat.rooms).map(|update| update.to_fact()));
+    updates.extend(warning.map(|update| update.to_raw()));
+    updates.extend(timeline::files::file_setting(&chat.rooms).map(|setting| setting.to_raw()));
+    updates.extend(admin::offline::offline_policy(&chat.rooms).map(|update| update.to_raw()));
     updates.extend(
         members::user_groups::names(&chat.rooms)
             .filter(|_| is_internal)
-            .map(|update| update.to_fact()),
+            .map(|update| update.to_raw()),
     );
     updates
 }
@@ -387,8 +393,8 @@ mod tests {
 
     #[test]
     fn debug_output_hides_update_payload() {
-        let update = Fact { number: invite::InvitationIs::NUMBER, what: b"secret".to_vec() };
-        assert_eq!(format!("{update:?}"), "Fact(number 8, 6 bytes)");
+        let update = RawUpdate { number: invite::InvitationIs::NUMBER, what: b"secret".to_vec() };
+        assert_eq!(format!("{update:?}"), "RawUpdate(number 8, 6 bytes)");
     }
 
     /// One of each first-release request, with its kind and postcard-encoded body.
@@ -443,7 +449,7 @@ mod tests {
         assert_eq!(read(11, b"\x07\x03teas"), Err(DecodeError::Malformed(11)), "too long");
         let request = RequestId(7);
         let mid = Mid::new(1);
-        let newer = Request::Feature(Asked { request, mid, number: u16::MAX, what: vec![1] });
+        let newer = Request::Feature(RawRequest { request, mid, number: u16::MAX, what: vec![1] });
         assert_eq!(validate_body(newer.clone()), Ok(newer));
     }
 }

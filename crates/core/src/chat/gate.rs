@@ -34,7 +34,7 @@ use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::token::DeviceScope;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// A role in the chat as a whole. Each has the permissions of the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -107,7 +107,7 @@ impl Actor {
         } else {
             text!("owner-only", "only the owner of this cluster can do that")
         };
-        Err((Why::Forbidden, reason))
+        Err((ErrorReason::Forbidden, reason))
     }
 }
 
@@ -123,10 +123,10 @@ pub(crate) fn check_credential(
         if let Some(token) = credential.api_token {
             api_tokens::check(rooms, account, token)?;
         } else if account.is_app() {
-            return Err((Why::BadToken, "an app can only use its own tokens".into()));
+            return Err((ErrorReason::BadToken, "an app can only use its own tokens".into()));
         } else if let Err(reason) = rooms.accepts_token(account, credential.login.as_ref()) {
             let reason = logout_reason(rooms, account, credential.login.as_ref(), reason);
-            return Err((Why::BadToken, reason));
+            return Err((ErrorReason::BadToken, reason));
         }
     }
     access::check_active(rooms, now_ms, account, credential.scope(rooms, account))
@@ -189,7 +189,7 @@ impl RequestContext<'_> {
             "administrator-protected",
             "administrators can't do that to the owner or to an administrator"
         );
-        Err((Why::Forbidden, reason))
+        Err((ErrorReason::Forbidden, reason))
     }
 
     /// Checks that an account is active, and that its kind has an ability.
@@ -208,7 +208,7 @@ impl RequestContext<'_> {
                 text!("no-such-account", "there is no such account")
             }
         };
-        Err((Why::Forbidden, reason))
+        Err((ErrorReason::Forbidden, reason))
     }
 
     /// Checks that an account was not removed from the chat. Only administrators learn why it was.
@@ -225,7 +225,7 @@ impl RequestContext<'_> {
         } else {
             text!("user-inactive", "the account of {nick} is not active", nick)
         };
-        Err((Why::Forbidden, reason))
+        Err((ErrorReason::Forbidden, reason))
     }
 
     /// Refuses to lift a restriction of an app that stays in force through its responsible user.
@@ -243,7 +243,7 @@ impl RequestContext<'_> {
             "{nick} is responsible for this app, and was removed from the room or made read-only; undo that, or replace the app",
             nick = self.nick_of(person)
         );
-        Err((Why::Conflict, reason))
+        Err((ErrorReason::Conflict, reason))
     }
 
     /// Whether the requester can add or admit a user to a room, as far as that user is concerned.
@@ -258,7 +258,7 @@ impl RequestContext<'_> {
 /// The refusal for a credential whose scope a request does not have.
 fn outside_scope(scope: Scope, device: DeviceScope, allowed: Scopes) -> Refusal {
     if allowed == Scopes::ANONYMOUS && scope != Scope::ApiToken {
-        return (Why::Invalid, "send this before attaching, on a new connection".into());
+        return (ErrorReason::Invalid, "send this before attaching, on a new connection".into());
     }
     let reason = match scope {
         Scope::PostingBot => posting_only(),
@@ -277,5 +277,5 @@ fn outside_scope(scope: Scope, device: DeviceScope, allowed: Scopes) -> Refusal 
         ),
         Scope::App => access::limited_login(),
     };
-    (Why::Forbidden, reason)
+    (ErrorReason::Forbidden, reason)
 }

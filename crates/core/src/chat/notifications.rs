@@ -28,7 +28,7 @@ use crate::types::push::SubscriptionId;
 use crate::types::time::Now;
 use crate::types::translatable::Text;
 use crate::wire::frame::RawEphemeral;
-use crate::wire::session::{Item, Plain, Why};
+use crate::wire::session::{ErrorReason, Item, Plain};
 
 /// The parts of the chat that decide whether someone is notified.
 pub(crate) struct Context<'a> {
@@ -94,7 +94,9 @@ impl Effect {
             }
             Self::Respond { session, request, result } => match result {
                 Ok(()) => chat.answer(node, session, Item::Done(Plain { request })),
-                Err(reason) => chat.refuse(node, session, refusal(request, Why::Conflict, reason)),
+                Err(reason) => {
+                    chat.refuse(node, session, refusal(request, ErrorReason::Conflict, reason))
+                }
             },
             Self::Broadcast(event) => chat.ephemeral_outbox.push(event),
             Self::EndSubscription { account, subscription } => {

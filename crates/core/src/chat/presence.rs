@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::chat::accounts::cache::AccountCache;
-use crate::types::id::{AccountId, Origin, RoomId, Slot};
+use crate::types::id::{AccountId, Origin, RoomId, ServerName};
 use crate::types::time::{Now, Time};
 use crate::wire::frame::PresenceUpdate;
 
@@ -44,7 +44,7 @@ pub struct Presence {
     linger_ends: BTreeSet<(Time, PresenceKey)>,
     /// Local entries that changed since the last broadcast.
     changed: BTreeSet<PresenceKey>,
-    remote: BTreeMap<Slot, RemotePresence>,
+    remote: BTreeMap<ServerName, RemotePresence>,
     /// All entries by room.
     index: PresenceIndex,
     /// Offline accounts, with the time they were last seen.
@@ -106,7 +106,7 @@ impl Presence {
     }
 
     /// Handles a new link. Entries from an earlier run of that server are dropped.
-    pub fn link_up(&mut self, server_name: &Slot, origin: Origin) {
+    pub fn link_up(&mut self, server_name: &ServerName, origin: Origin) {
         match self.remote.get_mut(server_name) {
             Some(remote) if remote.origin == origin => remote.away_since = None,
             _ => {
@@ -119,14 +119,14 @@ impl Presence {
     }
 
     /// Handles a lost link. Its users stay visible for the grace period.
-    pub fn link_down(&mut self, now: Now, server_name: &Slot) {
+    pub fn link_down(&mut self, now: Now, server_name: &ServerName) {
         if let Some(remote) = self.remote.get_mut(server_name) {
             remote.away_since = Some(now.time);
         }
     }
 
     /// Applies another server's update.
-    pub fn apply_remote(&mut self, server_name: &Slot, update: PresenceUpdate) {
+    pub fn apply_remote(&mut self, server_name: &ServerName, update: PresenceUpdate) {
         let Some(remote) = self.remote.get_mut(server_name) else { return };
         if update.full {
             // Entries that remain must not count as changed.
@@ -254,10 +254,15 @@ impl Presence {
 
     /// The servers on which an account has a room open, or is attached; `me` is this one. An
     /// unreachable server counts only for users who have not reconnected elsewhere.
-    pub fn servers(&self, account: AccountId, room: Option<RoomId>, me: &Slot) -> Vec<Slot> {
+    pub fn servers(
+        &self,
+        account: AccountId,
+        room: Option<RoomId>,
+        me: &ServerName,
+    ) -> Vec<ServerName> {
         let key = (account, room);
         let is_back = self.is_local(&key) || self.is_on_linked_server(&key);
-        let mut servers: Vec<Slot> = self
+        let mut servers: Vec<ServerName> = self
             .remote
             .iter()
             .filter(|(_, remote)| remote.away_since.is_none() || !is_back)

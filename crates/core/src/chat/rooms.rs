@@ -63,7 +63,7 @@ use crate::types::time::Key;
 use crate::types::translatable::Text;
 use crate::types::vector::Vector;
 
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 use bans::AddressBanIndex;
 use deleted_accounts::Heirs;
 use imported::IdentityIndex;
@@ -75,7 +75,7 @@ use profiles::ProfileIndex;
 use visitors::Visitor;
 
 /// Why a request is refused: a code for programs, and a text that says what to do.
-pub(crate) type Refusal = (Why, Text);
+pub(crate) type Refusal = (ErrorReason, Text);
 
 /// The replicated state of all rooms and accounts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]

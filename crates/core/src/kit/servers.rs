@@ -10,7 +10,7 @@ use crate::config::{Config, ServerIdentity};
 use crate::io::{Input, Output, Peer};
 use crate::node::membership::Greeting;
 use crate::replica::Replica;
-use crate::types::disk_health::Standing;
+use crate::types::disk_health::DiskHealth;
 use crate::types::id::{LinkId, Log, Origin, SessionId};
 use crate::types::time::{Now, Time};
 use crate::wire::frame::{Frame, SERVER_MINOR};
@@ -146,7 +146,7 @@ impl Servers {
             generation,
             server,
             origin,
-            standing: Standing::Sound,
+            standing: DiskHealth::Sound,
             minor: self.minor,
         }
     }

@@ -2,7 +2,7 @@
 
 use super::Replica;
 use crate::chat::history::retention;
-use crate::types::id::Slot;
+use crate::types::id::ServerName;
 use crate::types::time::Now;
 use crate::types::vector::Vector;
 
@@ -43,7 +43,7 @@ impl Replica {
     }
 
     /// The linked servers that are not known to have all these events on disk.
-    pub fn servers_behind(&self, events: &Vector) -> Vec<Slot> {
+    pub fn servers_behind(&self, events: &Vector) -> Vec<ServerName> {
         let linked = self.node.links.values().map(|peer| &peer.slot);
         linked
             .filter(|server_name| self.node.broadcast.missing_on(server_name, events) > 0)

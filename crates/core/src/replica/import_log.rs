@@ -14,7 +14,7 @@ use crate::chat::sessions::request::write::Author;
 use crate::chat::{Chat, registers};
 use crate::node::Unwritable;
 use crate::node::import_log::ImportLog;
-use crate::types::id::{AccountId, RequestId, RoomId, Slot};
+use crate::types::id::{AccountId, RequestId, RoomId, ServerName};
 use crate::types::time::{Hlc, Now};
 use crate::types::vector::Vector;
 use crate::wire::session::ServerState;
@@ -26,7 +26,7 @@ pub enum ImportBlocked {
     /// This server's disk is behind. Try again.
     Disk,
     /// These linked servers are behind. Try again.
-    Servers(Vec<Slot>),
+    Servers(Vec<ServerName>),
     /// A majority of the servers is not reachable. That may pass.
     Quorum,
     /// The import must end, for this reason.

@@ -9,7 +9,7 @@ use crate::node::membership::Membership;
 use crate::node::observation::Observation;
 use crate::node::setting_table::{ACCOUNTS, CONVERSATIONS, ROOMS};
 
-use crate::types::id::{Log, Slot};
+use crate::types::id::{Log, ServerName};
 use crate::types::problem::Findings;
 use crate::types::problem::Problem;
 use crate::types::time::Now;
@@ -62,7 +62,7 @@ impl Replica {
     }
 
     #[doc(hidden)]
-    pub const fn peer_findings(&self) -> &BTreeMap<Slot, Findings> {
+    pub const fn peer_findings(&self) -> &BTreeMap<ServerName, Findings> {
         &self.chat.problems.peer_findings
     }
 
@@ -101,7 +101,7 @@ impl Replica {
         &mut self.node.membership
     }
 
-    pub fn site_clock_leads(&self) -> Vec<(Slot, u64)> {
+    pub fn site_clock_leads(&self) -> Vec<(ServerName, u64)> {
         self.node.site_clock_leads()
     }
 }

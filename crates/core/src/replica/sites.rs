@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::Replica;
 use crate::node::sites::LinkRecords;
-use crate::types::id::{LinkId, Slot};
+use crate::types::id::{LinkId, ServerName};
 
 impl Replica {
     /// Gives a new link the round trip that its handshake measured.
@@ -20,7 +20,7 @@ impl Replica {
     }
 
     /// Since when each absent server of another site has been away, for the next run's [`Self::link_records`].
-    pub fn absences(&mut self) -> BTreeMap<Slot, u64> {
+    pub fn absences(&mut self) -> BTreeMap<ServerName, u64> {
         let away = self.members().others().filter_map(|server| {
             Some((server.name.clone(), self.node.away_since_ms(&server.name)?))
         });

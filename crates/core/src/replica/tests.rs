@@ -3,7 +3,7 @@
 use super::*;
 use crate::kit::{WALL_MS, commit_to_empty_disk, config, peer, slot, unknown_event};
 use crate::store::{Batch, Outcome};
-use crate::types::disk_health::Standing;
+use crate::types::disk_health::DiskHealth;
 use crate::types::event::{BODY_BYTES_MAX, Body, CHAIN_START, Event, Topic};
 use crate::types::id::{AccountId, Log, Mid, Origin, RoomId, ServerId, SessionId};
 use crate::types::time::Hlc;
@@ -105,7 +105,7 @@ fn logged(outputs: &[Output]) -> Vec<(Severity, &str)> {
 }
 
 /// `s1` of three, of which `s3` is linked, or both.
-fn of_three(disk_health: Standing, links: &[u8]) -> Replica {
+fn of_three(disk_health: DiskHealth, links: &[u8]) -> Replica {
     let loaded = LoadedState { disk_health, ..LoadedState::default() };
     let mut replica = Replica::new(config(1, 3), &loaded, 1, at(0));
     for n in links {

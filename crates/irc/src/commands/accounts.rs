@@ -4,7 +4,7 @@ use chatty_protocol::features::account::gateway::Quit;
 use chatty_protocol::features::account::login::Login;
 use chatty_protocol::features::account::register::RegisterAccount;
 use chatty_protocol::id::AccountId;
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 use chatty_protocol::types::mask;
 use chatty_protocol::types::secret::Secret;
 
@@ -127,9 +127,9 @@ impl<H: Host> Connection<H> {
                 return Err(error);
             };
             let code = match cause {
-                Why::NameTaken => "ACCOUNT_EXISTS",
-                Why::Invalid if is_named => "WEAK_PASSWORD",
-                Why::Invalid => "BAD_ACCOUNT_NAME",
+                ErrorReason::NameTaken => "ACCOUNT_EXISTS",
+                ErrorReason::Invalid if is_named => "WEAK_PASSWORD",
+                ErrorReason::Invalid => "BAD_ACCOUNT_NAME",
                 _ => "TEMPORARILY_UNAVAILABLE",
             };
             return Err(fail(code, &reason));
@@ -153,7 +153,7 @@ impl<H: Host> Connection<H> {
 
 /// Whether a password was correct, but is not enough.
 pub(super) const fn needs_second_factor(rejection: &Rejection) -> bool {
-    matches!(rejection.why, Why::CodeRequired | Why::SecondFactorRequired)
+    matches!(rejection.why, ErrorReason::CodeRequired | ErrorReason::SecondFactorRequired)
 }
 
 /// IRC has no way to ask for a code.

@@ -9,7 +9,7 @@ use chatty_protocol::features::room::entry::{
 use chatty_protocol::features::room::leave::LeaveRoom;
 use chatty_protocol::features::room::modes::{RoomMode, TopicDetails};
 use chatty_protocol::features::{Kick, Topic};
-use chatty_protocol::session::{ROOMS_OPEN_MAX, Why};
+use chatty_protocol::session::{ErrorReason, ROOMS_OPEN_MAX};
 
 use super::need_more_params;
 use crate::capabilities::Cap;
@@ -67,12 +67,12 @@ impl<H: Host> Connection<H> {
         match self.change(&JoinRoom { room, key: key.to_owned(), last: 0 }).await {
             Err(Error::Rejected(Rejection { why: cause, reason, .. })) => {
                 let number = match cause {
-                    Why::Invalid => ERR_BADCHANMASK,
-                    Why::ByInvitation | Why::Kicked => ERR_INVITEONLYCHAN,
-                    Why::Banned | Why::AddressBanned => ERR_BANNEDFROMCHAN,
-                    Why::WrongKey => ERR_BADCHANNELKEY,
-                    Why::RoomFull => ERR_CHANNELISFULL,
-                    Why::Full => ERR_TOOMANYCHANNELS,
+                    ErrorReason::Invalid => ERR_BADCHANMASK,
+                    ErrorReason::ByInvitation | ErrorReason::Kicked => ERR_INVITEONLYCHAN,
+                    ErrorReason::Banned | ErrorReason::AddressBanned => ERR_BANNEDFROMCHAN,
+                    ErrorReason::WrongKey => ERR_BADCHANNELKEY,
+                    ErrorReason::RoomFull => ERR_CHANNELISFULL,
+                    ErrorReason::Full => ERR_TOOMANYCHANNELS,
                     _ => ERR_NOSUCHCHANNEL,
                 };
                 Err(Error::numeric(number, &[channel], reason))

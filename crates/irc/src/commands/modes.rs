@@ -4,7 +4,7 @@ use chatty_protocol::features::room::modes::{
     GetRoomModes, MaskList, RoomMode, RoomModes, SetRoomMode,
 };
 use chatty_protocol::id::{AccountId, RoomId};
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 use chatty_protocol::types::mask::HOST_LETTERS;
 
 use super::need_more_params;
@@ -130,10 +130,10 @@ impl<H: Host> Connection<H> {
         };
         let request = SetRoomMode { room: self.client.room_reference(channel)?, mode };
         self.change(&request).await.map(drop).map_err(|error| match error {
-            Error::Rejected(rejection) if rejection.why == Why::Invalid => {
+            Error::Rejected(rejection) if rejection.why == ErrorReason::Invalid => {
                 invalid(&rejection.reason)
             }
-            Error::Rejected(rejection) if rejection.why == Why::Full => {
+            Error::Rejected(rejection) if rejection.why == ErrorReason::Full => {
                 Error::numeric(ERR_BANLISTFULL, &[channel, &name], rejection.reason)
             }
             error => error.about(channel, param),
@@ -156,7 +156,7 @@ impl<H: Host> Connection<H> {
     /// Asks for a channel's modes and topic.
     pub(crate) async fn room_modes(&mut self, channel: &str) -> Outcome<RoomModes> {
         match self.request(&GetRoomModes(self.client.room_reference(channel)?)).await {
-            Err(error) if error.reason() == Some(Why::Invalid) => {
+            Err(error) if error.reason() == Some(ErrorReason::Invalid) => {
                 Err(Error::no_such_channel(channel))
             }
             response => response.map_err(|error| error.about(channel, ""))?.update(),

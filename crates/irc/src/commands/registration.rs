@@ -5,7 +5,7 @@ use chatty_protocol::features::account::gateway::StartGateway;
 use chatty_protocol::features::members::profile::{REAL_NAME_BYTES_MAX, USER_NAME_BYTES_MAX};
 use chatty_protocol::id::RequestId;
 use chatty_protocol::session::{
-    Attach, CLIENT_MINOR, Direct, Item, Request, Welcome, Why, check_nick,
+    Attach, CLIENT_MINOR, Direct, ErrorReason, Item, Request, Welcome, check_nick,
 };
 use chatty_protocol::vector::Vector;
 
@@ -102,7 +102,7 @@ impl<H: Host> Connection<H> {
             return Err(Error::Closing(reason.into()));
         }
         let welcome = match self.attach(credentials.as_deref()).await {
-            Err(error) if error.reason() == Some(Why::NameTaken) => {
+            Err(error) if error.reason() == Some(ErrorReason::NameTaken) => {
                 self.close_session();
                 let nick = names::nick(&std::mem::take(&mut self.client.name));
                 self.registration.taken_nick.get_or_insert_with(|| nick.clone());
@@ -128,7 +128,7 @@ impl<H: Host> Connection<H> {
             match self.log_in(account, password).await {
                 Ok(credentials) => return self.adopt(credentials, false).await,
                 // Some clients give up after a wrong password, instead of trying another server.
-                Err(rejection) if rejection.why == Why::NotReady => {
+                Err(rejection) if rejection.why == ErrorReason::NotReady => {
                     return Err(Error::Closing(rejection.reason));
                 }
                 Err(rejection) if needs_second_factor(&rejection) => {
@@ -187,7 +187,7 @@ impl<H: Host> Connection<H> {
 
 fn in_use(error: Error, nick: &str) -> Error {
     match error.reason() {
-        Some(Why::NameTaken) => Error::numeric(
+        Some(ErrorReason::NameTaken) => Error::numeric(
             ERR_NICKNAMEINUSE,
             &[nick],
             "Nickname is already in use. If it is yours, log in.",

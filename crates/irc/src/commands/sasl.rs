@@ -2,7 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 
 use super::accounts::Credentials;
 use crate::capabilities::Cap;
@@ -74,7 +74,7 @@ impl<H: Host> Connection<H> {
         let (account, password) = split_plain(&text).ok_or_else(invalid)?;
         self.log_in(account, password).await.map_err(|rejection| match rejection.why {
             // After a failure the client would give up or go on as a guest, instead of trying another server.
-            Why::NotReady => Error::Closing(rejection.reason),
+            ErrorReason::NotReady => Error::Closing(rejection.reason),
             _ => failure(rejection.reason),
         })
     }

@@ -5,7 +5,7 @@ use chatty_protocol::features::members::lookup::{FindUsers, FoundUser, User, Use
 use chatty_protocol::features::members::profile::{Profile, SetProfile};
 use chatty_protocol::features::profiles::profile::{GetProfiles, ProfileList};
 use chatty_protocol::id::AccountId;
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 use chatty_protocol::types::mask;
 
 use crate::client::{Client, away_text, user_name};
@@ -24,7 +24,9 @@ impl<H: Host> Connection<H> {
     pub(crate) async fn find_users(&mut self, query: FindUsers) -> Outcome<Vec<FoundUser>> {
         match self.request(&query).await {
             Ok(response) => Ok(response.updates().flat_map(|list: UserList| list.users).collect()),
-            Err(error) if error.reason().is_some_and(|code| code != Why::Busy) => Ok(Vec::new()),
+            Err(error) if error.reason().is_some_and(|code| code != ErrorReason::Busy) => {
+                Ok(Vec::new())
+            }
             Err(error) => Err(error),
         }
     }
@@ -58,7 +60,7 @@ impl<H: Host> Connection<H> {
         let profile =
             Profile { real_name: line.param(0).to_owned(), ..self.client.profile.clone() };
         self.change(&SetProfile(profile)).await.map(drop).map_err(|error| match error {
-            Error::Rejected(rejection) if rejection.why == Why::Invalid => {
+            Error::Rejected(rejection) if rejection.why == ErrorReason::Invalid => {
                 Error::fail(&["INVALID_REALNAME"], rejection.reason)
             }
             error => error,

@@ -3,7 +3,7 @@
 use chatty_protocol::features::timeline::annotations::{DeleteMessage, React};
 use chatty_protocol::features::timeline::signals::Signal;
 use chatty_protocol::features::timeline::typing::StartTyping;
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 use chatty_protocol::types::annotation::check_emoji;
 
 use super::msgid;
@@ -79,7 +79,7 @@ impl<H: Host> Connection<H> {
             self.synchronize().await?;
         }
         match self.change(&DeleteMessage::new(message.in_room(room))).await {
-            Err(error) if error.reason() == Some(Why::Unknown) => Err(unknown()),
+            Err(error) if error.reason() == Some(ErrorReason::Unknown) => Err(unknown()),
             Err(Error::Rejected(rejection)) => {
                 Err(Error::fail(&["REDACT_FORBIDDEN", target, id], rejection.reason))
             }

@@ -6,7 +6,7 @@ use chatty_protocol::features::History;
 use chatty_protocol::features::timeline::latest::ReadLatest;
 use chatty_protocol::features::timeline::read_messages::{ReadMessages, Selection};
 use chatty_protocol::id::{Origin, RoomId};
-use chatty_protocol::session::{self, Item, PAGE_LINES_MAX, Why};
+use chatty_protocol::session::{self, ErrorReason, Item, PAGE_LINES_MAX};
 use chatty_protocol::time::{Hlc, Key};
 use chatty_protocol::types::message::MessageRef;
 
@@ -31,7 +31,7 @@ impl Page {
     /// The page in a response. A conversation that has not begun, or has ended, is empty.
     fn of(response: Outcome<Response>) -> Outcome<Self> {
         match response {
-            Err(error) if error.reason() == Some(Why::NoSuchRoom) => Ok(Self(None)),
+            Err(error) if error.reason() == Some(ErrorReason::NoSuchRoom) => Ok(Self(None)),
             response => Ok(Self(response?.0.pop())),
         }
     }

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use chatty_protocol::id::RequestId;
-use chatty_protocol::session::{Refused, Request, Sent, Why};
+use chatty_protocol::session::{ErrorReason, Refused, Request, Sent};
 
 use crate::client::away_text;
 use crate::connection::Connection;
@@ -61,8 +61,8 @@ impl Outbox {
 pub(super) fn cannot_send(error: Error, target: &str) -> Error {
     let Error::Rejected(rejection) = error else { return error };
     match rejection.why {
-        Why::NoSuchPerson => Error::no_such_nick(target),
-        Why::NoSuchRoom => Error::no_such_channel(target),
+        ErrorReason::NoSuchPerson => Error::no_such_nick(target),
+        ErrorReason::NoSuchRoom => Error::no_such_channel(target),
         _ => Error::numeric(ERR_CANNOTSENDTOCHAN, &[target], rejection.reason),
     }
 }
@@ -135,7 +135,7 @@ impl<H: Host> Connection<H> {
         let outbox = &mut self.messages.outbox;
         let Some(index) = outbox.position(refused.request) else { return false };
         let rejection = self.session.rejection(refused);
-        if rejection.why == Why::Busy {
+        if rejection.why == ErrorReason::Busy {
             let delay = Duration::from_millis(rejection.retry_ms.into()).max(RETRY_DELAY_MIN);
             outbox.retry_at.get_or_insert(self.host.elapsed() + delay);
             outbox.messages[index].is_refused = true;

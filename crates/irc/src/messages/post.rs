@@ -1,13 +1,13 @@
 //! What an item shows in a conversation, whichever client gets it.
 
 use chatty_protocol::event::{Body, Identity};
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::apps::PrivateReply;
 use chatty_protocol::features::members::lookup::User;
 use chatty_protocol::features::timeline::signals::{Signal, SignalReceived};
 use chatty_protocol::features::timeline::typing::Typing;
 use chatty_protocol::id::{AccountId, Mid, RoomId};
-use chatty_protocol::session::{Fact, Item, Line};
+use chatty_protocol::session::{Item, Line, RawUpdate};
 use chatty_protocol::time::Key;
 use chatty_protocol::types::message::{MessageAction, MessageRef, MessageUpdate};
 use chatty_protocol::types::message_style::Manner;
@@ -99,7 +99,7 @@ impl Post {
             }
             _ => return None,
         };
-        let manner = event.besides().manner;
+        let manner = event.trailing_fields().manner;
         let details = event.details();
         let (manner, text) =
             manner.unmarked(&text).map_or((Manner::Said, &*text), |unmarked| (manner, unmarked));
@@ -130,7 +130,7 @@ impl Post {
         Some(Self { recipient, key: Some(message.key()), tags, ..post })
     }
 
-    fn of_update(update: &Fact, user: &impl Fn(AccountId) -> User) -> Option<Self> {
+    fn of_update(update: &RawUpdate, user: &impl Fn(AccountId) -> User) -> Option<Self> {
         if let Some(typing) = Typing::read(update) {
             let author = Author::new(user(typing.account), &typing.nick);
             let tags = vec![(TYPING_TAG.0.into(), TYPING_TAG.1.into())];

@@ -1,10 +1,10 @@
 //! Decides which posts a client gets, and under which target.
 
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::positions::{Cursor, ReadTimeChanged, ReplayEnd};
 use chatty_protocol::features::account::settings::{Setting, Settings};
 use chatty_protocol::id::{AccountId, RoomId};
-use chatty_protocol::session::{Fact, Item};
+use chatty_protocol::session::{Item, RawUpdate};
 use chatty_protocol::types::message::MessageRef;
 
 use super::post::{Content, Post};
@@ -60,7 +60,7 @@ impl<H: Host> Connection<H> {
         true
     }
 
-    fn on_message_update(&mut self, update: &Fact, delivery: &Delivery) -> bool {
+    fn on_message_update(&mut self, update: &RawUpdate, delivery: &Delivery) -> bool {
         if let Some(Cursor(cursor)) = Cursor::read(update) {
             self.messages.replay.advance(&cursor);
         } else if let Some(ReplayEnd(stored)) = ReplayEnd::read(update) {

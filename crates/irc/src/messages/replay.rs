@@ -9,7 +9,7 @@ use std::time::Duration;
 use chatty_protocol::features::Feature as _;
 use chatty_protocol::features::account::positions::{GetCursor, SaveCursor};
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::{Asked, Gap, Request, Target};
+use chatty_protocol::session::{Gap, RawRequest, Request, Target};
 use chatty_protocol::time::Key;
 use chatty_protocol::types::to_bytes;
 use chatty_protocol::vector::Vector;
@@ -164,7 +164,8 @@ impl<H: Host> Connection<H> {
         if let Some(device) = self.messages.replay.device.clone().filter(|_| is_confirmed) {
             let request = self.next_request();
             let what = to_bytes(&SaveCursor { device, cursor });
-            let asked = Asked { request, mid: self.next_mid(), number: SaveCursor::NUMBER, what };
+            let asked =
+                RawRequest { request, mid: self.next_mid(), number: SaveCursor::NUMBER, what };
             self.host.submit(Request::Feature(asked)).await;
         }
         Ok(())

@@ -4,7 +4,7 @@ mod certificates;
 mod dialling;
 mod streams;
 
-use chatty_protocol::id::{ClusterId, ServerId, Slot};
+use chatty_protocol::id::{ClusterId, ServerId, ServerName};
 
 use super::*;
 use crate::pki::{Authority, Fingerprint, SERVER_VALIDITY};
@@ -21,8 +21,8 @@ fn authority(cluster: u128) -> Authority {
 }
 
 fn identity(cluster: ClusterId, server: u128) -> Identity {
-    let slot = Slot::new(format!("s{server}")).unwrap();
-    Identity { cluster, slot, generation: 1, server: ServerId::new(server) }
+    let server_name = ServerName::new(format!("s{server}")).unwrap();
+    Identity { cluster, slot: server_name, generation: 1, server: ServerId::new(server) }
 }
 
 fn config(authority: &Authority, server: u128) -> ServerEndpointConfig {

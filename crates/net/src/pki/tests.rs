@@ -5,7 +5,7 @@ use super::*;
 fn identity(cluster: u128) -> Identity {
     Identity {
         cluster: ClusterId::new(cluster),
-        slot: Slot::new("s1").unwrap(),
+        slot: ServerName::new("s1").unwrap(),
         generation: u64::MAX,
         server: ServerId::new(7),
     }

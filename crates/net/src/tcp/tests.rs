@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use bytes::{BufMut as _, Bytes};
-use chatty_protocol::id::{ClusterId, ServerId, Slot};
+use chatty_protocol::id::{ClusterId, ServerId, ServerName};
 use socket2::{Domain, Socket, Type};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
@@ -27,9 +27,9 @@ impl Echo {
     async fn start(protocols: &[&[u8]]) -> Self {
         let authority = authority();
         let cluster = authority.cluster();
-        let slot = Slot::new("s1").unwrap();
+        let server_name = ServerName::new("s1").unwrap();
         let server = ServerId::new(1);
-        let identity = Identity { cluster, slot, generation: 1, server };
+        let identity = Identity { cluster, slot: server_name, generation: 1, server };
         let credentials = authority.issue_server(&identity, SERVER_VALIDITY).unwrap();
         let tls = TlsAcceptor::from(over_tcp(&credentials, authority.cert_pem(), protocols));
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();

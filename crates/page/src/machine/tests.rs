@@ -2,8 +2,8 @@
 
 use chatty_protocol::features::majority::MajorityStatus;
 use chatty_protocol::features::refusal_detail::RefusalDetail;
-use chatty_protocol::features::{Open, Tell as _};
-use chatty_protocol::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, Slot};
+use chatty_protocol::features::{FeatureUpdate as _, Open};
+use chatty_protocol::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, ServerName};
 use chatty_protocol::kit;
 use chatty_protocol::session::{
     Level, OpenedRoom, Plain, Pong, Refused, RoomOpened, Send, ServerAddr, Target, Welcome,
@@ -108,9 +108,9 @@ impl Page {
     /// The only connected server reports that `s2` may have a majority without it.
     fn cut_off(&mut self) {
         let conn = *self.conns.keys().next().unwrap();
-        let status = MajorityStatus::new(false, vec![Slot::new("s2").unwrap()]);
+        let status = MajorityStatus::new(false, vec![ServerName::new("s2").unwrap()]);
         let now = self.at_ms;
-        self.machine().bytes_in(now, conn, &frame(&Item::Fact(status.to_fact())).unwrap());
+        self.machine().bytes_in(now, conn, &frame(&status.to_item()).unwrap());
     }
 
     fn work(&mut self) {
@@ -207,14 +207,14 @@ impl Page {
 
 fn welcome(clock_ms: u64) -> Welcome {
     let server = |name: &str, addr: &str| ServerAddr {
-        name: Slot::new(name).unwrap(),
+        name: ServerName::new(name).unwrap(),
         addr: addr.to_owned(),
     };
     Welcome {
         // It finds rooms by their names alone.
         minor: chatty_protocol::session::FEATURES_SINCE,
         cluster: ClusterId::new(1),
-        server: Slot::new("s1").unwrap(),
+        server: ServerName::new("s1").unwrap(),
         origin: Origin::new(9),
         servers: vec![server("s2", "127.0.0.1:2"), server("far", "192.0.2.1:7")],
         account: AccountId::new(1),
@@ -487,8 +487,8 @@ fn unsent_file_is_listed_again_after_a_reload() {
 #[test]
 fn paused_login_keeps_the_token_outbox_and_draft() {
     for (why, end) in [
-        (Why::LoginExpired, EndReason::Expired("paused".into())),
-        (Why::SecondFactorRequired, EndReason::FactorRequired("paused".into())),
+        (ErrorReason::LoginExpired, EndReason::Expired("paused".into())),
+        (ErrorReason::SecondFactorRequired, EndReason::FactorRequired("paused".into())),
     ] {
         let mut page = Page::default().open();
         page.types("anchor is out");
@@ -497,7 +497,7 @@ fn paused_login_keeps_the_token_outbox_and_draft() {
         let conn = *page.conns.keys().next().unwrap();
         let refused =
             Refused { request, code: Code::Forbidden, reason: "paused".into(), retry_ms: 0 };
-        for item in [Item::Fact(RefusalDetail { request, why }.to_fact()), Item::Refused(refused)] {
+        for item in [RefusalDetail { request, why }.to_item(), Item::Refused(refused)] {
             page.machine().bytes_in(0.0, conn, &frame(&item).unwrap());
         }
         page.work();

@@ -45,7 +45,7 @@ pub fn request(arguments: TokenStream, item: TokenStream) -> TokenStream {
     })
 }
 
-/// Declares an update: `#[update(NUMBER)]`. With `custom_encoding`, the type implements `Tell` itself.
+/// Declares an update: `#[update(NUMBER)]`. With `custom_encoding`, the type implements `FeatureUpdate` itself.
 #[proc_macro_attribute]
 pub fn update(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let Arguments { number, words } = parse_macro_input!(arguments);
@@ -53,7 +53,7 @@ pub fn update(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let name = &item.ident;
     let numbered = numbered(&item, &number);
     match words.as_slice() {
-        [] => quote!(#numbered impl crate::features::Tell for #name {}).into(),
+        [] => quote!(#numbered impl crate::features::FeatureUpdate for #name {}).into(),
         [option] if option == "custom_encoding" => numbered.into(),
         _ => error(&number, "expected `NUMBER`, and optionally `custom_encoding`"),
     }

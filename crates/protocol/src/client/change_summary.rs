@@ -1,6 +1,6 @@
 //! Describes a change to its user, and says which messages rely on it.
 
-use super::request::{Ask, OutgoingRequest};
+use super::request::{ClientRequest, OutgoingRequest};
 use super::rooms::Rooms;
 use crate::features::Feature;
 use crate::features::account::api_tokens::RevokeApiToken;
@@ -91,19 +91,21 @@ impl ChangeSummary {
         }
     }
 
-    fn of_legacy(request: &Ask, rooms: &Rooms) -> Self {
+    fn of_legacy(request: &ClientRequest, rooms: &Rooms) -> Self {
         let id_of = |name: &str| Some(rooms.id_of(name));
         match request {
-            Ask::Kick { room, nick, .. } => {
+            ClientRequest::Kick { room, nick, .. } => {
                 Self::restriction(Subject::Kick, id_of(room)).about(nick)
             }
-            Ask::Role { room, nick, .. } => Self::new(Subject::Role, id_of(room)).about(nick),
-            Ask::Topic { room, .. } => Self::new(Subject::Topic, id_of(room)),
-            Ask::Keep { room, .. } => Self::new(Subject::Settings, id_of(room)),
-            Ask::Open { room, .. } | Ask::Close { room, .. } => {
+            ClientRequest::Role { room, nick, .. } => {
+                Self::new(Subject::Role, id_of(room)).about(nick)
+            }
+            ClientRequest::Topic { room, .. } => Self::new(Subject::Topic, id_of(room)),
+            ClientRequest::Keep { room, .. } => Self::new(Subject::Settings, id_of(room)),
+            ClientRequest::Open { room, .. } | ClientRequest::Close { room, .. } => {
                 Self::new(Subject::Membership, id_of(room))
             }
-            Ask::Nick { .. } => Self::new(Subject::Profile, None),
+            ClientRequest::Nick { .. } => Self::new(Subject::Profile, None),
             _ => Self::OTHER,
         }
     }
@@ -230,7 +232,7 @@ impl ChangeSummary {
 fn parts(request: &OutgoingRequest) -> Option<(u16, &[u8])> {
     match request {
         OutgoingRequest::Feature { number, payload, .. } => Some((*number, payload)),
-        OutgoingRequest::Ask(_) | OutgoingRequest::Change(..) => None,
+        OutgoingRequest::Query(_) | OutgoingRequest::Change(..) => None,
     }
 }
 

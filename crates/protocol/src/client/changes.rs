@@ -13,7 +13,7 @@ use super::request::OutgoingRequest;
 use crate::bugs::bug;
 use crate::features::durability::{ChangeLost, ChangeStatus, WatchChange};
 use crate::features::timeline::annotations::{DeleteMessage, EditMessage, React};
-use crate::features::{Feature as _, Tell as _};
+use crate::features::{Feature as _, FeatureUpdate as _};
 use crate::text;
 use crate::types::id::{AccountId, Mid};
 use crate::types::time::{Key, Time};
@@ -88,7 +88,7 @@ impl Client {
             }
         };
         if is_news {
-            self.outputs.push_back(Output::Tell(status.to_fact()));
+            self.outputs.push_back(Output::Tell(status.to_raw()));
         }
     }
 
@@ -107,7 +107,7 @@ impl Client {
 
     pub(super) fn on_change_lost(&mut self, lost: ChangeLost) {
         // The application may still show what the change did.
-        self.outputs.push_back(Output::Tell(lost.to_fact()));
+        self.outputs.push_back(Output::Tell(lost.to_raw()));
 
         let is_lost = |_: &Mid, change: &mut Change| change.key == lost.key;
         let Some((_, change)) = self.changes.all.extract_if(.., is_lost).next() else { return };

@@ -14,8 +14,8 @@ use crate::types::message::{Extras, Reply};
 use crate::types::time::Time;
 use crate::types::to_bytes;
 use crate::wire::session::{
-    ACTIVITY_SINCE, ANNOTATIONS_SINCE, Code, EXTENSIONS_SINCE, Level, REQUEST_BYTES_MAX, Refused,
-    Request, Target, Why,
+    ACTIVITY_SINCE, ANNOTATIONS_SINCE, Code, EXTENSIONS_SINCE, ErrorReason, Level,
+    REQUEST_BYTES_MAX, Refused, Request, Target,
 };
 
 /// Room for a request's kind and ids.
@@ -36,7 +36,7 @@ impl Client {
                 let outgoing = if legacy_request.has_change_id() {
                     OutgoingRequest::Change(legacy_request, self.new_mid(now))
                 } else {
-                    OutgoingRequest::Ask(legacy_request)
+                    OutgoingRequest::Query(legacy_request)
                 };
                 let deadline = now + self.patience();
                 if let Err(failure) = self
@@ -215,7 +215,7 @@ impl Client {
             let cause = self.texts.note(cause);
             for (ticket, doubtful) in unknown {
                 let failure = Failure::refused(Code::Unknown, cause.clone(), doubtful);
-                self.fail(ticket, failure, Some(Why::UnknownRequest));
+                self.fail(ticket, failure, Some(ErrorReason::UnknownRequest));
             }
         }
         self.finish_arriving(now, minor);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::dial::PROGRESS_LIMIT;
 use super::io::{Attached, ClientEvent, Conn, Failure, LostWhy, Output};
 use super::journal::Journal;
-use super::request::{Answer, Ask};
+use super::request::{Answer, ClientRequest};
 use super::session::Session;
 use super::{Client, Phase};
 use crate::features::account::delete::DeleteAccount;
@@ -18,7 +18,8 @@ use crate::text;
 use crate::types::id::AccountId;
 use crate::types::time::Time;
 use crate::wire::session::{
-    Attach, CLIENT_MINOR, ClosedWhy, Code, IDS_SINCE, Plain, Request, RoomClosed, Welcome, Why,
+    Attach, CLIENT_MINOR, ClosedWhy, Code, ErrorReason, IDS_SINCE, Plain, Request, RoomClosed,
+    Welcome,
 };
 
 /// The most that a slow dial adds to the wait for an answer. It may have been slow only because its server was starting.
@@ -271,7 +272,7 @@ impl Client {
             // This server may not know a room yet and may have opened another room with the same
             // name. Close that one, except on an older server, which identifies rooms only by name
             // and would confuse the two.
-            if matches!(legacy_request, Ask::Close { .. }) && welcome.minor < IDS_SINCE {
+            if matches!(legacy_request, ClientRequest::Close { .. }) && welcome.minor < IDS_SINCE {
                 continue;
             }
             let request = self.request_id();
@@ -363,15 +364,15 @@ impl Client {
         self.phase = Phase::Ended;
         self.login = None;
         if let Some(Failure::Refused(code, _)) = &cause {
-            self.end_reason.get_or_insert(Why::from(*code));
+            self.end_reason.get_or_insert(ErrorReason::from(*code));
         }
         self.cancel_background_dials(Time::from_micros(u64::MAX));
         if let Some(Failure::Refused(Code::BadToken, reason)) = &cause {
             self.confirm_account_deletion(reason);
         }
-        let paused = self
-            .end_reason
-            .filter(|reason| matches!(reason, Why::LoginExpired | Why::SecondFactorRequired));
+        let paused = self.end_reason.filter(|reason| {
+            matches!(reason, ErrorReason::LoginExpired | ErrorReason::SecondFactorRequired)
+        });
         for (ticket, doubtful) in self.requests.drain().into_iter().chain(self.outbox.drain()) {
             let failure = match cause.clone().unwrap_or(Failure::Ended) {
                 Failure::Refused(code, reason) => Failure::refused(code, reason, doubtful),

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use crate::types::id::{AccountId, Slot};
+use crate::types::id::{AccountId, ServerName};
 use crate::types::rng::Rng;
 use crate::types::time::Time;
 use crate::wire::session::ServerAddr;
@@ -36,7 +36,7 @@ pub(super) const PROGRESS_LIMIT: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct KnownServer {
-    name: Option<Slot>,
+    name: Option<ServerName>,
     addr: String,
     /// It is not dialled before this time.
     retry_at: Time,
@@ -104,7 +104,7 @@ impl Dialer {
         dialer
     }
 
-    fn add(&mut self, name: Option<&Slot>, addr: &str, rank: u64) {
+    fn add(&mut self, name: Option<&ServerName>, addr: &str, rank: u64) {
         if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
             if name.is_some() {
                 known.name = name.cloned();
@@ -208,7 +208,7 @@ impl Dialer {
 
     /// The addresses that may lead to one of these servers. That includes a name which the servers share, even if it has
     /// led to the `current` one.
-    pub(super) fn addresses_of(&self, servers: &[Slot], current: &str) -> Vec<String> {
+    pub(super) fn addresses_of(&self, servers: &[ServerName], current: &str) -> Vec<String> {
         let may_lead_there = |known: &&KnownServer| match &known.name {
             _ if servers.is_empty() => false,
             _ if known.is_shared => true,
@@ -366,7 +366,7 @@ impl Dialer {
     pub(super) fn welcome(
         &mut self,
         addr: &str,
-        server: &Slot,
+        server: &ServerName,
         servers: &[ServerAddr],
         account: AccountId,
     ) {
@@ -394,7 +394,7 @@ impl Dialer {
 
 /// The weight of a server for an account: the same at every client, different for every account.
 fn rendezvous(account: AccountId, known: &KnownServer) -> u64 {
-    let name = known.name.as_ref().map_or(known.addr.as_str(), Slot::as_str);
+    let name = known.name.as_ref().map_or(known.addr.as_str(), ServerName::as_str);
     Uuid::new_v5(&Uuid::from_bytes(account.to_bytes()), name.as_bytes()).as_u64_pair().0
 }
 
@@ -403,7 +403,7 @@ mod tests {
     use super::*;
 
     fn server(name: &str) -> ServerAddr {
-        ServerAddr { name: Slot::new(name).unwrap(), addr: format!("{name}:1") }
+        ServerAddr { name: ServerName::new(name).unwrap(), addr: format!("{name}:1") }
     }
 
     fn dialer(names: &[&str], roam: Roam) -> (Dialer, Rng) {
@@ -508,7 +508,7 @@ mod tests {
         dialer.failed(now, "s1:1", &mut rng);
         now = now + dialer.timing.backoff_max;
         assert_ne!(dialer.next(now).as_deref(), Some("s1:1"), "it waits no more, and has failed");
-        dialer.welcome("s2:1", &Slot::new("s2").unwrap(), &[], AccountId::new(1));
+        dialer.welcome("s2:1", &ServerName::new("s2").unwrap(), &[], AccountId::new(1));
         assert_eq!(dialer.next(now).as_deref(), Some("s1:1"));
         dialer.failed(now, "s1:1", &mut rng);
         assert_eq!(dialer.failures, 1);
@@ -538,7 +538,7 @@ mod tests {
         assert_eq!(waits, [2500, 5000, 10_000, 10_000]);
         let least = Duration::from_millis(2500);
         assert_eq!(dialer.attach_timeout("s2:1"), least, "the others are as quick as before");
-        dialer.welcome("s1:1", &Slot::new("s1").unwrap(), &[], AccountId::new(1));
+        dialer.welcome("s1:1", &ServerName::new("s1").unwrap(), &[], AccountId::new(1));
         assert_eq!(dialer.attach_timeout("s1:1"), least);
     }
 
@@ -546,7 +546,7 @@ mod tests {
     fn roam_only_dials_one_server() {
         let (mut dialer, _) = dialer(&["s1", "s2"], Roam::Only("s2:1".into()));
         let list = [server("s1"), server("s2"), server("s3")];
-        dialer.welcome("s2:1", &Slot::new("s2").unwrap(), &list, AccountId::new(1));
+        dialer.welcome("s2:1", &ServerName::new("s2").unwrap(), &list, AccountId::new(1));
         let now = Time::from_micros(1);
         assert_eq!(dialer.known.len(), 1);
         assert_eq!(dialer.next(now).as_deref(), Some("s2:1"));
@@ -557,7 +557,7 @@ mod tests {
         let mut first = std::collections::BTreeMap::new();
         for account in 0..300 {
             let (mut dialer, _) = dialer(&["s1", "s2", "s3"], Roam::Anywhere);
-            dialer.welcome("s1:1", &Slot::new("s1").unwrap(), &[], AccountId::new(account));
+            dialer.welcome("s1:1", &ServerName::new("s1").unwrap(), &[], AccountId::new(account));
             *first.entry(dialer.next(Time::from_micros(1)).unwrap()).or_insert(0) += 1;
         }
         assert!(first.len() == 3 && first.values().all(|n| *n > 60), "{first:?}");
@@ -584,11 +584,11 @@ mod tests {
     fn peers_of_stopping_server_come_first() {
         let (mut dialer, _) = dialer(&["s1", "s2", "s3"], Roam::First("s1:1".into()));
         let now = Time::from_micros(5);
-        let moved = ServerAddr { name: Slot::new("s3").unwrap(), addr: "elsewhere:1".into() };
+        let moved = ServerAddr { name: ServerName::new("s3").unwrap(), addr: "elsewhere:1".into() };
         dialer.prefer(now, &[moved]);
         assert_eq!(dialer.next(now).as_deref(), Some("s3:1"), "by its name");
         assert_eq!(dialer.next(now + dialer.timing.backoff_min).as_deref(), Some("s1:1"));
-        let same = ServerAddr { name: Slot::new("x").unwrap(), addr: "s2:1".into() };
+        let same = ServerAddr { name: ServerName::new("x").unwrap(), addr: "s2:1".into() };
         let (mut dialer, _) = self::dialer(&["s1", "s2", "s3"], Roam::First("s1:1".into()));
         dialer.prefer(now, &[same]);
         assert_eq!(dialer.next(now).as_deref(), Some("s2:1"), "by its address");
@@ -600,15 +600,20 @@ mod tests {
     fn lists_servers_with_known_names() {
         let (mut dialer, _) = dialer(&["s2", "s1"], Roam::First("gate:1".into()));
         assert_eq!(dialer.named_servers(), [server("s1"), server("s2")]);
-        dialer.welcome("gate:1", &Slot::new("s3").unwrap(), &[server("s4")], AccountId::new(1));
-        let gate = ServerAddr { name: Slot::new("s3").unwrap(), addr: "gate:1".into() };
+        dialer.welcome(
+            "gate:1",
+            &ServerName::new("s3").unwrap(),
+            &[server("s4")],
+            AccountId::new(1),
+        );
+        let gate = ServerAddr { name: ServerName::new("s3").unwrap(), addr: "gate:1".into() };
         assert_eq!(dialer.named_servers(), [server("s1"), server("s2"), gate, server("s4")]);
     }
 
     #[test]
     fn a_server_with_two_addresses_is_one_server() {
         let (mut dialer, mut rng) = dialer(&["s1"], Roam::First("gate:1".into()));
-        dialer.welcome("gate:1", &Slot::new("s1").unwrap(), &[], AccountId::new(1));
+        dialer.welcome("gate:1", &ServerName::new("s1").unwrap(), &[], AccountId::new(1));
         let now = Time::from_micros(1_000_000);
         assert_eq!(dialer.refused(now, "gate:1"), None, "no other one may take it");
         dialer.failed(now, "gate:1", &mut rng);
@@ -637,7 +642,7 @@ mod tests {
         let mut dialer =
             Dialer::new(&Config { seeds: vec!["all:1".into()], ..Config::default() }, &mut rng);
         for n in 1..10 {
-            dialer.welcome("all:1", &crate::kit::slot(n), &[], AccountId::new(1));
+            dialer.welcome("all:1", &crate::kit::nth_name(n), &[], AccountId::new(1));
             dialer.left(now, "all:1", true, &mut rng);
             assert!(dialer.next_at() <= Some(now + Duration::from_millis(200)));
         }

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use crate::text;
-use crate::types::id::{AccountId, Mid, Origin, RoomId, Slot};
+use crate::types::id::{AccountId, Mid, Origin, RoomId, ServerName};
 use crate::types::time::Key;
 use crate::types::translatable::{Arg, ToArg};
-use crate::wire::session::{Code, Fact, Item, Level, Line, Request, RoomClosed, Target};
+use crate::wire::session::{Code, Item, Level, Line, RawUpdate, Request, RoomClosed, Target};
 
 use super::journal::Note;
-use super::request::{Answer, Ask};
+use super::request::{Answer, ClientRequest};
 
 /// Identifies a dial and the resulting connection. Never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -83,7 +83,7 @@ pub enum Command {
         /// The application's id for the request.
         ticket: Ticket,
         /// The request.
-        ask: Ask,
+        ask: ClientRequest,
     },
     /// Detaches and ends the client. Answered by [`ClientEvent::Ended`].
     Detach,
@@ -106,7 +106,7 @@ pub enum Output {
     /// Deliver an event to the application.
     Emit(ClientEvent),
     /// Deliver a feature update to the application. Only subscribers receive such updates.
-    Tell(Fact),
+    Tell(RawUpdate),
 }
 
 /// An event for the application.
@@ -118,7 +118,7 @@ pub enum ClientEvent {
     /// its clients over.
     Lost {
         /// The lost server.
-        server: Slot,
+        server: ServerName,
         /// The reason.
         why: LostWhy,
     },
@@ -133,7 +133,7 @@ pub enum ClientEvent {
     /// servers. Emitted once until a message is accepted.
     Held {
         /// The current server.
-        server: Slot,
+        server: ServerName,
         /// Why it rejects writes.
         why: LostWhy,
     },
@@ -192,7 +192,7 @@ pub enum ClientEvent {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attached {
     /// The server's name.
-    pub server: Slot,
+    pub server: ServerName,
     /// Its address as dialled.
     pub addr: String,
     /// The account.
@@ -259,7 +259,7 @@ pub struct MessageState {
     /// How many voters are known to have it on disk.
     pub replicas: u16,
     /// The reporting server.
-    pub server: Slot,
+    pub server: ServerName,
     /// The time since the application submitted it.
     pub elapsed: Duration,
 }

@@ -16,13 +16,15 @@ use crate::features::account::check_name::CheckName;
 use crate::features::account::login::{LoggedIn, Login};
 use crate::features::account::reset::ResetPassword;
 use crate::features::refusal_detail::RefusalDetail;
-use crate::features::{Feature, Tell as _};
+use crate::features::{Feature, FeatureUpdate as _};
 use crate::text;
 use crate::types::id::{AccountId, RequestId};
 use crate::types::time::Time;
 use crate::types::token::Token;
 use crate::types::vector::Vector;
-use crate::wire::session::{Asked, Code, FEATURES_SINCE, Fact, Refused, Request, Why};
+use crate::wire::session::{
+    Code, ErrorReason, FEATURES_SINCE, RawRequest, RawUpdate, Refused, Request,
+};
 
 /// How often a new device asks whether it has been approved.
 const APPROVAL_INTERVAL: Duration = Duration::from_secs(2);
@@ -32,7 +34,7 @@ const APPROVAL_TIMEOUT: Duration = Duration::from_secs(600);
 /// A login that no server has accepted or rejected yet.
 #[derive(Clone, Debug)]
 pub(super) struct PendingLogin {
-    request: Asked,
+    request: RawRequest,
     /// The only account that the login may lead to, if it must not switch accounts.
     account: Option<AccountId>,
     /// When to ask the current server again.
@@ -84,7 +86,7 @@ impl Client {
     }
 
     /// Why the latest login was rejected, if it was.
-    pub const fn login_refusal(&self) -> Option<Why> {
+    pub const fn login_refusal(&self) -> Option<ErrorReason> {
         self.login_refusal
     }
 
@@ -113,7 +115,7 @@ impl Client {
     }
 
     /// Like [`Self::log_in`], for any request that is answered by [`LoggedIn`]. An [`AwaitApproval`] is repeated, across
-    /// failovers, until it is approved, and fails with [`Why::Expired`] after ten minutes.
+    /// failovers, until it is approved, and fails with [`ErrorReason::Expired`] after ten minutes.
     ///
     /// # Errors
     /// As [`Self::log_in`].
@@ -129,7 +131,7 @@ impl Client {
     }
 
     /// Like [`Self::log_in_with`], but stays with the current token's account, so messages may be pending. A login to
-    /// another account counts as rejected with [`Why::Conflict`].
+    /// another account counts as rejected with [`ErrorReason::Conflict`].
     ///
     /// # Errors
     /// Fails if the server is too old. Without a token, as [`Self::log_in`].
@@ -161,7 +163,7 @@ impl Client {
         let mid = self.new_mid(now);
         let payload = crate::types::to_bytes(feature);
         self.login = Some(PendingLogin {
-            request: Asked { request: RequestId(0), mid, number: F::NUMBER, what: payload },
+            request: RawRequest { request: RequestId(0), mid, number: F::NUMBER, what: payload },
             account,
             repeat_at: None,
             expires_at: (F::NUMBER == AwaitApproval::NUMBER).then(|| now + APPROVAL_TIMEOUT),
@@ -211,7 +213,7 @@ impl Client {
         login.repeat_at = None;
         let login = login.request.clone();
         let request = self.request_id();
-        self.send(conn, Request::Feature(Asked { request, ..login }));
+        self.send(conn, Request::Feature(RawRequest { request, ..login }));
         true
     }
 
@@ -224,7 +226,7 @@ impl Client {
                 "this device was not approved within ten minutes; try again with a new code"
             );
             let message = self.texts.note(text);
-            self.fail_login(Why::Expired, Code::Expired, message);
+            self.fail_login(ErrorReason::Expired, Code::Expired, message);
             self.reconnect(now);
         } else if login.repeat_at.take_if(|at| *at <= now).is_some()
             && let Phase::Attaching { conn, addr, until, .. } = &mut self.phase
@@ -236,7 +238,7 @@ impl Client {
     }
 
     /// Handles an update that arrives before the attach.
-    pub(super) fn on_update_before_attach(&mut self, now: Time, conn: Conn, update: &Fact) {
+    pub(super) fn on_update_before_attach(&mut self, now: Time, conn: Conn, update: &RawUpdate) {
         self.refused_for = RefusalDetail::read(update).or(self.refused_for);
         let Some(LoggedIn { account, token }) = LoggedIn::read(update) else { return };
         let Some(login) = self.login.take() else { return };
@@ -244,7 +246,7 @@ impl Client {
             let message = self
                 .texts
                 .note(text!("login-other-account", "that login belongs to another account"));
-            self.fail_login(Why::Conflict, Code::Conflict, message);
+            self.fail_login(ErrorReason::Conflict, Code::Conflict, message);
             return self.attach_now(now, conn);
         }
         if self.end_if_journal_is_foreign(conn, account) {
@@ -287,7 +289,7 @@ impl Client {
             return;
         };
         match refused.code {
-            _ if reason == Why::ApprovalPending => {
+            _ if reason == ErrorReason::ApprovalPending => {
                 *until = now + APPROVAL_INTERVAL;
                 login.repeat_at = Some(*until);
                 login.outdated_servers.clear();
@@ -305,7 +307,7 @@ impl Client {
                         label = "this kind of login"
                     );
                     let message = self.texts.note(text);
-                    self.fail_login(Why::UnknownRequest, Code::Unknown, message);
+                    self.fail_login(ErrorReason::UnknownRequest, Code::Unknown, message);
                 }
                 self.fail_over(now, LostWhy::Leaving);
             }
@@ -317,7 +319,7 @@ impl Client {
     }
 
     /// Reports that the login has failed, and ends the client if it has no account to return to.
-    fn fail_login(&mut self, reason: Why, code: Code, message: String) {
+    fn fail_login(&mut self, reason: ErrorReason, code: Code, message: String) {
         self.login = None;
         self.login_refusal = Some(reason);
         if self.token.is_empty() {

@@ -10,9 +10,9 @@ use super::io::{Conn, Output};
 use super::request::OutgoingRequest;
 use super::{Client, Phase};
 use crate::bugs::bug;
-use crate::features::Tell as _;
+use crate::features::FeatureUpdate as _;
 use crate::features::majority::{CheckMajority, MajorityStatus};
-use crate::types::id::{Mid, Slot};
+use crate::types::id::{Mid, ServerName};
 use crate::types::time::Time;
 use crate::types::vector::Vector;
 use crate::wire::session::{CLIENT_MINOR, Item, MAJORITY_SINCE};
@@ -30,7 +30,7 @@ const BACKGROUND_PAUSE_MAX: Duration = Duration::from_mins(1);
 #[derive(Clone, Debug)]
 pub(super) struct Search {
     session: Conn,
-    candidates: Vec<Slot>,
+    candidates: Vec<ServerName>,
     /// The connections of the current attempt, and their addresses.
     probes: Vec<(Conn, String)>,
     /// The events that a candidate must have in that attempt.
@@ -69,7 +69,7 @@ impl Client {
     pub(super) fn set_cut_off(&mut self, is_cut_off: bool) {
         if std::mem::replace(&mut self.is_cut_off, is_cut_off) != is_cut_off {
             let status = MajorityStatus::new(!is_cut_off, Vec::new());
-            self.outputs.push_back(Output::Tell(status.to_fact()));
+            self.outputs.push_back(Output::Tell(status.to_raw()));
         }
     }
 

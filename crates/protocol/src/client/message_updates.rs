@@ -5,12 +5,12 @@ use std::collections::{BTreeSet, VecDeque};
 
 use super::Client;
 use super::io::Output;
-use crate::features::Tell as _;
+use crate::features::FeatureUpdate as _;
 use crate::features::timeline::annotations::MessagesStale;
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid};
 use crate::types::message::{Annotations, MessageUpdate};
-use crate::wire::session::{Fact, Line};
+use crate::wire::session::{Line, RawUpdate};
 
 /// How many actions and deleted messages are remembered. A server replays fewer than this.
 const REMEMBERED_MAX: usize = 16_384;
@@ -68,11 +68,11 @@ const fn erasure_of(account: AccountId) -> Identity {
 
 impl Client {
     /// Passes a fact on to the application.
-    pub(super) fn emit_update(&mut self, mut raw_update: Fact) {
+    pub(super) fn emit_update(&mut self, mut raw_update: RawUpdate) {
         if let Some(mut update) = MessageUpdate::read(&raw_update) {
             self.updates.deduplicate(&mut update);
             self.rereads.apply(&update);
-            raw_update = update.to_fact();
+            raw_update = update.to_raw();
         } else if let Some(account) =
             MessagesStale::read(&raw_update).and_then(|stale| stale.erased)
         {
@@ -87,7 +87,7 @@ impl Client {
     pub(super) fn check_for_missed_updates(&mut self, is_server_behind: bool, reopens: bool) {
         let was_behind = std::mem::replace(&mut self.updates.is_server_behind, is_server_behind);
         if was_behind || reopens {
-            self.outputs.push_back(Output::Tell(MessagesStale::missed(None).to_fact()));
+            self.outputs.push_back(Output::Tell(MessagesStale::missed(None).to_raw()));
         }
     }
 }

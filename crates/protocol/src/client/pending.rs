@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use super::io::{Failure, Ticket};
-use super::request::{Answer, Ask, OutgoingRequest};
+use super::request::{Answer, ClientRequest, OutgoingRequest};
 use super::room_ref::RoomRef;
 use crate::features::Feature;
 use crate::types::id::{Mid, RequestId, RoomId};
@@ -92,10 +92,10 @@ impl PendingRequests {
     pub(super) fn submit_internal(
         &mut self,
         request: RequestId,
-        legacy_request: Ask,
+        legacy_request: ClientRequest,
         room: RoomId,
     ) {
-        self.insert(request, None, OutgoingRequest::Ask(legacy_request), Some(room), None);
+        self.insert(request, None, OutgoingRequest::Query(legacy_request), Some(room), None);
     }
 
     pub(super) fn insert(
@@ -146,8 +146,12 @@ impl PendingRequests {
     pub(super) fn order_after_messages(&mut self, request: RequestId, last_submitted: u64) {
         let behind =
             self.open.get(&request).and_then(|pending| match pending.outgoing.as_legacy() {
-                None | Some(Ask::Close { mode: CloseMode::Leave, .. }) => Some(last_submitted),
-                Some(Ask::Open { room, .. }) => self.pending_leave_barrier(pending.room_ref(room)),
+                None | Some(ClientRequest::Close { mode: CloseMode::Leave, .. }) => {
+                    Some(last_submitted)
+                }
+                Some(ClientRequest::Open { room, .. }) => {
+                    self.pending_leave_barrier(pending.room_ref(room))
+                }
                 _ => None,
             });
         if let Some(pending) = self.open.get_mut(&request) {
@@ -159,7 +163,9 @@ impl PendingRequests {
     /// The last message that a pending leave of `room` waits for.
     fn pending_leave_barrier(&self, room: RoomRef<'_>) -> Option<u64> {
         self.open.values().rev().find_map(|pending| match pending.outgoing.as_legacy()? {
-            Ask::Close { room: left, .. } if pending.room_ref(left).is_same_room(room) => {
+            ClientRequest::Close { room: left, .. }
+                if pending.room_ref(left).is_same_room(room) =>
+            {
                 pending.behind
             }
             _ => None,
@@ -178,7 +184,7 @@ impl PendingRequests {
             self.open.values_mut().filter(|pending| pending.stage == RequestStage::AfterMessages)
         {
             let room = match pending.outgoing.as_legacy() {
-                Some(Ask::Close { room, .. } | Ask::Open { room, .. }) => {
+                Some(ClientRequest::Close { room, .. } | ClientRequest::Open { room, .. }) => {
                     Some(pending.room_ref(room))
                 }
                 _ => None,
@@ -251,7 +257,9 @@ impl PendingRequests {
     pub(super) fn topic_changes(&self) -> Vec<(RequestId, String, Option<RoomId>)> {
         let changes = self.open.iter().filter_map(|(request, pending)| {
             match pending.outgoing.as_legacy()? {
-                Ask::Topic { room, text: Some(_) } => Some((*request, room.clone(), pending.room)),
+                ClientRequest::Topic { room, text: Some(_) } => {
+                    Some((*request, room.clone(), pending.room))
+                }
                 _ => None,
             }
         });
@@ -336,7 +344,7 @@ impl PendingRequests {
     /// Whether a pending request closes the room.
     pub(super) fn closes(&self, room: RoomId, id_of: impl Fn(&str) -> RoomId) -> bool {
         let closes = |pending: &PendingRequest| match pending.outgoing.as_legacy() {
-            Some(Ask::Close { room: name, .. }) => {
+            Some(ClientRequest::Close { room: name, .. }) => {
                 pending.room.unwrap_or_else(|| id_of(name)) == room
             }
             _ => false,
@@ -347,7 +355,7 @@ impl PendingRequests {
     /// Whether a pending request opens the room.
     pub(super) fn opens(&self, room: RoomId, id_of: impl Fn(&str) -> RoomId) -> bool {
         let opens = |pending: &PendingRequest| match pending.outgoing.as_legacy() {
-            Some(Ask::Open { room: name, .. }) => {
+            Some(ClientRequest::Open { room: name, .. }) => {
                 pending.room.unwrap_or_else(|| id_of(name)) == room
             }
             _ => false,
@@ -433,7 +441,7 @@ mod tests {
     fn pending_requests(n: u64) -> PendingRequests {
         let mut requests = PendingRequests::default();
         for n in 1..=n {
-            let outgoing = OutgoingRequest::Ask(Ask::Rooms);
+            let outgoing = OutgoingRequest::Query(ClientRequest::Rooms);
             requests.submit(RequestId(n), Ticket(n), outgoing, None, at(1000 * n)).unwrap();
         }
         requests
@@ -465,7 +473,7 @@ mod tests {
     #[test]
     fn unanswered_request_times_out() {
         let mut requests = pending_requests(2);
-        requests.submit_internal(RequestId(3), Ask::Rooms, RoomId::new(1));
+        requests.submit_internal(RequestId(3), ClientRequest::Rooms, RoomId::new(1));
         assert_eq!(requests.deadline(), Some(at(1000)), "the client's own has none");
         assert_eq!(requests.expire(at(999)), []);
         assert_eq!(requests.expire(at(1000)), [Ticket(1)]);
@@ -479,8 +487,13 @@ mod tests {
     #[test]
     fn pending_requests_are_bounded() {
         let mut requests = pending_requests(PENDING_MAX as u64);
-        let more =
-            requests.submit(RequestId(0), Ticket(0), OutgoingRequest::Ask(Ask::Rooms), None, at(0));
+        let more = requests.submit(
+            RequestId(0),
+            Ticket(0),
+            OutgoingRequest::Query(ClientRequest::Rooms),
+            None,
+            at(0),
+        );
         assert!(matches!(more, Err(Failure::Refused(Code::Busy, _))));
     }
 
@@ -511,8 +524,10 @@ mod tests {
         let room = "lobby".to_owned();
         let text = Some("tea".to_owned());
         let mid = Mid::new(5);
-        let outgoing =
-            OutgoingRequest::Change(Ask::Topic { room: room.clone(), text: text.clone() }, mid);
+        let outgoing = OutgoingRequest::Change(
+            ClientRequest::Topic { room: room.clone(), text: text.clone() },
+            mid,
+        );
         let mut requests = PendingRequests::default();
         requests.submit(RequestId(1), Ticket(1), outgoing, None, at(1000)).unwrap();
         let mut sent = |minor| {
@@ -531,8 +546,8 @@ mod tests {
         let request = RequestId(1);
         let room = || "lobby".to_owned();
         let mid = Mid::new(5);
-        let joins = Ask::Open { room: room(), last: 0, mode: Mode::Join };
-        let leaves = Ask::Close { room: room(), mode: CloseMode::Leave };
+        let joins = ClientRequest::Open { room: room(), last: 0, mode: Mode::Join };
+        let leaves = ClientRequest::Close { room: room(), mode: CloseMode::Leave };
         assert!(joins.has_change_id() && leaves.has_change_id());
         let sent = |minor| {
             let requests = [joins.clone(), leaves.clone()];

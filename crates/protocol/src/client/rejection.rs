@@ -8,13 +8,13 @@ use std::time::Duration;
 use super::config::Roam;
 use super::io::{ClientEvent, Failure, LostWhy, Output, Ticket};
 use super::outbox::RejectedMessage;
-use super::request::{Ask, OutgoingRequest};
+use super::request::{ClientRequest, OutgoingRequest};
 use super::{Client, Phase};
 use crate::text;
 use crate::types::id::RequestId;
 use crate::types::time::Time;
 use crate::types::translatable::Text;
-use crate::wire::session::{ClosedWhy, Code, Refused, RoomClosed, Why};
+use crate::wire::session::{ClosedWhy, Code, ErrorReason, Refused, RoomClosed};
 
 /// The minimum delay before a rejected write is retried.
 const RETRY_MIN: Duration = Duration::from_millis(10);
@@ -93,7 +93,7 @@ impl Client {
     }
 
     /// The most specific reason that the server gave for a refusal.
-    pub(super) fn take_reason(&mut self, refused: &Refused) -> Why {
+    pub(super) fn take_reason(&mut self, refused: &Refused) -> ErrorReason {
         let detail = self.refused_for.take().filter(|detail| detail.request == refused.request);
         detail.map_or_else(|| refused.code.into(), |detail| detail.why)
     }
@@ -114,7 +114,7 @@ impl Client {
     /// know.
     fn is_room_unknown_here(&self, request: RequestId) -> bool {
         self.refused_for
-            .is_some_and(|detail| detail.request == request && detail.why == Why::NotHere)
+            .is_some_and(|detail| detail.request == request && detail.why == ErrorReason::NotHere)
     }
 
     /// Schedules a retry of a request.
@@ -186,11 +186,11 @@ impl Client {
         } else {
             let doubtful = self.requests.may_be_applied(request);
             let room = self.requests.room_of(request);
-            let is_away = error_code == Some(Why::NotHere);
+            let is_away = error_code == Some(ErrorReason::NotHere);
             self.on_restriction_refused(request);
             match self.requests.take(request) {
                 Some((Some(ticket), outgoing)) => {
-                    if let (Some(Ask::Open { .. }), Some(room), false) =
+                    if let (Some(ClientRequest::Open { .. }), Some(room), false) =
                         (outgoing.as_legacy(), room, is_away)
                     {
                         self.rooms.clear_unavailable(room);
@@ -198,7 +198,7 @@ impl Client {
                     self.fail(ticket, Failure::refused(code, reason, doubtful), error_code);
                 }
                 // This was the client's own attempt to reopen a room after a failover.
-                Some((None, OutgoingRequest::Ask(Ask::Open { room: name, .. }))) => {
+                Some((None, OutgoingRequest::Query(ClientRequest::Open { room: name, .. }))) => {
                     let room = room.unwrap_or_else(|| self.rooms.id_of(&name));
                     if is_away {
                         self.rooms.mark_unavailable(room, name.clone());
@@ -212,7 +212,7 @@ impl Client {
     }
 
     /// Reports a failure to the application, and records the detailed reason if there is one.
-    pub(super) fn fail(&mut self, ticket: Ticket, failure: Failure, code: Option<Why>) {
+    pub(super) fn fail(&mut self, ticket: Ticket, failure: Failure, code: Option<ErrorReason>) {
         if let Some(code) = code {
             self.refusals.note(ticket, code);
         }

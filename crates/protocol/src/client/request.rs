@@ -13,15 +13,15 @@ use crate::types::id::{Mid, RequestId, RoomId};
 use crate::types::time::Key;
 use crate::wire::Wire as _;
 use crate::wire::session::{
-    AUTHORS_SINCE, Asked, CLIENT_MINOR, CloseMode, FEATURES_SINCE, JOINS_SINCE, Mode, Named, Page,
-    Participants, Plain, Request, RoomList, RoomOpened, Status, Target, TopicIs,
+    AUTHORS_SINCE, CLIENT_MINOR, CloseMode, FEATURES_SINCE, JOINS_SINCE, Mode, Named, Page,
+    Participants, Plain, RawRequest, Request, RoomList, RoomOpened, Status, Target, TopicIs,
 };
 
 use super::room_ref::RoomRef;
 
 /// A request from the application.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Ask {
+pub enum ClientRequest {
     /// Opens a room and returns its most recent entries.
     Open {
         /// The room's name.
@@ -104,9 +104,9 @@ pub enum Ask {
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum OutgoingRequest {
     /// A request from the first release.
-    Ask(Ask),
+    Query(ClientRequest),
     /// A mutating request from the first release, with its idempotency id.
-    Change(Ask, Mid),
+    Change(ClientRequest, Mid),
     /// A feature request, with its idempotency id.
     Feature {
         /// Which request; see [`Feature::NUMBER`].
@@ -121,7 +121,7 @@ pub(super) enum OutgoingRequest {
 impl fmt::Debug for OutgoingRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Ask(legacy_request) => write!(f, "Ask({legacy_request:?})"),
+            Self::Query(legacy_request) => write!(f, "Query({legacy_request:?})"),
             Self::Change(legacy_request, mid) => write!(f, "Change({legacy_request:?}, {mid})"),
             Self::Feature { number, mid, .. } => write!(f, "Feature({number}, {mid})"),
         }
@@ -144,7 +144,7 @@ impl OutgoingRequest {
     /// Encodes the request for a server of version `minor`, addressed to `room`.
     pub(super) fn request(&self, request: RequestId, room: Option<RoomId>, minor: u16) -> Request {
         match self {
-            Self::Ask(legacy_request) => {
+            Self::Query(legacy_request) => {
                 legacy_request.with_room_id(room, minor).request(request, None)
             }
             Self::Change(legacy_request, mid) => {
@@ -161,7 +161,7 @@ impl OutgoingRequest {
                 let number = *number;
                 let mid = *mid;
                 let payload = payload.clone();
-                Request::Feature(Asked { request, mid, number, what: payload })
+                Request::Feature(RawRequest { request, mid, number, what: payload })
             }
         }
     }
@@ -176,14 +176,14 @@ impl OutgoingRequest {
     pub(super) fn is_mutation(&self) -> bool {
         match self {
             Self::Feature { effect, .. } => *effect == Effect::Changes,
-            outgoing => outgoing.as_legacy().is_some_and(Ask::is_mutation),
+            outgoing => outgoing.as_legacy().is_some_and(ClientRequest::is_mutation),
         }
     }
 
     /// Returns the first-release request, if this is one.
-    pub(super) const fn as_legacy(&self) -> Option<&Ask> {
+    pub(super) const fn as_legacy(&self) -> Option<&ClientRequest> {
         match self {
-            Self::Ask(legacy_request) | Self::Change(legacy_request, _) => Some(legacy_request),
+            Self::Query(legacy_request) | Self::Change(legacy_request, _) => Some(legacy_request),
             Self::Feature { .. } => None,
         }
     }
@@ -197,7 +197,7 @@ fn change(legacy_request: impl LegacyRequest, request: RequestId, mid: Option<Mi
     }
 }
 
-impl Ask {
+impl ClientRequest {
     /// Returns a copy that identifies the room in the form that a server of version `minor`
     /// accepts.
     fn with_room_id(&self, room: Option<RoomId>, minor: u16) -> Self {
@@ -279,7 +279,7 @@ impl Ask {
     }
 }
 
-/// The response to an [`Ask`].
+/// The response to an [`ClientRequest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// The request succeeded.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::features::Tell as _;
+use crate::features::FeatureUpdate as _;
 use crate::features::moderation::removed::{Rejoin, Removed};
 use crate::features::timeline::conversations::{ConversationKind, ConversationsUpdate};
 use crate::types::event;
@@ -11,13 +11,13 @@ use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
 use crate::wire::session::{
-    CloseMode, Fact, Line, Mode, Opened, OpenedRoom, RoomOpened, Target, id_and_name,
+    CloseMode, Line, Mode, Opened, OpenedRoom, RawUpdate, RoomOpened, Target, id_and_name,
 };
 
 use super::Client;
 use super::dedup::DeliveredSet;
 use super::io::ClientEvent;
-use super::request::{Answer, Ask, OutgoingRequest};
+use super::request::{Answer, ClientRequest, OutgoingRequest};
 
 /// [`Event::kind`](crate::types::event::Event::kind) of a direct message.
 pub(super) const KIND_DIRECT: u16 = event::Direct::KIND;
@@ -171,7 +171,7 @@ impl Rooms {
     }
 
     /// Records removals and room renames, so that the next attach uses the new names.
-    pub(super) fn on_update(&mut self, update: &Fact) {
+    pub(super) fn on_update(&mut self, update: &RawUpdate) {
         if let Some(Removed { room, rejoin }) = Removed::read(update) {
             if self.removed.len() >= CLOSED_MAX {
                 self.removed.pop_first();
@@ -201,7 +201,7 @@ impl Rooms {
         rooms: &[OpenedRoom],
         clock_ms: u64,
         ahead_ms: u64,
-    ) -> Vec<(RoomId, Ask)> {
+    ) -> Vec<(RoomId, ClientRequest)> {
         let welcomed: BTreeSet<RoomId> = rooms.iter().map(|room| room.id).collect();
         for opened in rooms {
             if let Some(room) = self.open.get_mut(&opened.id) {
@@ -213,12 +213,13 @@ impl Rooms {
             }
         }
         let missing = self.open.iter().filter(|(id, _)| !welcomed.contains(id));
-        let open = |room: &Room| Ask::Open { room: room.name.clone(), last: 0, mode: room.mode };
+        let open =
+            |room: &Room| ClientRequest::Open { room: room.name.clone(), last: 0, mode: room.mode };
         let others = rooms.iter().filter(|room| !self.open.contains_key(&room.id));
         let close = |room: &OpenedRoom| {
             let name = room.name.clone();
             let room = room.id;
-            (room, Ask::Close { room: name, mode: CloseMode::Keep })
+            (room, ClientRequest::Close { room: name, mode: CloseMode::Keep })
         };
         others.map(close).chain(missing.map(|(id, room)| (*id, open(room)))).collect()
     }
@@ -241,8 +242,9 @@ impl Rooms {
 
     /// Drops a room once its close request is answered. The request used the name if the id was
     /// unknown then.
-    pub(super) fn done(&mut self, legacy_request: &Ask, room: Option<RoomId>) {
-        if let Ask::Close { room: name, mode: CloseMode::Leave | CloseMode::Keep } = legacy_request
+    pub(super) fn done(&mut self, legacy_request: &ClientRequest, room: Option<RoomId>) {
+        if let ClientRequest::Close { room: name, mode: CloseMode::Leave | CloseMode::Keep } =
+            legacy_request
         {
             self.close(room.unwrap_or_else(|| self.id_of(name)));
         }
@@ -385,12 +387,12 @@ impl Client {
                 return;
             }
             let request = self.request_id();
-            let close = Ask::Close { room: opened.room.name, mode: CloseMode::Keep };
+            let close = ClientRequest::Close { room: opened.room.name, mode: CloseMode::Keep };
             return self.requests.submit_internal(request, close, opened.room.id);
         };
         let (mode, requested) = match outgoing {
-            OutgoingRequest::Ask(Ask::Open { mode, room, .. })
-            | OutgoingRequest::Change(Ask::Open { mode, room, .. }, _) => (mode, room),
+            OutgoingRequest::Query(ClientRequest::Open { mode, room, .. })
+            | OutgoingRequest::Change(ClientRequest::Open { mode, room, .. }, _) => (mode, room),
             // For example, an invitation.
             OutgoingRequest::Feature { .. } => (Mode::Join, String::new()),
             _ => (Mode::Watch, String::new()),
@@ -591,7 +593,7 @@ mod tests {
             topic: String::new(),
         };
         let missing = rooms.welcome(&[opened], MS, 0);
-        let anew = Ask::Open { room: "room 2".into(), last: 0, mode: Mode::Join };
+        let anew = ClientRequest::Open { room: "room 2".into(), last: 0, mode: Mode::Join };
         assert_eq!(missing, [(RoomId::new(2), anew)]);
         assert_eq!(rooms.name(ROOM), Some("Lobby"));
         assert_eq!(rooms.opened()[0].since, Hlc::at_ms(MS + 9));
@@ -616,7 +618,7 @@ mod tests {
         let update = Conversation { room: ROOM, with, unread, mentions, first_unread, newest };
         rooms.on_update(
             &ConversationsUpdate { conversations: vec![update], ..ConversationsUpdate::default() }
-                .to_fact(),
+                .to_raw(),
         );
         assert_eq!((rooms.id_of("Soup"), rooms.name(ROOM)), (ROOM, Some("soup")));
     }
@@ -635,10 +637,10 @@ mod tests {
         let lobby = RoomId::public("lobby");
         open(&mut rooms, lobby, 1);
         let nick = "bob".to_string();
-        let role = Ask::Role { room: "lobby".into(), nick, rank: Rank::Op };
+        let role = ClientRequest::Role { room: "lobby".into(), nick, rank: Rank::Op };
         rooms.done(&role, Some(lobby));
         assert!(rooms.name(lobby).is_some());
-        rooms.done(&Ask::Close { room: "lobby".into(), mode: CloseMode::Keep }, None);
+        rooms.done(&ClientRequest::Close { room: "lobby".into(), mode: CloseMode::Keep }, None);
         assert!(rooms.name(lobby).is_none());
     }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::server_clock::SKEW_MAX_MS;
-use crate::features::Tell as _;
+use crate::features::FeatureUpdate as _;
 use crate::features::admin::sites::SitesUpdate;
 use crate::features::durability::{
     ChangeLost, ChangeStatus, RestrictedRoomNames, UnreplicatedRestriction,
@@ -11,11 +11,11 @@ use crate::features::durability::{
 use crate::features::majority::MajorityStatus;
 use crate::features::refusal_detail::RefusalDetail;
 use crate::types::event::Msg;
-use crate::types::id::{RequestId, Slot};
+use crate::types::id::{RequestId, ServerName};
 use crate::types::round_trip::RoundTrip;
 use crate::types::time::Time;
 use crate::wire::session::{
-    ClosedWhy, Fact, Item, Moving, Plain, Pong, Request, RoomClosed, TokenBytes,
+    ClosedWhy, Item, Moving, Plain, Pong, RawUpdate, Request, RoomClosed, TokenBytes,
 };
 
 use super::config::Timing;
@@ -56,7 +56,7 @@ pub(super) enum StreamPhase {
 pub(super) struct Session {
     pub(super) conn: Conn,
     pub(super) addr: String,
-    pub(super) server: Slot,
+    pub(super) server: ServerName,
     /// The server's minor version of the protocol.
     pub(super) minor: u16,
     pub(super) since: Time,
@@ -85,7 +85,7 @@ pub(super) struct Session {
 }
 
 impl Session {
-    pub(super) fn new(now: Time, conn: Conn, addr: String, server: Slot, minor: u16) -> Self {
+    pub(super) fn new(now: Time, conn: Conn, addr: String, server: ServerName, minor: u16) -> Self {
         Self {
             conn,
             addr,
@@ -311,7 +311,7 @@ impl Client {
     }
 
     /// Handles an update if it is for this state machine and not for the application, and returns whether it was.
-    fn on_own_update(&mut self, now: Time, update: &Fact) -> bool {
+    fn on_own_update(&mut self, now: Time, update: &RawUpdate) -> bool {
         if let Some(status) = MajorityStatus::read(update) {
             self.on_majority_status(now, status);
         } else if let Some(restriction) = UnreplicatedRestriction::read(update) {

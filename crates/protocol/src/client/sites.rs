@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::io::{Conn, Output};
 use super::{Client, Phase};
 use crate::features::admin::sites::SitesUpdate;
-use crate::types::id::Slot;
+use crate::types::id::ServerName;
 use crate::types::time::Time;
 
 /// A server with a shorter round trip is near enough.
@@ -19,7 +19,7 @@ const PAUSE_MAX: Duration = Duration::from_mins(10);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sites {
-    away: Vec<(Option<Slot>, u64)>,
+    away: Vec<(Option<ServerName>, u64)>,
     /// The dials of the current attempt.
     probes: Vec<(Conn, String)>,
     /// When that attempt ends, or else the next begins.
@@ -35,7 +35,7 @@ impl Sites {
 
 impl Client {
     /// The sites that the server can't reach, and since when in Unix milliseconds. `None` is the main site.
-    pub fn sites_away(&self) -> &[(Option<Slot>, u64)] {
+    pub fn sites_away(&self) -> &[(Option<ServerName>, u64)] {
         &self.sites.away
     }
 

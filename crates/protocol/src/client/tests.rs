@@ -14,9 +14,9 @@ use crate::types::event::{Body, Event, Msg};
 use crate::types::id::{ClusterId, Log, Mid, Origin};
 use crate::types::time::{Hlc, Key};
 use crate::wire::session::{
-    CloseMode, ClosedWhy, Code, Direct, Gap, Level, Line, Mode, Moved, Moving, OpenedRoom, Page,
-    Plain, Pong, Refused, Replicated, RoomClosed, RoomInfo, RoomList, RoomOpened, Send, Sent,
-    Shown, Target, TokenBytes, Welcome, Why,
+    CloseMode, ClosedWhy, Code, Direct, ErrorReason, Gap, Level, Line, Mode, Moved, Moving,
+    OpenedRoom, Page, Plain, Pong, Refused, Replicated, RoomClosed, RoomInfo, RoomList, RoomOpened,
+    Send, Sent, Shown, Target, TokenBytes, Welcome,
 };
 
 mod account_deletion;
@@ -45,8 +45,8 @@ fn at(ms: u64) -> Time {
     Time::from_micros(ms * 1000)
 }
 
-fn server_name(name: &str) -> Slot {
-    Slot::new(name).unwrap()
+fn server_name(name: &str) -> ServerName {
+    ServerName::new(name).unwrap()
 }
 
 fn server(name: &str) -> ServerAddr {
@@ -162,7 +162,7 @@ fn sent(send: &Send, level: Level) -> Item {
     Item::Sent(Sent { request, mid, room, key: Key::MIN, level, replicas: 1, to: None })
 }
 
-fn submit(client: &mut Client, ms: u64, ticket: u64, legacy_request: Ask) {
+fn submit(client: &mut Client, ms: u64, ticket: u64, legacy_request: ClientRequest) {
     client.handle(
         at(ms),
         Input::Command(Command::Ask { ticket: Ticket(ticket), ask: legacy_request }),
@@ -203,7 +203,7 @@ fn lobby() -> OpenedRoom {
 
 /// Opens the lobby and responds with these entries.
 fn open_lobby(client: &mut Client, conn: Conn, entries: Vec<Line>) {
-    let open = Ask::Open { room: "lobby".into(), last: 10, mode: Mode::Watch };
+    let open = ClientRequest::Open { room: "lobby".into(), last: 10, mode: Mode::Watch };
     submit(client, 2, 99, open);
     let [Request::Open(open)] = &requests(client)[..] else { panic!("no open") };
     let opened = RoomOpened {

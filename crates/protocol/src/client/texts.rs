@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 
 use crate::features::text_code::TextCode;
-use crate::features::{Tell as _, fixed_texts};
+use crate::features::{FeatureUpdate as _, fixed_texts};
 use crate::types::translatable::Text;
-use crate::wire::session::Fact;
+use crate::wire::session::RawUpdate;
 
 /// The maximum number of texts that are remembered.
 const TEXTS_MAX: usize = 256;
@@ -29,7 +29,7 @@ impl RecentTexts {
     }
 
     /// Handles an update if it is a [`TextCode`], and returns whether it was.
-    pub(super) fn on_update(&mut self, update: &Fact) -> bool {
+    pub(super) fn on_update(&mut self, update: &RawUpdate) -> bool {
         if update.what.len() <= UPDATE_BYTES_MAX
             && let Some(text) = TextCode::read(update).and_then(TextCode::into_text)
         {
@@ -54,7 +54,7 @@ mod tests {
         let mut texts = RecentTexts::default();
         let long = "x".repeat(UPDATE_BYTES_MAX);
         for name in (0..=TEXTS_MAX).map(|n| n.to_string()).chain([long.clone()]) {
-            assert!(texts.on_update(&TextCode::of(&text!("c", "{name}", name)).to_fact()));
+            assert!(texts.on_update(&TextCode::of(&text!("c", "{name}", name)).to_raw()));
         }
         let has_code = ["0", "1", &long].map(|english| texts.find(english).code().is_some());
         assert_eq!(has_code, [false, true, false]);

@@ -8,7 +8,7 @@ use crate::text;
 use crate::types::button::Button;
 use crate::types::event::Identity;
 use crate::types::extension::Extensions;
-use crate::types::id::{AccountId, Mid, RoomId, Slot};
+use crate::types::id::{AccountId, Mid, RoomId, ServerName};
 use crate::types::layout::Layout;
 use crate::types::message::{MessageRef, Reply};
 use crate::types::secret::Secret;
@@ -111,7 +111,7 @@ pub struct Trigger {
     /// The client's number for it.
     pub id: u64,
     /// The server that it is sent to. Others refuse it.
-    pub server: Slot,
+    pub server: ServerName,
     /// The cluster's time after which it is dropped.
     pub deadline_ms: u64,
 }

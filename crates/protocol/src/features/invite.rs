@@ -8,10 +8,10 @@ pub mod revoke;
 use chatty_derive::{Fields, request, update};
 use serde::{Deserialize, Serialize};
 
-use super::{Feature, Numbered, Tell};
+use super::{Feature, FeatureUpdate, Numbered};
 use crate::types::id::{Mid, RequestId, RoomId};
 use crate::types::secret::Secret;
-use crate::wire::session::{Asked, Fact, Request};
+use crate::wire::session::{RawRequest, RawUpdate, Request};
 
 pub use claim::{ClaimIdentity, GetIdentityOffer, IdentityOffer};
 pub use list::{InvitationId, InvitationInfo, InvitationList, LISTED_MAX, ListInvitations};
@@ -73,8 +73,8 @@ impl Numbered for CreatedInvitation {
     const WIRE_NUMBER: u16 = InvitationIs::WIRE_NUMBER;
 }
 
-impl Tell for CreatedInvitation {
-    fn read(update: &Fact) -> Option<Self> {
+impl FeatureUpdate for CreatedInvitation {
+    fn read(update: &RawUpdate) -> Option<Self> {
         let InvitationIs { secret, links } = InvitationIs::read(update)?;
         let from_older_server = Self { secret, links, info: None, local_link: None };
         Some(postcard::from_bytes(&update.what).unwrap_or(from_older_server))
@@ -85,7 +85,7 @@ impl UseInvitation {
     /// The request as sent before the attach, where it gets no response.
     pub fn before_attach(&self, request: RequestId) -> Request {
         let payload = crate::types::to_bytes(self);
-        Request::Feature(Asked {
+        Request::Feature(RawRequest {
             request,
             mid: Mid::default(),
             number: Self::NUMBER,

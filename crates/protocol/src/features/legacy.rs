@@ -7,18 +7,18 @@ use super::{Close, History, Keep, Kick, ListRooms, Mark, Nick, Open, Role, Topic
 use crate::types::id::{Mid, RequestId};
 use crate::types::to_bytes;
 use crate::wire::Raw;
-use crate::wire::session::{Asked, Request};
+use crate::wire::session::{RawRequest, Request};
 
 /// A request that first-release servers also know, as its own wire kind and without a change ID.
 pub trait LegacyRequest: Serialize + DeserializeOwned + Into<Request> {
-    /// Its number in [`Asked`].
+    /// Its number in [`RawRequest`].
     const NUMBER: u16;
 
     /// Builds the request with the client's change ID, for servers from
     /// [`FEATURES_SINCE`](crate::wire::session::FEATURES_SINCE) on, or from
     /// [`JOINS_SINCE`](crate::wire::session::JOINS_SINCE) on for joining and leaving.
     fn with_mid(&self, request: RequestId, mid: Mid) -> Request {
-        Request::Feature(Asked { request, mid, number: Self::NUMBER, what: to_bytes(self) })
+        Request::Feature(RawRequest { request, mid, number: Self::NUMBER, what: to_bytes(self) })
     }
 }
 

@@ -3,7 +3,7 @@
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
-use crate::types::id::Slot;
+use crate::types::id::ServerName;
 use crate::types::vector::Vector;
 
 /// What to show while the server has no majority and the client has found no better one.
@@ -19,7 +19,7 @@ pub struct MajorityStatus {
     /// Without a majority, the server's users and those of other servers may not see each other's messages.
     pub has_majority: bool,
     /// The servers that may have a majority without this one.
-    pub candidates: Vec<Slot>,
+    pub candidates: Vec<ServerName>,
 }
 
 /// Asks a server before the attach whether it is ready and part of a working majority. Only `Done` means that it is.

@@ -4,7 +4,7 @@ use chatty_derive::update;
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::RequestId;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// Sent right before a [`Refused`](crate::wire::session::Refused) whose code is less specific.
 #[update(11)]
@@ -13,5 +13,5 @@ pub struct RefusalDetail {
     /// The request, or 0 for the whole session.
     pub request: RequestId,
     /// The reason.
-    pub why: Why,
+    pub why: ErrorReason,
 }

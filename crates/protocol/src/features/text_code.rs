@@ -74,12 +74,12 @@ impl TextCode {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Tell;
+    use super::super::FeatureUpdate;
     use super::*;
     use crate::text;
 
     fn received(text: &Text) -> Option<Text> {
-        TextCode::read(&TextCode::of(text).to_fact())?.into_text()
+        TextCode::read(&TextCode::of(text).to_raw())?.into_text()
     }
 
     #[test]
@@ -96,7 +96,7 @@ mod tests {
 
     #[test]
     fn encoding_is_stable() {
-        let update = TextCode::of(&text!("c", "{n}", n = 7_u8)).to_fact();
+        let update = TextCode::of(&text!("c", "{n}", n = 7_u8)).to_raw();
         assert_eq!(update.what, [1, b'7', 1, b'c', 1, 1, b'n', 1, 7]);
     }
 

@@ -93,7 +93,7 @@ impl Event {
         let Some((message, nick, Annotation { access, kind, .. })) = self.annotation() else {
             let reply = self.details().reply;
             return reply
-                .map(|reply| of_root(reply.root, self.besides().access))
+                .map(|reply| of_root(reply.root, self.trailing_fields().access))
                 .collect::<Vec<_>>();
         };
         let (action, root) = match kind {

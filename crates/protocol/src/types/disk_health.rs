@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
-pub enum Standing {
+pub enum DiskHealth {
     /// Healthy: it holds everything that it ever announced.
     #[default]
     Sound,
@@ -19,7 +19,10 @@ pub enum Standing {
     RolledBack,
 }
 
-impl std::fmt::Display for Standing {
+#[doc(hidden)]
+pub use DiskHealth as Standing;
+
+impl std::fmt::Display for DiskHealth {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
             Self::Sound => "sound",

@@ -418,16 +418,19 @@ pub struct EventId {
 /// A server's name in the configuration, such as `s1`. It outlives disks: see [`Generation`].
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String")]
-pub struct Slot(String);
+pub struct ServerName(String);
 
-impl TryFrom<String> for Slot {
+#[doc(hidden)]
+pub use ServerName as Slot;
+
+impl TryFrom<String> for ServerName {
     type Error = String;
     fn try_from(name: String) -> Result<Self, String> {
         Self::new(name).map_err(|name| format!("{name:?} is not a valid server name"))
     }
 }
 
-impl Slot {
+impl ServerName {
     /// Validates a name of 1 to 32 characters from `a-z`, `0-9` and `-`.
     ///
     /// # Errors
@@ -445,7 +448,7 @@ impl Slot {
     }
 }
 
-impl fmt::Display for Slot {
+impl fmt::Display for ServerName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -497,8 +500,8 @@ mod tests {
     #[test]
     fn server_name_is_validated_when_decoded() {
         let encoded = |name: &str| postcard::to_allocvec(name).unwrap();
-        let decoded = |name: &str| postcard::from_bytes::<Slot>(&encoded(name)).ok();
-        assert_eq!(decoded("s1"), Some(Slot(String::from("s1"))));
+        let decoded = |name: &str| postcard::from_bytes::<ServerName>(&encoded(name)).ok();
+        assert_eq!(decoded("s1"), Some(ServerName(String::from("s1"))));
         assert_eq!(postcard::to_allocvec(&decoded("s1")).unwrap()[1..], encoded("s1"));
         for name in ["", "S1", "s 1", "../s1", "s1\n", &"s".repeat(33)] {
             assert_eq!(decoded(name), None, "{name:?}");
@@ -565,17 +568,17 @@ mod tests {
         assert_eq!((text.len(), text.parse()), (36, Ok(origin)));
         assert_eq!(Log::of(origin).to_string(), format!("{text}/0"));
         assert_eq!(Origin::from_bytes(origin.to_bytes()), origin);
-        let server_name = Slot::new("s-1").unwrap();
+        let server_name = ServerName::new("s-1").unwrap();
         assert_eq!((server_name.to_string().as_str(), server_name.as_str()), ("s-1", "s-1"));
     }
 
     #[test]
     fn server_name_rules() {
         for good in ["s1", "a", "eu-west-1", &"x".repeat(32)] {
-            assert!(Slot::new(good).is_ok(), "{good}");
+            assert!(ServerName::new(good).is_ok(), "{good}");
         }
         for bad in ["", "S1", "s_1", "s 1", "ä", &"x".repeat(33)] {
-            assert_eq!(Slot::new(bad), Err(bad.to_string()));
+            assert_eq!(ServerName::new(bad), Err(bad.to_string()));
         }
     }
 }

@@ -282,7 +282,7 @@ impl Annotations {
     }
 }
 
-/// The fields that follow `Besides` in a message. A new one is an extension.
+/// The fields that follow `TrailingFields` in a message. A new one is an extension.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MessageDetails {
@@ -459,13 +459,13 @@ impl Event {
         let (Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. })) = &mut body else {
             return self.clone();
         };
-        let mut besides = self.besides();
+        let mut trailing_fields = self.trailing_fields();
         let mut details = MessageDetails { annotations, ..self.details() };
         if let Some(mut new_text) = new_text {
             if let Some(file) = &details.file {
                 new_text = file.text_with(&new_text);
             }
-            besides.manner = Manner::of(&new_text).0;
+            trailing_fields.manner = Manner::of(&new_text).0;
             // They may repeat the old text.
             details.tags.clear();
             let edit =
@@ -477,7 +477,7 @@ impl Event {
                 .replace_content(edit.map_or(&Extensions::NONE, |edit| &edit.extensions));
             *text = new_text;
         }
-        Self { body: details.encode_after(&body, &besides), ..*self }
+        Self { body: details.encode_after(&body, &trailing_fields), ..*self }
     }
 
     /// Whether it carries a [`MessageUpdate`].
@@ -503,7 +503,7 @@ impl Event {
     pub fn annotations_and_access(&self) -> (Option<Annotations>, Vec<EventId>) {
         match self.update() {
             Some(update) => (Some(update.annotations), update.access),
-            None => (self.details().annotations, self.besides().access),
+            None => (self.details().annotations, self.trailing_fields().access),
         }
     }
 
@@ -526,7 +526,8 @@ impl Event {
         match self.identity().filter(|_| annotations.is_deleted) {
             Some(message) => {
                 let update = MessageUpdate::new(message, Annotations::deleted());
-                MessageUpdate { access: self.besides().access, ..update }.to_event(UPDATE, key)
+                MessageUpdate { access: self.trailing_fields().access, ..update }
+                    .to_event(UPDATE, key)
             }
             None => Arc::new(self.with_annotations(annotations)),
         }
@@ -536,14 +537,15 @@ impl Event {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::event::Besides;
+    use crate::event::TrailingFields;
     use crate::types::id::Origin;
     use crate::types::time::Hlc;
 
     fn message(text: &str, reply: Option<Reply>) -> Event {
         let body = Body::Msg(Msg { nick: "ann".into(), text: text.into() });
-        let besides = Besides { mentions: vec![AccountId::new(7)], ..Besides::default() };
-        let body = MessageDetails::new([9; 16], reply).encode_after(&body, &besides);
+        let trailing_fields =
+            TrailingFields { mentions: vec![AccountId::new(7)], ..TrailingFields::default() };
+        let body = MessageDetails::new([9; 16], reply).encode_after(&body, &trailing_fields);
         let room = RoomId::new(1);
         let actor = AccountId::new(2);
         let mid = Mid::new(3);
@@ -569,8 +571,11 @@ mod tests {
         assert!(!String::from_utf8_lossy(&event.body).contains("secret"));
         let body = Body::Msg(Msg { nick: "ann".into(), text: "/me waves".into() });
         assert_eq!(event.body(), Some(body));
-        let besides = event.besides();
-        assert_eq!((besides.manner, besides.mentions), (Manner::Done, vec![AccountId::new(7)]));
+        let trailing_fields = event.trailing_fields();
+        assert_eq!(
+            (trailing_fields.manner, trailing_fields.mentions),
+            (Manner::Done, vec![AccountId::new(7)])
+        );
         let details = event.details();
         assert_eq!((details.reply, details.annotations), (reply, Some(edited(2, "/me waves"))));
     }
@@ -579,7 +584,7 @@ mod tests {
     fn tags_are_kept_by_a_reaction_and_removed_by_an_edit() {
         let plain = message("secret", None);
         let details = MessageDetails { tags: "original=secret".into(), ..plain.details() };
-        let body = details.encode_after(&plain.body().unwrap(), &plain.besides());
+        let body = details.encode_after(&plain.body().unwrap(), &plain.trailing_fields());
         let event = Event { body, ..plain };
         assert_eq!(event.details(), details);
         assert_eq!(event.with_annotations(&Annotations::default()).details().tags, details.tags);
@@ -600,7 +605,7 @@ mod tests {
                 attention: attention.clone(),
                 ..plain.details()
             };
-            let body = details.encode_after(&plain.body().unwrap(), &plain.besides());
+            let body = details.encode_after(&plain.body().unwrap(), &plain.trailing_fields());
             let event = Event { body, ..plain.clone() };
             assert_eq!(event.details(), details);
             assert_eq!(event.with_annotations(&edited(2, "milk")).details().attention, attention);

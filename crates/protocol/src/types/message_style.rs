@@ -1,7 +1,7 @@
 //! The style of a message: ordinary, an action or a notice.
 //!
 //! The sender puts a prefix before the text, and the accepting server records its meaning (see
-//! [`Besides`](crate::types::event::Besides)). The text is stored as typed, so programs that do not
+//! [`TrailingFields`](crate::types::event::TrailingFields)). The text is stored as typed, so programs that do not
 //! know the prefixes still show what was meant.
 
 use serde::{Deserialize, Serialize};

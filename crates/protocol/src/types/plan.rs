@@ -6,7 +6,7 @@ use crate::text;
 use crate::types::event::{Change, Event, Identity};
 use crate::types::extension::Extensions;
 use crate::types::flag::Flag;
-use crate::types::id::{AccountId, Slot};
+use crate::types::id::{AccountId, ServerName};
 use crate::types::message::Reply;
 use crate::types::token::LoginClaims;
 use crate::types::translatable::Text;
@@ -24,7 +24,7 @@ pub struct ScheduledMessage {
     /// Whether that reply stays in its thread.
     pub is_thread_only: bool,
     /// The site whose servers send it, unless that is the main one.
-    pub site: Option<Slot>,
+    pub site: Option<ServerName>,
     /// Its mark, which is stored after everything else.
     #[serde(skip)]
     #[doc(hidden)]
@@ -77,7 +77,7 @@ impl ScheduledMessage {
         to: Option<AccountId>,
         reply: Option<Reply>,
         is_thread_only: bool,
-        site: Option<Slot>,
+        site: Option<ServerName>,
     ) -> Self {
         Self { text, to, reply, is_thread_only, site, extensions: Extensions::NONE }
     }

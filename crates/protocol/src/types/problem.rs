@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::types::id::Slot;
+use crate::types::id::ServerName;
 
 /// The most problems in a list. More would not be read.
 pub const PROBLEMS_MAX: usize = 32;
@@ -32,7 +32,7 @@ pub struct Findings {
     pub warnings: Vec<Problem>,
     pub has_offsite_copy: bool,
     /// The linked servers that don't answer at their addresses.
-    pub unanswered: Vec<Slot>,
+    pub unanswered: Vec<ServerName>,
 }
 
 impl Problem {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
-use crate::types::id::{Generation, Origin, ServerId, Slot};
+use crate::types::id::{Generation, Origin, ServerId, ServerName};
 use crate::types::server::ServerAddr;
 use crate::types::site::site_key;
 use crate::types::to_bytes;
@@ -91,7 +91,7 @@ pub enum Stage {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Member {
     /// Its name, which a later member may reuse.
-    pub name: Slot,
+    pub name: ServerName,
     /// The generation of its certificate.
     pub generation: Generation,
     /// Its disk.
@@ -119,9 +119,9 @@ pub struct Roster {
     /// The servers, in the order in which they joined.
     pub members: Vec<Member>,
     /// The servers that decide the next roster, and whose disks count.
-    pub voters: BTreeSet<Slot>,
+    pub voters: BTreeSet<ServerName>,
     /// The voters after the change that is open, if one is. Their disks count too.
-    pub next_voters: Option<BTreeSet<Slot>>,
+    pub next_voters: Option<BTreeSet<ServerName>>,
     /// The highest generation that any member has had. A server with this or a lower one that is
     /// not a member has been removed.
     pub generation: Generation,
@@ -168,7 +168,7 @@ impl Roster {
     }
 
     /// The member with this name.
-    pub fn named(&self, name: &Slot) -> Option<&Member> {
+    pub fn named(&self, name: &ServerName) -> Option<&Member> {
         self.members.iter().find(|member| member.name == *name)
     }
 
@@ -178,7 +178,11 @@ impl Roster {
     }
 
     /// Whether more than half of `voters` have a disk that `counts`.
-    pub fn has_majority(&self, voters: &BTreeSet<Slot>, counts: impl Fn(ServerId) -> bool) -> bool {
+    pub fn has_majority(
+        &self,
+        voters: &BTreeSet<ServerName>,
+        counts: impl Fn(ServerId) -> bool,
+    ) -> bool {
         let counted = |member: &&Member| voters.contains(&member.name) && counts(member.disk);
         self.members.iter().filter(counted).count() * 2 > voters.len()
     }

@@ -4,13 +4,13 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::types::id::Slot;
+use crate::types::id::ServerName;
 
 /// A server and where it listens.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ServerAddr {
     /// The server's name.
-    pub name: Slot,
+    pub name: ServerName,
     /// host:port.
     pub addr: String,
 }

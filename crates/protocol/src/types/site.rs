@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::id::{ServerId, Slot};
+use super::id::{ServerId, ServerName};
 use super::roster::{Address, ClusterView};
 
 /// What operators call the site of the servers that have none.
@@ -13,7 +13,7 @@ const VOTER_SUFFIX: &str = " voter";
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Site {
     /// The site's name, which has the form of a server's.
-    pub name: Slot,
+    pub name: ServerName,
     /// Whether the server may vote.
     pub is_voter: bool,
 }
@@ -30,11 +30,11 @@ impl ClusterView {
     pub fn site(&self, disk: ServerId) -> Option<Site> {
         let text = &self.addresses.get(&site_key(disk))?.addr;
         let name = text.strip_suffix(VOTER_SUFFIX);
-        Some(Site { name: Slot::new(name.unwrap_or(text)).ok()?, is_voter: name.is_some() })
+        Some(Site { name: ServerName::new(name.unwrap_or(text)).ok()?, is_voter: name.is_some() })
     }
 
     /// The name of a member's site.
-    pub fn site_name(&self, disk: ServerId) -> Option<Slot> {
+    pub fn site_name(&self, disk: ServerId) -> Option<ServerName> {
         self.site(disk).map(|site| site.name)
     }
 

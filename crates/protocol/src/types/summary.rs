@@ -147,7 +147,7 @@ impl Event {
         let details = self.details();
         let mut content = self.content()?;
         if let Content::Text(text) = &mut content {
-            *text = details.caption(self.besides().manner.unmarked(text).unwrap_or(text));
+            *text = details.caption(self.trailing_fields().manner.unmarked(text).unwrap_or(text));
         }
         Some(summarize(&content, details.file.as_deref(), chars_max))
     }

@@ -7,7 +7,7 @@ use std::fmt;
 use std::ops::Deref;
 
 use super::file::format_size;
-use super::id::Slot;
+use super::id::ServerName;
 use super::strings::calendar::utc_minute;
 
 /// Builds a [`Text`] from a code, an English template and its arguments.
@@ -183,7 +183,7 @@ macro_rules! to_arg {
 to_arg! {
     Arg => |arg| arg.clone();
     Text => |text| Arg::Text(text.clone());
-    str, String, char, Slot => |string| Arg::String(string.to_string());
+    str, String, char, ServerName => |string| Arg::String(string.to_string());
     u64 => |number| Arg::Number(*number);
     u8, u16, u32, usize => |number| Arg::Number(*number as u64);
 }

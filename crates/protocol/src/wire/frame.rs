@@ -9,11 +9,11 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::types::disk_health::Standing;
+use crate::types::disk_health::DiskHealth;
 use crate::types::event::{Event, Retention, first_eight};
 use crate::types::file::FileKey;
 use crate::types::id::ServerId;
-use crate::types::id::{AccountId, EventId, Log, Origin, RoomId, Slot};
+use crate::types::id::{AccountId, EventId, Log, Origin, RoomId, ServerName};
 use crate::types::roster::SignedRoster;
 use crate::types::server::ServerState;
 use crate::wire::membership::{Mark, VoteMessage};
@@ -213,7 +213,7 @@ pub struct Hello {
     /// Where it listens, host:port.
     pub addr: String,
     /// The health of the sender's disk.
-    pub standing: Standing,
+    pub standing: DiskHealth,
     /// The settings that must be equal on all servers. Present from minor version 1.
     pub common: Option<SharedConfig>,
     /// The roster on the sender's disk, unless it has a fixed list. Present from [`ROSTERS_FROM`].
@@ -228,7 +228,7 @@ pub struct Hello {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SharedConfig {
     /// The servers whose disks count. With other voters, *replicated* means something else.
-    pub voters: BTreeSet<Slot>,
+    pub voters: BTreeSet<ServerName>,
     /// The default retention policy of rooms. If servers differ, the most lenient applies.
     pub retention: Retention,
 }
@@ -485,14 +485,14 @@ mod tests {
 
     #[test]
     fn a_hello_is_read_from_every_minor_version() {
-        let voters = ["s1", "s2"].map(|name| Slot::new(name).unwrap()).into();
+        let voters = ["s1", "s2"].map(|name| ServerName::new(name).unwrap()).into();
         let common = SharedConfig { voters, retention: Retention { age_ms: 7, messages: 0 } };
         let mut hello = Hello {
             minor: SERVER_MINOR,
             origin: Origin::new(5),
             wall_ms: 9,
             addr: "s1:7".into(),
-            standing: Standing::Lossy,
+            standing: DiskHealth::Lossy,
             common: Some(common),
             roster: None,
             admits_guests: Some(true),

@@ -20,7 +20,9 @@ mod reasons;
 
 pub use crate::types::server::{LinkState, ServerAddr, ServerState};
 pub use items::*;
-pub use reasons::Why;
+pub use reasons::ErrorReason;
+#[doc(hidden)]
+pub use reasons::ErrorReason as Why;
 pub use report::*;
 pub use requests::*;
 pub use status::*;

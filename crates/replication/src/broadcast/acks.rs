@@ -8,7 +8,7 @@ use std::sync::Arc;
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::event::Identity;
 use chatty_protocol::types::id::{
-    AccountId, EventId, LinkId, Log, Mid, PersistToken, RoomId, ServerId, Slot,
+    AccountId, EventId, LinkId, Log, Mid, PersistToken, RoomId, ServerId, ServerName,
 };
 use chatty_protocol::types::time::{Key, Time};
 use chatty_protocol::types::vector::Vector;
@@ -16,7 +16,7 @@ use chatty_protocol::wire::frame::{HAVES_MAX, Have, Haves};
 
 use super::sites::ANNOUNCE_AFTER;
 use super::{Broadcast, Frame, Link, Now, Output, Peer};
-use crate::io::{Severity, Standing};
+use crate::io::{DiskHealth, Severity};
 use crate::store::{Batch, Compaction, Entry, NameHolder, RetentionCutoffs, SweepAfter};
 
 /// How many logs a token names only because another site may lack them.
@@ -188,7 +188,7 @@ impl Broadcast {
 
     /// On how many voters' disks an event is known to be.
     pub fn replicas(&self, event: EventId) -> usize {
-        let has = |server_name: &&Slot| self.on_disk_of(server_name, event.log) >= event.seq;
+        let has = |server_name: &&ServerName| self.on_disk_of(server_name, event.log) >= event.seq;
         let names = self.members.all.iter().map(|server| &server.name);
         names.filter(|server_name| self.members.counts(server_name)).filter(has).count()
     }
@@ -201,10 +201,10 @@ impl Broadcast {
     /// How many events of a log are known to be on the newest disk of the named server. A
     /// rolled-back disk does not count, and neither does a forked log, since peers may hold
     /// different events under its numbers.
-    pub fn on_disk_of(&self, server_name: &Slot, log: Log) -> u64 {
+    pub fn on_disk_of(&self, server_name: &ServerName, log: Log) -> u64 {
         let holder = self.name_holders.get(server_name).map(|holder| holder.server);
         if holder == Some(self.server) {
-            let counts = self.disk_health != Standing::RolledBack;
+            let counts = self.disk_health != DiskHealth::RolledBack;
             return if counts { self.durable.upto(log) } else { 0 };
         }
         if self.is_forked(log) {
@@ -216,7 +216,7 @@ impl Broadcast {
     }
 
     /// How many of these events are not known to be on that server's disk.
-    pub fn missing_on(&self, server_name: &Slot, of: &Vector) -> u64 {
+    pub fn missing_on(&self, server_name: &ServerName, of: &Vector) -> u64 {
         let holder = self.name_holders.get(server_name).map(|holder| holder.server);
         let disk = holder.and_then(|server| self.disks.get(&server));
         // A rolled-back disk still has what it announced of this run.
@@ -239,7 +239,7 @@ impl Broadcast {
     }
 
     /// The minor version that a server spoke when it was last linked, in this or an earlier run.
-    pub(crate) fn last_minor_version(&self, server_name: &Slot) -> Option<u16> {
+    pub(crate) fn last_minor_version(&self, server_name: &ServerName) -> Option<u16> {
         self.name_holders.get(server_name)?.minor
     }
 

@@ -13,7 +13,7 @@ use chatty_protocol::types::id::{LinkId, Log, ServerId};
 use chatty_protocol::wire::frame::{Digest, HAVES_MAX, Have, Haves, RolledBack};
 
 use super::{Broadcast, Frame};
-use crate::io::{Output, Peer, Severity, Standing};
+use crate::io::{DiskHealth, Output, Peer, Severity};
 
 impl Broadcast {
     /// Everything on disk, by log, with the chain values.
@@ -61,12 +61,12 @@ impl Broadcast {
             (held < *announced).then_some(RolledBack { log: *log, announced: *announced, held })
         });
         match (lost, peer.standing) {
-            (Some(lost), Standing::Sound) => {
+            (Some(lost), DiskHealth::Sound) => {
                 self.rolled_back(link, &peer.slot.to_string(), peer.server, lost);
                 return;
             }
-            (_, Standing::RolledBack) => return,
-            (Some(_), Standing::Lossy) => {
+            (_, DiskHealth::RolledBack) => return,
+            (Some(_), DiskHealth::Lossy) => {
                 for log in before.keys().filter(|log| !vector.contains_key(log)) {
                     self.set_disk(peer.server, *log, 0);
                 }
@@ -139,11 +139,11 @@ impl Broadcast {
 
     /// Handles a peer's report that this server's disk holds less than it announced.
     pub fn on_rolled_back(&mut self, server_name: &str, lost: RolledBack) {
-        if self.disk_health == Standing::RolledBack {
+        if self.disk_health == DiskHealth::RolledBack {
             return;
         }
         let RolledBack { log, announced, held } = lost;
-        self.set_disk_health(Standing::RolledBack);
+        self.set_disk_health(DiskHealth::RolledBack);
         self.out.push_back(Output::Log(
             Severity::Error,
             format!(
@@ -156,24 +156,24 @@ impl Broadcast {
         ));
     }
 
-    pub(super) fn set_disk_health(&mut self, disk_health: Standing) {
+    pub(super) fn set_disk_health(&mut self, disk_health: DiskHealth) {
         self.disk_health = disk_health;
         self.writing.next.disk_health = Some(disk_health);
     }
 
     /// The health of this server's disk.
-    pub const fn disk_health(&self) -> Standing {
+    pub const fn disk_health(&self) -> DiskHealth {
         self.disk_health
     }
 
     /// Marks a damaged disk as healthy once all servers that it relies on have announced what they hold and it
     /// has all of that. Events that only this disk held are lost.
     pub fn check_repaired(&mut self) {
-        if self.disk_health == Standing::Lossy
+        if self.disk_health == DiskHealth::Lossy
             && self.all_announced()
             && self.durable.covers_all(&self.claimed_by_relied())
         {
-            self.set_disk_health(Standing::Sound);
+            self.set_disk_health(DiskHealth::Sound);
             let message = "the damaged disk has caught up with all other servers, and counts toward the majority again";
             self.out.push_back(Output::Log(Severity::Info, message.into()));
         }

@@ -6,7 +6,7 @@
 //! pushes anyway is an ordinary feed. One that fails to push is detected by `Have` and replaced by
 //! `Want`, like any other feed.
 
-use chatty_protocol::types::id::{LinkId, Log, Slot};
+use chatty_protocol::types::id::{LinkId, Log, ServerName};
 
 use super::Broadcast;
 use crate::config::InitialPush;
@@ -22,10 +22,10 @@ impl Broadcast {
     /// Whether `from` initially pushes the logs of `of` to `to`. A server pushes its own logs to
     /// everyone, and other logs to the servers before it in the configuration, one per additional
     /// feed. Servers outside the configuration have no plan.
-    fn is_planned(&self, of: &Slot, from: &Slot, to: &Slot) -> bool {
+    fn is_planned(&self, of: &ServerName, from: &ServerName, to: &ServerName) -> bool {
         let all = &self.members.all;
         let position =
-            |server_name: &Slot| all.iter().position(|server| server.name == *server_name);
+            |server_name: &ServerName| all.iter().position(|server| server.name == *server_name);
         let (Some(of), Some(from), Some(to)) = (position(of), position(from), position(to)) else {
             return true;
         };
@@ -43,7 +43,7 @@ impl Broadcast {
         let Some(peer) = self.links.get(&link).map(|link| link.peer.clone()) else { return };
         let own = (self.own, self.members.me.clone());
         let linked = self.links.values().map(|l| (Log::of(l.peer.origin), l.peer.slot.clone()));
-        let logs: Vec<(Log, Slot)> = linked.chain([own]).collect();
+        let logs: Vec<(Log, ServerName)> = linked.chain([own]).collect();
         // The new link, for the logs of all linked servers.
         for (log, of) in &logs {
             self.plan_one(*log, of, link, &peer.slot, LogKnown::Now);
@@ -61,14 +61,21 @@ impl Broadcast {
         }
         // The new log, for all other links. A server that has already requested it keeps receiving
         // it.
-        let others: Vec<(LinkId, Slot)> =
+        let others: Vec<(LinkId, ServerName)> =
             self.links.iter().map(|(id, l)| (*id, l.peer.slot.clone())).collect();
         for (id, server_name) in others.iter().filter(|(id, _)| *id != link) {
             self.plan_one(Log::of(peer.origin), &peer.slot, *id, server_name, known);
         }
     }
 
-    fn plan_one(&mut self, log: Log, of: &Slot, link: LinkId, peer: &Slot, known: LogKnown) {
+    fn plan_one(
+        &mut self,
+        log: Log,
+        of: &ServerName,
+        link: LinkId,
+        peer: &ServerName,
+        known: LogKnown,
+    ) {
         let me = &self.members.me;
         let gives = self.is_planned(of, me, peer);
         let gets = self.is_planned(of, peer, me);

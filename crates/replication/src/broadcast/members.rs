@@ -10,7 +10,7 @@ use chatty_protocol::wire::frame::ROSTERS_FROM;
 
 use super::Broadcast;
 use crate::config::Members;
-use crate::io::{Output, Severity, Standing};
+use crate::io::{DiskHealth, Output, Severity};
 use crate::store::NameHolder;
 
 impl Broadcast {
@@ -53,13 +53,13 @@ impl Broadcast {
     /// Counts this disk again, whatever it has lost.
     pub(crate) fn declare_healthy(&mut self) {
         if !self.is_healthy() && !bug!(SurvivorsStayUnhealthy) {
-            self.set_disk_health(Standing::Sound);
+            self.set_disk_health(DiskHealth::Sound);
         }
     }
 
     /// Whether this disk has everything that it ever acknowledged.
     pub(crate) fn is_healthy(&self) -> bool {
-        self.disk_health == Standing::Sound
+        self.disk_health == DiskHealth::Sound
     }
 
     /// Whether another disk was found to hold less than it announced.

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
 use chatty_protocol::bugs::bug;
-use chatty_protocol::types::id::Slot;
+use chatty_protocol::types::id::ServerName;
 use chatty_protocol::types::roster::{ClusterView, Stage, VOTERS_MAX};
 use chatty_protocol::types::server::ServerAddr;
 
@@ -24,22 +24,22 @@ pub enum LinkKind {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Members {
     /// This server.
-    pub me: Slot,
+    pub me: ServerName,
     /// All servers, in the same order everywhere.
     pub all: Vec<ServerAddr>,
     /// The same with the addresses for clients.
     for_clients: Vec<ServerAddr>,
     /// The stage of each of `all`.
     stages: Vec<Stage>,
-    voters: Vec<Slot>,
-    next_voters: Option<Vec<Slot>>,
+    voters: Vec<ServerName>,
+    next_voters: Option<Vec<ServerName>>,
     /// The site of each server that is not at the main one.
-    sites: BTreeMap<Slot, Slot>,
+    sites: BTreeMap<ServerName, ServerName>,
 }
 
 impl Members {
     /// Roster 0: a fixed list, of which the first [`VOTERS_MAX`] are the voters.
-    pub fn fixed(me: Slot, all: Vec<ServerAddr>) -> Self {
+    pub fn fixed(me: ServerName, all: Vec<ServerAddr>) -> Self {
         let voters = all.iter().take(VOTERS_MAX).map(|server| server.name.clone()).collect();
         Self {
             me,
@@ -53,8 +53,8 @@ impl Members {
     }
 
     /// The members of a roster.
-    pub fn of(me: Slot, view: &ClusterView) -> Self {
-        let list = |voters: &BTreeSet<Slot>| voters.iter().cloned().collect();
+    pub fn of(me: ServerName, view: &ClusterView) -> Self {
+        let list = |voters: &BTreeSet<ServerName>| voters.iter().cloned().collect();
         Self {
             me,
             all: view.servers(),
@@ -113,32 +113,32 @@ impl Members {
     }
 
     /// A server's site, or `None` for the main one.
-    pub fn site(&self, name: &Slot) -> Option<&Slot> {
+    pub fn site(&self, name: &ServerName) -> Option<&ServerName> {
         self.sites.get(name)
     }
 
     /// Whether a server is at another site than this one.
-    pub fn is_remote(&self, name: &Slot) -> bool {
+    pub fn is_remote(&self, name: &ServerName) -> bool {
         self.site(name) != self.site(&self.me)
     }
 
     /// Whether a server is outside the main site and has no vote, so that its absence is normal.
-    pub fn may_be_away(&self, name: &Slot) -> bool {
+    pub fn may_be_away(&self, name: &ServerName) -> bool {
         self.site(name).is_some() && !self.counts(name)
     }
 
     /// Whether this server dials the other, and waits for it where it needs all servers.
-    pub fn relies_on(&self, name: &Slot) -> bool {
+    pub fn relies_on(&self, name: &ServerName) -> bool {
         !self.is_remote(name) || !self.may_be_away(name)
     }
 
     /// Whether the two should be linked. Sites without a vote reach each other through the voters.
-    pub fn links_with(&self, name: &Slot) -> bool {
+    pub fn links_with(&self, name: &ServerName) -> bool {
         self.relies_on(name) || !self.may_be_away(&self.me)
     }
 
     /// What kind of link this server has to the other.
-    pub fn link_kind(&self, name: &Slot) -> LinkKind {
+    pub fn link_kind(&self, name: &ServerName) -> LinkKind {
         match self.site(&self.me).cmp(&self.site(name)) {
             Ordering::Equal => LinkKind::Local,
             Ordering::Greater => LinkKind::Uplink,
@@ -147,12 +147,12 @@ impl Members {
     }
 
     /// The servers whose disks and clocks count towards a quorum. During a change, the old ones.
-    pub fn voters(&self) -> impl Iterator<Item = &Slot> {
+    pub fn voters(&self) -> impl Iterator<Item = &ServerName> {
         self.voters.iter()
     }
 
     /// Whether the server is a voter, or becomes one in the change that is open.
-    pub fn counts(&self, name: &Slot) -> bool {
+    pub fn counts(&self, name: &ServerName) -> bool {
         self.voter_sets().any(|voters| voters.contains(name))
     }
 
@@ -163,16 +163,16 @@ impl Members {
 
     /// The highest value that a quorum has reached: a majority of the voters and, during a change,
     /// also a majority of the next voters.
-    pub fn reached_by_quorum(&self, value: impl Fn(&Slot) -> u64) -> u64 {
+    pub fn reached_by_quorum(&self, value: impl Fn(&ServerName) -> u64) -> u64 {
         self.voter_sets().map(|voters| reached_by_majority(voters, &value)).min().unwrap_or(0)
     }
 
     /// Whether these servers are a quorum. At most one side of a partition is.
-    pub fn is_quorum(&self, includes: impl Fn(&Slot) -> bool) -> bool {
+    pub fn is_quorum(&self, includes: impl Fn(&ServerName) -> bool) -> bool {
         self.reached_by_quorum(|name| u64::from(includes(name))) > 0
     }
 
-    fn voter_sets(&self) -> impl Iterator<Item = &Vec<Slot>> {
+    fn voter_sets(&self) -> impl Iterator<Item = &Vec<ServerName>> {
         let next = self.next_voters.as_ref().filter(|_| !bug!(OldMajorityOnly));
         let old = Some(&self.voters).filter(|_| next.is_none() || !bug!(NextMajorityOnly));
         old.into_iter().chain(next)
@@ -181,8 +181,8 @@ impl Members {
 
 /// The highest value that more than half of the voters have reached.
 pub(crate) fn reached_by_majority<'a>(
-    voters: impl IntoIterator<Item = &'a Slot>,
-    value: impl Fn(&Slot) -> u64,
+    voters: impl IntoIterator<Item = &'a ServerName>,
+    value: impl Fn(&ServerName) -> u64,
 ) -> u64 {
     let mut values: Vec<u64> = voters.into_iter().map(value).collect();
     values.sort_unstable_by(|a, b| b.cmp(a));

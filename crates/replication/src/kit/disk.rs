@@ -6,9 +6,9 @@ use std::convert::Infallible;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use chatty_protocol::types::disk_health::Standing;
+use chatty_protocol::types::disk_health::DiskHealth;
 use chatty_protocol::types::event::{CHAIN_START, Event, Identity};
-use chatty_protocol::types::id::{AccountId, Log, RoomId, ServerId, Slot};
+use chatty_protocol::types::id::{AccountId, Log, RoomId, ServerId, ServerName};
 use chatty_protocol::types::roster::StoredRoster;
 use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
@@ -46,9 +46,9 @@ pub struct Disk {
     /// What other servers have announced to hold.
     pub disks: BTreeMap<(ServerId, Log), u64>,
     /// The holder of each server name.
-    pub slots: BTreeMap<Slot, NameHolder>,
+    pub slots: BTreeMap<ServerName, NameHolder>,
     /// The disk's health.
-    pub standing: Standing,
+    pub standing: DiskHealth,
     /// The cluster time at the last write.
     pub time: Option<SavedTime>,
     /// The roster, which is outside the database.
@@ -313,7 +313,7 @@ impl View for Disk {
         Ok(self.sums.get(&room).copied().unwrap_or_default())
     }
 
-    fn slot(&self, server_name: &Slot) -> Result<Option<NameHolder>, Infallible> {
+    fn slot(&self, server_name: &ServerName) -> Result<Option<NameHolder>, Infallible> {
         Ok(self.slots.get(server_name).cloned())
     }
 }
@@ -401,7 +401,7 @@ impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> View for InterceptedDisk<'_,
         infallible(self.disk.sum(room))
     }
 
-    fn slot(&self, server_name: &Slot) -> Result<Option<NameHolder>, E> {
+    fn slot(&self, server_name: &ServerName) -> Result<Option<NameHolder>, E> {
         infallible(self.disk.slot(server_name))
     }
 }

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chatty_protocol::bugs::bug;
-use chatty_protocol::types::id::{LinkId, Origin, Slot};
+use chatty_protocol::types::id::{LinkId, Origin, ServerName};
 use chatty_protocol::types::server::{LinkState, ServerState};
 use chatty_protocol::types::time::Time;
 use chatty_protocol::types::vector::Vector;
@@ -98,7 +98,7 @@ fn is_flapping(silence: &LastMinute<bool>) -> bool {
 pub(super) struct Availability {
     check_at: Time,
     delay: DelayMeter,
-    peers: BTreeMap<Slot, LocalPeer>,
+    peers: BTreeMap<ServerName, LocalPeer>,
     /// When too few of them answered for a majority.
     isolation: LastMinute<bool>,
     test_write_at: Time,
@@ -132,7 +132,7 @@ pub struct RecentFaults {
     /// Whether messages have often taken seconds to reach its disk.
     pub is_slow: bool,
     /// The peers that keep falling silent without having restarted. They are to blame unless this server is often cut off.
-    pub flapping_peers: Vec<Slot>,
+    pub flapping_peers: Vec<ServerName>,
     /// Whether it keeps losing its majority.
     pub is_often_cut_off: bool,
 }
@@ -182,13 +182,13 @@ impl Node {
 
     /// The servers of this site that may have a majority without this one.
     #[doc(hidden)]
-    pub fn majority_candidates(&self) -> Vec<Slot> {
+    pub fn majority_candidates(&self) -> Vec<ServerName> {
         let members = self.members();
-        let is_known_cut_off = |name: &Slot| {
+        let is_known_cut_off = |name: &ServerName| {
             let peer = self.availability.peers.get(name).filter(|peer| peer.link.is_some());
             peer.and_then(|peer| peer.report).is_some_and(|report| report.is_cut_off)
         };
-        let is_candidate = |name: &Slot| *name != members.me && !is_known_cut_off(name);
+        let is_candidate = |name: &ServerName| *name != members.me && !is_known_cut_off(name);
 
         if !members.is_quorum(is_candidate) {
             return Vec::new();
@@ -198,7 +198,7 @@ impl Node {
 
     /// Whether a peer was withdrawn or cut off so recently that it may happen again.
     #[doc(hidden)]
-    pub fn is_unsteady(&self, name: &Slot) -> bool {
+    pub fn is_unsteady(&self, name: &ServerName) -> bool {
         let report = self.availability.peers.get(name).and_then(|peer| peer.report);
         report.is_some_and(|report| !report.is_steady)
     }
@@ -210,7 +210,7 @@ impl Node {
     }
 
     #[doc(hidden)]
-    pub fn on_progress_report(&mut self, name: &Slot, report: ProgressReport) {
+    pub fn on_progress_report(&mut self, name: &ServerName, report: ProgressReport) {
         if let Some(peer) = self.availability.peers.get_mut(name) {
             peer.report = Some(report);
         }
@@ -245,7 +245,7 @@ impl Node {
     }
 
     /// Starts watching a newly linked peer. A restart clears its record, because the operator may have repaired it.
-    pub(super) fn watch_peer(&mut self, link: LinkId, name: &Slot, origin: Origin) {
+    pub(super) fn watch_peer(&mut self, link: LinkId, name: &ServerName, origin: Origin) {
         if self.members().is_remote(name) {
             return;
         }
@@ -369,7 +369,7 @@ impl Node {
         let missing = self.missing_events();
         let durable = self.broadcast.durable();
 
-        let is_better = |name: &Slot| {
+        let is_better = |name: &ServerName| {
             let peer = self.availability.peers.get(name);
             let Some(report) = peer.and_then(LocalPeer::ready_report) else { return false };
 
@@ -413,7 +413,7 @@ impl Node {
         !self.is_stuck() && self.members().is_quorum(|name| self.is_working(name))
     }
 
-    fn is_working(&self, name: &Slot) -> bool {
+    fn is_working(&self, name: &ServerName) -> bool {
         if self.members().is_remote(name) {
             // Servers of other sites send no reports, and are rarely pinged.
             let mut links = self.links.iter().filter(|(_, peer)| peer.slot == *name);

@@ -17,7 +17,7 @@ use std::time::Duration;
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::event::Identity;
 use chatty_protocol::types::file::FileKey;
-use chatty_protocol::types::id::{AccountId, EventId, LinkId, Mid, RoomId, Slot};
+use chatty_protocol::types::id::{AccountId, EventId, LinkId, Mid, RoomId, ServerName};
 use chatty_protocol::types::message::MessageRef;
 use chatty_protocol::types::setting_table::FILES;
 use chatty_protocol::types::time::Time;
@@ -67,7 +67,7 @@ pub struct WantedFile {
     /// Its message.
     pub message: Identity,
     /// The linked servers that hold it whole, or else those to which it is being uploaded.
-    pub sources: Vec<Slot>,
+    pub sources: Vec<ServerName>,
     /// Whether the sources hold it whole.
     pub is_whole: bool,
     /// Whether the sources are at another site.
@@ -339,7 +339,7 @@ impl FileLedger {
     }
 
     /// The linked servers of which something is true.
-    fn peers_where(&self, test: impl Fn(&Holdings) -> bool) -> impl Iterator<Item = &Slot> {
+    fn peers_where(&self, test: impl Fn(&Holdings) -> bool) -> impl Iterator<Item = &ServerName> {
         self.peers.values().filter(move |(_, held)| test(held)).map(|(peer, _)| &peer.slot)
     }
 

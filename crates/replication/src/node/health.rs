@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use chatty_protocol::types::id::{LinkId, Slot};
+use chatty_protocol::types::id::{LinkId, ServerName};
 use chatty_protocol::types::round_trip::RoundTrip;
 use chatty_protocol::types::server::LinkState;
 use chatty_protocol::types::time::{Now, Time};
@@ -36,7 +36,7 @@ const LATE_MAX: Duration = Duration::from_secs(35);
 /// The health of one link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct LinkHealth {
-    server_name: Slot,
+    server_name: ServerName,
     heard: Time,
     /// When the last pong arrived. Unlike other frames, it proves that the link works in both directions.
     answered: Time,
@@ -101,7 +101,7 @@ impl Health {
     }
 
     /// A link is up.
-    pub fn link_up(&mut self, now: Now, link: LinkId, server_name: Slot, kind: LinkKind) {
+    pub fn link_up(&mut self, now: Now, link: LinkId, server_name: ServerName, kind: LinkKind) {
         let health = LinkHealth {
             server_name,
             heard: now.time,
@@ -213,7 +213,7 @@ impl Health {
 
     /// The clocks of the linked servers for which `votes` is true, extrapolated to now, in
     /// milliseconds.
-    pub fn clocks(&self, now: Now, votes: impl Fn(&Slot) -> bool) -> Vec<u64> {
+    pub fn clocks(&self, now: Now, votes: impl Fn(&ServerName) -> bool) -> Vec<u64> {
         self.links
             .values()
             .filter(|health| votes(&health.server_name))
@@ -284,7 +284,7 @@ mod tests {
 
     fn linked() -> Health {
         let mut health = Health::new(Timing::default(), ms(0));
-        let Ok(server_name) = Slot::new("s2") else { unreachable!() };
+        let Ok(server_name) = ServerName::new("s2") else { unreachable!() };
         health.link_up(ms(0), LINK, server_name, LinkKind::Local);
         assert_eq!(health.due(ms(0)), [HealthAction::Ping(LINK)]);
         health

@@ -27,7 +27,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use chatty_protocol::bugs::bug;
-use chatty_protocol::types::id::{Generation, LinkId, ServerId, Slot};
+use chatty_protocol::types::id::{Generation, LinkId, ServerId, ServerName};
 use chatty_protocol::types::rng::Rng;
 use chatty_protocol::types::roster::RosterId;
 use chatty_protocol::types::roster::{ClusterView, Roster, SignedRoster, Stage, StoredRoster};
@@ -84,13 +84,13 @@ pub struct Membership {
     announced: Option<SignedRoster>,
     peers: BTreeMap<LinkId, LinkedPeer>,
     /// The members that still use a fixed list, with its voters.
-    unadopted: BTreeMap<ServerId, BTreeSet<Slot>>,
+    unadopted: BTreeMap<ServerId, BTreeSet<ServerName>>,
     /// The members that have stored this server's removal.
     informed: BTreeSet<ServerId>,
     /// The last server whose roster contradicted ours, and how.
     conflict: Option<(ServerId, String)>,
     /// The rivals that were met since the driver last asked.
-    rivals: BTreeMap<Slot, Rival>,
+    rivals: BTreeMap<ServerName, Rival>,
     /// The lowest generation for a disk that is joining.
     generation_min: Option<(ServerId, Generation)>,
     /// Whether the links must be reopened, because a recovery has made this disk healthy.
@@ -206,7 +206,7 @@ impl Membership {
             return;
         }
         // A linked server counts as unadopted until it sends a roster.
-        let voters: BTreeSet<Slot> = broadcast.members.voters().cloned().collect();
+        let voters: BTreeSet<ServerName> = broadcast.members.voters().cloned().collect();
         self.unadopted = self.peers.values().map(|at| (at.peer.server, voters.clone())).collect();
         // Those that already have one sent it when it could not be verified here.
         self.must_relink = true;
@@ -404,8 +404,8 @@ fn reset_for_new_era(broadcast: &mut Broadcast) {
 }
 
 /// Joins names with commas.
-fn list<'a>(names: impl IntoIterator<Item = &'a Slot>) -> String {
-    names.into_iter().map(Slot::as_str).collect::<Vec<_>>().join(", ")
+fn list<'a>(names: impl IntoIterator<Item = &'a ServerName>) -> String {
+    names.into_iter().map(ServerName::as_str).collect::<Vec<_>>().join(", ")
 }
 
 /// A roster as a log message.

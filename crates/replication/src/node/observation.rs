@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_protocol::types::disk_health::Standing;
-use chatty_protocol::types::id::Slot;
+use chatty_protocol::types::disk_health::DiskHealth;
+use chatty_protocol::types::id::ServerName;
 use chatty_protocol::types::roster::{Roster, Stage};
 use chatty_protocol::types::server::{LinkState, ServerAddr, ServerState};
 use chatty_protocol::types::time::Now;
@@ -20,7 +20,7 @@ use super::sites::Traffic;
 #[derive(Clone, Debug)]
 pub struct Observation {
     /// Its name.
-    pub name: Slot,
+    pub name: ServerName,
     /// What it can do.
     pub state: ServerState,
     /// Time since it started.
@@ -42,7 +42,7 @@ pub struct Observation {
     /// Events of this run that are not on a quorum's disks yet.
     pub unreplicated: u64,
     /// Whether its disk holds everything that it has acknowledged.
-    pub disk_health: Standing,
+    pub disk_health: DiskHealth,
     /// Whether its disk is too full for client writes.
     pub is_disk_full: bool,
     /// Whether the last disk write failed.
@@ -79,7 +79,7 @@ pub struct Observation {
 #[derive(Clone, Debug)]
 pub struct PeerObservation {
     /// Its name.
-    pub name: Slot,
+    pub name: ServerName,
     /// How far it is in or out of the cluster.
     pub stage: Stage,
     /// The state of the link to it.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::event::Retention;
-use chatty_protocol::types::id::Slot;
+use chatty_protocol::types::id::ServerName;
 
 use super::Node;
 use super::setting_table::{GUESTS, SettingValues};
@@ -21,7 +21,7 @@ pub struct Settings {
 }
 
 /// The settings of the other members.
-pub type PeerSettings = BTreeMap<Slot, Settings>;
+pub type PeerSettings = BTreeMap<ServerName, Settings>;
 
 impl Settings {
     /// What applies on that server, given the stored values.

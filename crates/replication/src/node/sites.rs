@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use chatty_protocol::types::id::{LinkId, Slot};
+use chatty_protocol::types::id::{LinkId, ServerName};
 use chatty_protocol::types::roster::Stage;
 use chatty_protocol::types::time::{Now, Time};
 use chatty_protocol::wire::frame::SITES_FROM;
@@ -26,9 +26,9 @@ pub struct Traffic {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct LinkRecords {
     /// When each absent server of another site was last heard, in Unix milliseconds. The driver stores this.
-    pub away_since_ms: BTreeMap<Slot, u64>,
+    pub away_since_ms: BTreeMap<ServerName, u64>,
     /// The driver measures this.
-    pub traffic: BTreeMap<Slot, Traffic>,
+    pub traffic: BTreeMap<ServerName, Traffic>,
 }
 
 impl Node {
@@ -44,7 +44,7 @@ impl Node {
         self.links.iter().filter(|(_, peer)| self.members().relies_on(&peer.slot))
     }
 
-    pub(super) fn record_absence(&mut self, now: Now, link: LinkId, name: &Slot) {
+    pub(super) fn record_absence(&mut self, now: Now, link: LinkId, name: &ServerName) {
         if let Some(heard) = self.health.heard_at(link).filter(|_| self.members().is_remote(name)) {
             self.link_records
                 .away_since_ms
@@ -54,7 +54,7 @@ impl Node {
 
     /// Since when a server of another site has not been linked, in Unix milliseconds.
     #[doc(hidden)]
-    pub fn away_since_ms(&self, name: &Slot) -> Option<u64> {
+    pub fn away_since_ms(&self, name: &ServerName) -> Option<u64> {
         let members = self.members();
         let now = self.last_tick();
         let started_ms = now.wall_ms.saturating_sub(elapsed_ms(self.started, now.time));
@@ -64,10 +64,10 @@ impl Node {
 
     /// How far the clock of each linked server that may be away is ahead of this one's, in milliseconds.
     #[doc(hidden)]
-    pub fn site_clock_leads(&self) -> Vec<(Slot, u64)> {
+    pub fn site_clock_leads(&self) -> Vec<(ServerName, u64)> {
         let members = self.members();
         let now = self.last_tick();
-        let lead = |name: &Slot| {
+        let lead = |name: &ServerName| {
             let clock_ms = self.health.clocks(now, |peer| peer == name).pop()?;
             Some((name.clone(), clock_ms.saturating_sub(now.wall_ms)))
         };
@@ -95,7 +95,7 @@ impl Node {
     /// Checks that all members know of sites. A newcomer that doesn't is refused later.
     #[doc(hidden)]
     pub fn check_sites_supported(&self) -> Result<(), String> {
-        let is_old = |name: &Slot| self.broadcast.last_minor_version(name) < Some(SITES_FROM);
+        let is_old = |name: &ServerName| self.broadcast.last_minor_version(name) < Some(SITES_FROM);
         match self
             .members()
             .stages()

@@ -16,7 +16,9 @@ use chatty_protocol::types::annotation::ANNOTATION;
 use chatty_protocol::types::audit::AUDIT;
 use chatty_protocol::types::event::{Body, Change, Event, Merge, Msg, Rank, Retention};
 use chatty_protocol::types::flag::FLAG;
-use chatty_protocol::types::id::{AccountId, Generation, Log, Origin, RoomId, ServerId, Slot};
+use chatty_protocol::types::id::{
+    AccountId, Generation, Log, Origin, RoomId, ServerId, ServerName,
+};
 use chatty_protocol::types::image::ImageChange;
 use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
@@ -111,7 +113,7 @@ registers! {
         /// The disk.
         server: ServerId,
         /// The server's name.
-        slot: Slot,
+        slot: ServerName,
         /// Its certificate's generation.
         generation: Generation,
         /// The previous run.
@@ -353,7 +355,7 @@ mod tests {
     fn values_of_each() -> [Register; 11] {
         let account = AccountId::new(2);
         let key = Key { hlc: Hlc::default(), origin: Origin::new(3), seq: 1 };
-        let server_name = chatty_protocol::types::id::Slot::new("s1").unwrap();
+        let server_name = chatty_protocol::types::id::ServerName::new("s1").unwrap();
         let server = chatty_protocol::types::id::ServerId::new(1);
         [
             Register::Room { key, founder: account, name: String::new() },

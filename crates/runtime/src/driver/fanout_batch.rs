@@ -68,7 +68,7 @@ impl Bundle {
 #[cfg(test)]
 mod tests {
     use chatty_core::id::RequestId;
-    use chatty_core::session::{Fact, Plain};
+    use chatty_core::session::{Plain, RawUpdate};
     use chatty_core::wire::Wire as _;
     use chatty_net::FrameReader;
     use chatty_net::frame::FRAME_BYTES_MAX;
@@ -94,7 +94,7 @@ mod tests {
 
     #[tokio::test]
     async fn oversized_item_is_replaced_by_a_refusal() {
-        let long = Item::Fact(Fact { number: 1, what: vec![0; FRAME_BYTES_MAX] });
+        let long = Item::Fact(RawUpdate { number: 1, what: vec![0; FRAME_BYTES_MAX] });
         let read = read(&[done(1), long.clone(), done(2)]).await;
         assert_eq!(read, [done(1), long.too_long(), done(2)]);
     }
@@ -102,7 +102,7 @@ mod tests {
     #[test]
     fn queued_items_take_little_more_memory_than_their_size() {
         let mut bundle = Bundle::default();
-        bundle.add(Item::Fact(Fact { number: 1, what: vec![0; 10_500] }).into(), 0);
+        bundle.add(Item::Fact(RawUpdate { number: 1, what: vec![0; 10_500] }).into(), 0);
         bundle.add(done(1).into(), 0);
         let buffer = Vec::from(bundle.encode().bytes);
         assert!(buffer.capacity() <= buffer.len() + 1024, "{} bytes", buffer.capacity());

@@ -91,7 +91,7 @@ impl Driver {
     pub(super) fn on_link_lost(&mut self, link: LinkId, lost: &CloseReason) {
         // A link that was closed locally is already removed, and the replica knows.
         if let Some((peer, _)) = self.links.peer(link) {
-            let slot = peer.slot.clone();
+            let server_name = peer.slot.clone();
             if lost.code == Some(DUPLICATE_DISK) {
                 let line = format!("{} refused this server: {}", peer.slot, lost.reason);
                 self.log(Severity::Error, line);
@@ -99,7 +99,7 @@ impl Driver {
             self.log_link_end(link, "lost", &lost.reason);
             if lost.code == Some(DUPLICATE) {
                 // The link was replaced, so log its replacement.
-                self.short_lived.remove(&slot);
+                self.short_lived.remove(&server_name);
             }
             self.links.close(link, DONE, "");
             self.handle(Input::LinkDown(link));
@@ -110,14 +110,14 @@ impl Driver {
     /// server, is logged only once.
     pub(super) fn log_link_end(&mut self, link: LinkId, how: &str, reason: &str) {
         let Some((peer, age)) = self.links.peer(link) else { return };
-        let slot = peer.slot.clone();
+        let server_name = peer.slot.clone();
         let run = peer.origin;
         if age > SHORT_LIVED {
-            self.short_lived.remove(&slot);
-            tracing::info!(peer = %slot, link = link.0, "link {how}: {reason}");
+            self.short_lived.remove(&server_name);
+            tracing::info!(peer = %server_name, link = link.0, "link {how}: {reason}");
         } else {
-            self.log(Severity::Info, format!("link to {slot} {how}: {reason}"));
-            self.short_lived.insert(slot, run);
+            self.log(Severity::Info, format!("link to {server_name} {how}: {reason}"));
+            self.short_lived.insert(server_name, run);
         }
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use chatty_core::event::Identity;
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::node::files::WantedFile;
 use chatty_core::store::files::FileLookup;
 use chatty_core::types::file::{Attachment, Part};
@@ -61,7 +61,7 @@ type SharedConnection = Arc<OnceCell<Connection>>;
 struct Attempt {
     /// What the ledger said at the start. A change makes it worth trying again at once.
     wanted: WantedFile,
-    source: Slot,
+    source: ServerName,
     failures: u32,
     state: AttemptState,
 }
@@ -187,7 +187,12 @@ impl Fetcher {
     }
 
     /// Starts a fetch if it is due, and fewer than `limit` are running.
-    fn start(&mut self, wanted: &WantedFile, linked: &BTreeMap<Slot, SocketAddr>, limit: usize) {
+    fn start(
+        &mut self,
+        wanted: &WantedFile,
+        linked: &BTreeMap<ServerName, SocketAddr>,
+        limit: usize,
+    ) {
         let message = wanted.message;
         let last = self.attempts.get(&wanted.message);
         let is_due = |last: &Attempt| matches!(last.state, AttemptState::RetryAt(at) if at <= Instant::now());

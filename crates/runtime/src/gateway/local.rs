@@ -6,10 +6,12 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use chatty_core::chat::features::refusal_detail::RefusalDetail;
-use chatty_core::chat::features::{Feature, Tell as _};
+use chatty_core::chat::features::{Feature, FeatureUpdate as _};
 use chatty_core::id::{Mid, RequestId};
 use chatty_core::io::{ClientSource, GuestPolicy};
-use chatty_core::session::{Asked, Attach, Code, Item, Plain, Refused, Request, Welcome, Why};
+use chatty_core::session::{
+    Attach, Code, ErrorReason, Item, Plain, RawRequest, Refused, Request, Welcome,
+};
 use chatty_core::wire::Wire;
 use chatty_core::wire::framing::{self, LENGTH_BYTES};
 use tokio::runtime::Handle;
@@ -27,7 +29,7 @@ const APPLY_POLL: Duration = Duration::from_millis(2);
 /// Why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejection {
-    pub cause: Why,
+    pub cause: ErrorReason,
     /// The message for the user.
     pub reason: String,
     /// When to try again, or 0 if that would not help.
@@ -120,7 +122,7 @@ impl LocalSession {
         self.last_request += 1;
         let request = RequestId(self.last_request);
         let what = chatty_core::types::to_bytes(feature);
-        let payload = Asked { request, mid: Mid::default(), number: F::NUMBER, what };
+        let payload = RawRequest { request, mid: Mid::default(), number: F::NUMBER, what };
         self.send(Request::Feature(payload)).await
     }
 
@@ -154,7 +156,8 @@ impl LocalSession {
         feature: &F,
     ) -> Result<Vec<Item>, Rejection> {
         let what = chatty_core::types::to_bytes(feature);
-        self.call(|request| Request::Feature(Asked { request, mid, number: F::NUMBER, what })).await
+        self.call(|request| Request::Feature(RawRequest { request, mid, number: F::NUMBER, what }))
+            .await
     }
 
     /// The next item. Cancel safe.

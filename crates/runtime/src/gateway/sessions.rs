@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use chatty_core::chat::features;
 use chatty_core::config::Members;
-use chatty_core::id::{RequestId, SessionId, Slot};
+use chatty_core::id::{RequestId, ServerName, SessionId};
 use chatty_core::io::{ClientSource, GuestPolicy, Input};
 use chatty_core::session::{Code, Item, REQUEST_BYTES_MAX, Refused, Request};
 use chatty_core::wire::{DecodeError, Wire};
@@ -148,7 +148,7 @@ impl Sessions {
     }
 
     /// Admits this many clients to a server that has no peers, for tests.
-    pub fn alone(me: Slot, inbox: InboxSender, sessions: usize) -> Self {
+    pub fn alone(me: ServerName, inbox: InboxSender, sessions: usize) -> Self {
         let (_, cluster) = watch::channel(ClusterState::among(Members::fixed(me, Vec::new())));
         Self::new(inbox, sessions, sessions, GuestRules::default(), cluster)
     }
@@ -310,7 +310,7 @@ mod tests {
     #[tokio::test]
     async fn large_attach_beyond_the_limit_is_refused() {
         let (sender, _inbox) = inbox();
-        let sessions = Sessions::alone(Slot::new("s1").unwrap(), sender, 1000);
+        let sessions = Sessions::alone(ServerName::new("s1").unwrap(), sender, 1000);
         let options = SessionOptions::default();
         let length = u32::try_from(ATTACH_BYTES_MAX).unwrap().to_be_bytes();
         let mut clients = Vec::new();

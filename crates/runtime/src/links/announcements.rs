@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
-use chatty_core::id::{LinkId, ServerId, Slot};
+use chatty_core::id::{LinkId, ServerId, ServerName};
 use chatty_core::io::Peer;
 use chatty_net::RawFrame;
 use chatty_net::frame::put_frame;
@@ -59,7 +59,7 @@ struct Link {
 
 /// A linked server, and its document if one has arrived.
 pub struct Announced<T> {
-    pub name: Slot,
+    pub name: ServerName,
     pub disk: ServerId,
     pub document: Option<T>,
 }

@@ -7,20 +7,20 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use chatty_core::event::Retention;
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::wire::frame::SharedConfig;
 
 /// Returns why two servers must not link, worded identically on both sides.
 pub(super) fn voters_differ(
-    me: (&Slot, &SharedConfig),
-    other: (&Slot, &SharedConfig),
+    me: (&ServerName, &SharedConfig),
+    other: (&ServerName, &SharedConfig),
 ) -> Option<String> {
     if me.1.voters == other.1.voters {
         return None;
     }
     let (first, second) = if me.0 < other.0 { (me, other) } else { (other, me) };
     let list = |common: &SharedConfig| {
-        let names: Vec<_> = common.voters.iter().map(Slot::as_str).collect();
+        let names: Vec<_> = common.voters.iter().map(ServerName::as_str).collect();
         names.join(", ")
     };
     Some(format!(
@@ -36,40 +36,45 @@ pub(super) fn voters_differ(
 
 /// The mismatch last logged for each server, so that it is not repeated on every dial.
 #[derive(Default)]
-pub struct MismatchLog(Mutex<BTreeMap<Slot, String>>);
+pub struct MismatchLog(Mutex<BTreeMap<ServerName, String>>);
 
 impl MismatchLog {
     /// Whether this differs from what was last logged.
-    fn should_log(&self, slot: &Slot, what: &str) -> bool {
+    fn should_log(&self, server_name: &ServerName, what: &str) -> bool {
         let mut logged = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // This is bounded, because only configured servers are greeted.
-        logged.insert(slot.clone(), what.to_owned()).is_none_or(|before| before != what)
+        logged.insert(server_name.clone(), what.to_owned()).is_none_or(|before| before != what)
     }
 
-    pub(super) fn error(&self, slot: &Slot, reason: &str) {
+    pub(super) fn error(&self, server_name: &ServerName, reason: &str) {
         // The reason may come from either side.
         let reason = reason.trim_start_matches(crate::transport::close::REMOTE_CLOSE_PREFIX);
-        if self.should_log(slot, reason) {
-            tracing::error!("not linked with {slot}: {reason}");
+        if self.should_log(server_name, reason) {
+            tracing::error!("not linked with {server_name}: {reason}");
         }
     }
 
     /// Warns about a different retention. The servers link regardless.
-    pub(super) fn compare_retention(&self, slot: &Slot, here: Retention, there: Retention) {
+    pub(super) fn compare_retention(
+        &self,
+        server_name: &ServerName,
+        here: Retention,
+        there: Retention,
+    ) {
         if here == there {
-            self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(slot);
+            self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(server_name);
             return;
         }
         let describe = |retention: Retention| {
             format!("days = {}, messages = {}", retention.age_ms / 86_400_000, retention.messages)
         };
         let what = format!(
-            "{slot} has a different [retention] in its server.toml ({}) than this server ({}): rooms without \
+            "{server_name} has a different [retention] in its server.toml ({}) than this server ({}): rooms without \
              their own policy follow the most lenient server",
             describe(there),
             describe(here)
         );
-        if self.should_log(slot, &what) {
+        if self.should_log(server_name, &what) {
             tracing::warn!("{what}");
         }
     }
@@ -79,19 +84,19 @@ impl MismatchLog {
 mod tests {
     use super::*;
 
-    fn slot(n: u8) -> Slot {
-        Slot::new(format!("s{n}")).unwrap()
+    fn nth_name(n: u8) -> ServerName {
+        ServerName::new(format!("s{n}")).unwrap()
     }
 
     fn common(voters: &[u8]) -> SharedConfig {
-        let voters = voters.iter().map(|n| slot(*n)).collect();
+        let voters = voters.iter().map(|n| nth_name(*n)).collect();
         SharedConfig { voters, retention: Retention::default() }
     }
 
     #[test]
     fn voter_mismatch_is_worded_identically_on_both_sides() {
-        let s1 = slot(1);
-        let s2 = slot(2);
+        let s1 = nth_name(1);
+        let s2 = nth_name(2);
         let few = common(&[1, 2]);
         let all = common(&[3, 2, 1]);
         assert_eq!(voters_differ((&s1, &all), (&s2, &common(&[1, 2, 3]))), None);
@@ -103,11 +108,11 @@ mod tests {
     #[test]
     fn mismatch_is_logged_once_until_it_is_fixed() {
         let mismatches = MismatchLog::default();
-        assert!(mismatches.should_log(&slot(1), "this"));
-        assert!(!mismatches.should_log(&slot(1), "this"));
-        assert!(mismatches.should_log(&slot(2), "this"));
-        assert!(mismatches.should_log(&slot(1), "that"));
-        mismatches.compare_retention(&slot(1), Retention::default(), Retention::default());
-        assert!(mismatches.should_log(&slot(1), "that"));
+        assert!(mismatches.should_log(&nth_name(1), "this"));
+        assert!(!mismatches.should_log(&nth_name(1), "this"));
+        assert!(mismatches.should_log(&nth_name(2), "this"));
+        assert!(mismatches.should_log(&nth_name(1), "that"));
+        mismatches.compare_retention(&nth_name(1), Retention::default(), Retention::default());
+        assert!(mismatches.should_log(&nth_name(1), "that"));
     }
 }

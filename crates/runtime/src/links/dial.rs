@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::rng::Rng;
 use chatty_core::session::ServerAddr;
 use chatty_net::endpoint::{LONG_PATH, can_reach, canonical};
@@ -294,7 +294,7 @@ impl Dialler {
         }
         // A cache may still hold a name's previous address, while a neighbour already has a link from the new one.
         let is_name = self.to.addr.parse::<SocketAddr>().is_err();
-        let neighbours = self.hints.read::<BTreeMap<Slot, SocketAddr>>(Topic::PeerAddresses);
+        let neighbours = self.hints.read::<BTreeMap<ServerName, SocketAddr>>(Topic::PeerAddresses);
         let seen = neighbours
             .into_iter()
             .filter(|neighbour| is_name && !members.is_remote(&neighbour.name))

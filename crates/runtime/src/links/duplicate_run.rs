@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use chatty_core::id::{Origin, Slot};
+use chatty_core::id::{Origin, ServerName};
 use chatty_core::io::Peer;
 use chatty_core::time::Time;
 
@@ -24,7 +24,7 @@ const UNKNOWN_LIMIT: Duration = Duration::from_secs(4);
 
 /// New connections that wait for the old run to answer or time out, at most one per server name.
 #[derive(Default)]
-pub(crate) struct DuplicateChecks(BTreeMap<Slot, DuplicateCheck>);
+pub(crate) struct DuplicateChecks(BTreeMap<ServerName, DuplicateCheck>);
 
 struct DuplicateCheck {
     old: Origin,
@@ -46,12 +46,12 @@ impl DuplicateChecks {
         round_trip: Duration,
         newcomer: PendingLink,
     ) -> Result<(), Box<PendingLink>> {
-        let slot = newcomer.peer.slot.clone();
-        if self.0.contains_key(&slot) {
+        let server_name = newcomer.peer.slot.clone();
+        if self.0.contains_key(&server_name) {
             return Err(Box::new(newcomer));
         }
         let until = Instant::now() + answer_limit(round_trip);
-        self.0.insert(slot, DuplicateCheck { old, started: now, until, newcomer });
+        self.0.insert(server_name, DuplicateCheck { old, started: now, until, newcomer });
         Ok(())
     }
 
@@ -64,23 +64,23 @@ impl DuplicateChecks {
 
     /// Returns a newcomer whose old run is no longer linked or did not answer.
     pub(crate) fn take_accepted(&mut self, links: &Links) -> Option<PendingLink> {
-        let over = self.0.iter().find(|(slot, check)| check.is_over(slot, links));
-        let slot = over.map(|(slot, _)| slot.clone())?;
-        self.0.remove(&slot).map(|check| check.newcomer)
+        let over = self.0.iter().find(|(server_name, check)| check.is_over(server_name, links));
+        let server_name = over.map(|(server_name, _)| server_name.clone())?;
+        self.0.remove(&server_name).map(|check| check.newcomer)
     }
 
     /// When [`Self::take_accepted`] will next return a newcomer.
     pub(crate) fn next_deadline(&self, links: &Links) -> Option<Instant> {
-        let due = |(slot, check): (&Slot, &DuplicateCheck)| {
-            if check.is_over(slot, links) { Instant::now() } else { check.until }
+        let due = |(server_name, check): (&ServerName, &DuplicateCheck)| {
+            if check.is_over(server_name, links) { Instant::now() } else { check.until }
         };
         self.0.iter().map(due).min()
     }
 }
 
 impl DuplicateCheck {
-    fn is_over(&self, slot: &Slot, links: &Links) -> bool {
-        links.run(slot) != Some(self.old) || self.until <= Instant::now()
+    fn is_over(&self, server_name: &ServerName, links: &Links) -> bool {
+        links.run(server_name) != Some(self.old) || self.until <= Instant::now()
     }
 }
 

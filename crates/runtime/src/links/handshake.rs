@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use chatty_core::id::{Origin, ServerId, Slot};
+use chatty_core::id::{Origin, ServerId, ServerName};
 use chatty_core::io::Peer;
 use chatty_core::node::membership::Greeting;
 use chatty_core::node::settings::Settings;
@@ -45,10 +45,10 @@ pub(super) struct Gate {
 
 /// The gate of each server name. They are bounded by the certificates that the authority issued.
 #[derive(Clone, Default)]
-pub struct Gates(Arc<std::sync::Mutex<BTreeMap<Slot, Gate>>>);
+pub struct Gates(Arc<std::sync::Mutex<BTreeMap<ServerName, Gate>>>);
 
 impl Gates {
-    pub(super) fn of(&self, name: &Slot) -> Gate {
+    pub(super) fn of(&self, name: &ServerName) -> Gate {
         let new = || Gate {
             linked: watch::Sender::new(Linked::No),
             handshake_lock: Arc::default(),
@@ -59,8 +59,8 @@ impl Gates {
     }
 
     /// The linked servers and their addresses.
-    pub fn linked(&self) -> BTreeMap<Slot, std::net::SocketAddr> {
-        let address = |(name, gate): (&Slot, &Gate)| match *gate.linked.borrow() {
+    pub fn linked(&self) -> BTreeMap<ServerName, std::net::SocketAddr> {
+        let address = |(name, gate): (&ServerName, &Gate)| match *gate.linked.borrow() {
             Linked::Yes(link) => Some((name.clone(), link.address)),
             Linked::No => None,
         };
@@ -68,7 +68,7 @@ impl Gates {
     }
 
     /// The signal that makes a server's dialler reconnect although it is linked.
-    pub fn redial_signal(&self, name: &Slot) -> (Slot, Arc<Notify>) {
+    pub fn redial_signal(&self, name: &ServerName) -> (ServerName, Arc<Notify>) {
         (name.clone(), self.of(name).redial)
     }
 }
@@ -159,7 +159,7 @@ impl Greeter {
         };
         match done {
             Ok((hello, outgoing, incoming)) => {
-                let Identity { slot, generation, server, .. } = other;
+                let Identity { slot: server_name, generation, server, .. } = other;
                 let Hello {
                     origin,
                     standing: disk_health,
@@ -175,7 +175,14 @@ impl Greeter {
                 let fixed = || Greeting::Fixed(common.map(|common| common.voters));
                 let greeting =
                     roster.map_or_else(fixed, |roster| Greeting::Roster(roster, roster_holders));
-                let peer = Peer { slot, generation, server, origin, standing: disk_health, minor };
+                let peer = Peer {
+                    slot: server_name,
+                    generation,
+                    server,
+                    origin,
+                    standing: disk_health,
+                    minor,
+                };
                 Ok(PendingLink {
                     peer,
                     greeting,

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use chatty_core::event::Retention;
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::node::settings::{Settings, most_lenient};
 use chatty_core::replica::Replica;
 use chatty_core::session::ServerAddr;
@@ -18,7 +18,7 @@ const FILE: &str = "peer-retention.json";
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The servers that limit retention. Any other keeps everything.
-type Limits = BTreeMap<Slot, Retention>;
+type Limits = BTreeMap<ServerName, Retention>;
 
 /// Gives the replica what was stored, and returns the task that keeps the file up to date.
 pub fn restore(
@@ -51,7 +51,12 @@ fn limits(replica: &Replica) -> Limits {
 }
 
 /// The retention that follows from the files of all these servers. `own` is that of `me`.
-pub fn in_effect(data: &Path, me: &Slot, own: Retention, servers: &[ServerAddr]) -> Retention {
+pub fn in_effect(
+    data: &Path,
+    me: &ServerName,
+    own: Retention,
+    servers: &[ServerAddr],
+) -> Retention {
     let limits: Limits = StateFile::open(data, FILE).1.unwrap_or_default();
     let others = servers.iter().filter(|server| server.name != *me);
     others

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use chatty_core::event::{Body, Event, Msg};
 use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId};
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::kit::Disk;
 use chatty_core::rng::Rng;
 use chatty_core::store::scrub;
@@ -177,7 +177,7 @@ fn assert_honest(opened: &OpenedStore, written: &[Entry], what: &str) -> bool {
         }
         short |= upto < all.len() as u64;
     }
-    let lossy = opened.loaded.disk_health == Standing::Lossy;
+    let lossy = opened.loaded.disk_health == DiskHealth::Lossy;
     assert!(lossy || !short, "{what}: events are missing and the disk does not say so");
     short
 }
@@ -243,7 +243,7 @@ fn interrupted_repair_is_repeated() {
     fs::create_dir(db.with_extension("new")).unwrap();
     let opened = open_for_run(&db, Origin::new(100), 0).unwrap();
     assert!(!assert_honest(&opened, &written, "all of it could be proved"));
-    assert_eq!(opened.loaded.disk_health, Standing::Lossy);
+    assert_eq!(opened.loaded.disk_health, DiskHealth::Lossy);
     assert_eq!(opened.prev.map(|(run, _)| run), None, "the run before wrote nothing");
 }
 
@@ -417,7 +417,7 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
     let struck = copied(folder.path());
 
     let opened = open_for_run(&db, Origin::new(100), 0).unwrap();
-    assert_eq!(opened.loaded.disk_health, Standing::Sound, "both are whole");
+    assert_eq!(opened.loaded.disk_health, DiskHealth::Sound, "both are whole");
     assert!(!assert_honest(&opened, &written, "two journals"));
 
     // A missing page, an invalid end marker, and an unknown row kind.
@@ -439,7 +439,7 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
     let torn = [newer, &newer[..newer.len() / 2], &[0; 10_000]].concat();
     fs::write(struck.path().join("db/1.jnl"), torn).unwrap();
     let opened = open_for_run(&struck.path().join("db"), Origin::new(100), 0).unwrap();
-    assert_eq!(opened.loaded.disk_health, Standing::Sound, "a torn end");
+    assert_eq!(opened.loaded.disk_health, DiskHealth::Sound, "a torn end");
     assert!(!assert_honest(&opened, &written, "a torn end"));
 }
 

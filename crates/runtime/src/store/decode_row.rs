@@ -3,7 +3,7 @@
 
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Log, Origin, RoomId, ServerId};
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::store::activity::ActivityRecord;
 use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::files::FileRow;
@@ -16,8 +16,8 @@ use chatty_core::time::Key;
 use super::activity_rows;
 use super::encoding::{
     event_seq, log_of_event_key, read_annotations, read_chunk, read_disk, read_file, read_health,
-    read_identity, read_key, read_log, read_position, read_register, read_register_key, read_slot,
-    read_successor, read_sum, read_time, tag,
+    read_identity, read_key, read_log, read_name_holder, read_position, read_register,
+    read_register_key, read_successor, read_sum, read_time, tag,
 };
 use super::view::read_keys;
 use super::{RunRow, read_run};
@@ -99,7 +99,7 @@ pub enum DecodedRow {
     /// The sum of a room.
     Sum(RoomId, RoomChecksum),
     /// The health of this disk.
-    Health(Standing),
+    Health(DiskHealth),
     /// The cluster time at the last write.
     Time(SavedTime),
     /// The newest run, and the one before it that wrote.
@@ -151,7 +151,9 @@ fn read_meta(key: &[u8], value: &[u8]) -> Result<DecodedRow, StoreError> {
             let disk = read_disk(key, value).ok_or_else(bad)?;
             Ok(DecodedRow::Disk(disk.0, disk.1, disk.2))
         }
-        Some(&tag::SLOT) => read_slot(key, value).map(DecodedRow::Slot).ok_or_else(bad),
+        Some(&tag::NAME_HOLDER) => {
+            read_name_holder(key, value).map(DecodedRow::Slot).ok_or_else(bad)
+        }
         Some(&tag::FILE) => {
             let (message, row) = read_file(key, value).ok_or_else(bad)?;
             Ok(DecodedRow::File(message, row))

@@ -7,8 +7,8 @@
 
 use chatty_core::chat::features::SINCE;
 use chatty_core::event::{Event, Identity};
-use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId, SEQ_MAX, ServerId, Slot};
-use chatty_core::io::Standing;
+use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId, SEQ_MAX, ServerId, ServerName};
+use chatty_core::io::DiskHealth;
 use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::files::FileRow;
 use chatty_core::store::register::{Register, RegisterKey};
@@ -39,7 +39,7 @@ pub(super) mod tag {
     /// How much of a log another server reported holding.
     pub(crate) const DISK: u8 = b'd';
     /// The identity that holds a server name.
-    pub(crate) const SLOT: u8 = b's';
+    pub(crate) const NAME_HOLDER: u8 = b's';
     /// A file whose message is in a timeline.
     pub(crate) const FILE: u8 = b'a';
     /// A room's sum.
@@ -286,13 +286,13 @@ pub(super) fn read_disk(key: &[u8], value: &[u8]) -> Option<(ServerId, Log, u64)
     key.0.is_empty().then_some(held)
 }
 
-pub(super) fn slot_key(slot: &Slot) -> Vec<u8> {
-    let mut key = vec![tag::SLOT];
-    key.extend(slot.as_str().as_bytes());
+pub(super) fn name_holder_key(server_name: &ServerName) -> Vec<u8> {
+    let mut key = vec![tag::NAME_HOLDER];
+    key.extend(server_name.as_str().as_bytes());
     key
 }
 
-pub(super) fn slot_value(holder: &NameHolder) -> Vec<u8> {
+pub(super) fn name_holder_value(holder: &NameHolder) -> Vec<u8> {
     let mut value = holder.server.to_bytes().to_vec();
     value.extend(holder.generation.to_be_bytes());
     // This goes last, where the first release does not look.
@@ -300,22 +300,22 @@ pub(super) fn slot_value(holder: &NameHolder) -> Vec<u8> {
     value
 }
 
-pub(super) fn read_slot(key: &[u8], value: &[u8]) -> Option<NameHolder> {
+pub(super) fn read_name_holder(key: &[u8], value: &[u8]) -> Option<NameHolder> {
     let name = std::str::from_utf8(key.get(1..)?).ok()?;
     let mut value = Cursor(value);
     Some(NameHolder {
-        slot: Slot::new(name).ok()?,
+        slot: ServerName::new(name).ok()?,
         server: ServerId::from_bytes(value.array()?),
         generation: value.u64()?,
         minor: value.array().map(u16::from_be_bytes),
     })
 }
 
-pub(super) fn health_value(disk_health: Standing) -> Vec<u8> {
+pub(super) fn health_value(disk_health: DiskHealth) -> Vec<u8> {
     chatty_core::types::to_bytes(&disk_health)
 }
 
-pub(super) fn read_health(value: &[u8]) -> Result<Standing, StoreError> {
+pub(super) fn read_health(value: &[u8]) -> Result<DiskHealth, StoreError> {
     postcard::from_bytes(value)
         .map_err(|_| StoreError::Corrupt("the disk health record does not parse".into()))
 }
@@ -432,7 +432,7 @@ mod tests {
         #[test]
         fn arbitrary_bytes_never_panic(key in prop::collection::vec(any::<u8>(), 0..60),
                                         value in prop::collection::vec(any::<u8>(), 0..60)) {
-            let _ = (read_log(&key, &value), read_disk(&key, &value), read_slot(&key, &value));
+            let _ = (read_log(&key, &value), read_disk(&key, &value), read_name_holder(&key, &value));
             let _ = (read_sum(&key, &value), read_key(&value), read_position(&key));
             let _ = (event_seq(&key), read_chunk(Log::of(Origin::new(1)), 1, &value).count());
             let _ = read_register_key(&key).map(|key| read_register(&key, &value));

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use chatty_core::id::Origin;
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use fjall::{KvPair, Readable as _, UserKey};
 use tempfile::TempDir;
 
@@ -19,7 +19,7 @@ use super::{
 
 fn start(folder: &Path, run: u128) -> FjallStore {
     let opened = open_for_run(&folder.join("db"), Origin::new(run), 0).unwrap();
-    assert_eq!(opened.loaded.disk_health, Standing::Sound);
+    assert_eq!(opened.loaded.disk_health, DiskHealth::Sound);
     opened.store
 }
 

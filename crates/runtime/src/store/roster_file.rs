@@ -65,7 +65,7 @@ fn decode(bytes: &[u8]) -> Result<StoredRoster, Error> {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::{ServerId, Slot};
+    use chatty_core::id::{ServerId, ServerName};
     use chatty_core::types::roster::{Address, ClusterView, Member, Roster, RosterKey, Stage};
     use tempfile::TempDir;
 
@@ -73,7 +73,7 @@ mod tests {
 
     /// The state of a cluster of one, which has moved to `addr`.
     fn state(addr: &str) -> StoredRoster {
-        let name = Slot::new("s1").unwrap();
+        let name = ServerName::new("s1").unwrap();
         let disk = ServerId::new(5);
         let first_address = "old:1".into();
         let member = Member { name, generation: 0, disk, stage: Stage::Full, first_address };

@@ -8,7 +8,7 @@ use chatty_core::event::{
     Body, Change, Event, Identity, Join, Leave, Merge, Msg, Nick, RoomCreate, Topic,
 };
 use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId};
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::store::annotations::AnnotationReader;
 use chatty_core::store::register::{Membership, Register, RegisterKey};
 use chatty_core::store::{
@@ -79,7 +79,7 @@ fn torn_write_loses_only_itself() {
         let opened = start(folder.path());
         assert_eq!(
             (held(&opened), opened.loaded.disk_health),
-            (2 * BATCH, Standing::Sound),
+            (2 * BATCH, DiskHealth::Sound),
             "{lost}"
         );
         assert_eq!(unrecovered(&folder.path().join("db")), [] as [&Path; 0]);
@@ -96,7 +96,7 @@ fn damaged_batch_loses_only_its_events_and_later_ones_are_salvaged() {
         let second = ends[ends.len() - 4];
         corrupt_journal(folder.path(), second + at, &[0xff]);
         let mut opened = start(folder.path());
-        assert_eq!((held(&opened), opened.loaded.disk_health), (BATCH, Standing::Lossy));
+        assert_eq!((held(&opened), opened.loaded.disk_health), (BATCH, DiskHealth::Lossy));
         let aside = unrecovered(&folder.path().join("db")).pop().unwrap();
         assert_eq!(rewrite_salvaged(&mut opened, &aside), 2 * BATCH, "byte {at}");
         assert_eq!(

@@ -5,8 +5,8 @@ use std::fs;
 
 use chatty_core::chat::features::FUTURE_FEATURE;
 use chatty_core::event::{Body, Change, Event, Floor, Identity, Join, Merge, Msg, Topic};
-use chatty_core::id::{AccountId, Mid, RoomId, ServerId, Slot};
-use chatty_core::io::Standing;
+use chatty_core::id::{AccountId, Mid, RoomId, ServerId, ServerName};
+use chatty_core::io::DiskHealth;
 use chatty_core::kit::Disk;
 use chatty_core::session::Line;
 use chatty_core::store::activity::ActivityList;
@@ -51,14 +51,17 @@ fn draft() -> impl Strategy<Value = Draft> {
 
 fn drafts() -> impl Strategy<Value = Vec<DraftBatch>> {
     let disks = prop::collection::vec((0u128..3, 1u128..4, 0u64..9), 0..3);
-    let slot = prop::option::of((0u8..2, 0u128..3));
+    let server_name = prop::option::of((0u8..2, 0u128..3));
     // Some logs grow by more than a row holds.
     let events = prop_oneof![
         4 => prop::collection::vec(draft(), 0..9),
         1 => prop::collection::vec(draft(), 60..200),
     ];
-    let batch =
-        (events, disks, slot).prop_map(|(events, disks, slot)| DraftBatch { events, disks, slot });
+    let batch = (events, disks, server_name).prop_map(|(events, disks, server_name)| DraftBatch {
+        events,
+        disks,
+        slot: server_name,
+    });
     prop::collection::vec(batch, 1..7)
 }
 
@@ -136,20 +139,24 @@ fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
         roster: None,
         entries: entries.by_ref().take(draft.events.len()).collect(),
         disks: draft.disks.iter().map(|(s, l, n)| (ServerId::new(*s), log(*l), *n)).collect(),
-        slots: draft.slot.iter().map(|(slot, server)| holder(*slot, *server)).collect(),
+        slots: draft
+            .slot
+            .iter()
+            .map(|(server_name, server)| holder(*server_name, *server))
+            .collect(),
         // Small message IDs are from the first millisecond, below any retention cutoff.
         floors: Arc::new([(RoomId::new(0), 1)].into()),
         sweep: draft.slot.map(|_| None),
-        compact: draft.slot.map(|(slot, _)| Compaction {
+        compact: draft.slot.map(|(server_name, _)| Compaction {
             after: None,
-            replicated: Arc::new((1..4).map(|n| (log(n), u64::from(slot) * 4)).collect()),
+            replicated: Arc::new((1..4).map(|n| (log(n), u64::from(server_name) * 4)).collect()),
         }),
-        disk_health: draft
-            .slot
-            .map(|(slot, _)| [Standing::Lossy, Standing::Sound][usize::from(slot % 2)]),
-        time: draft.slot.map(|(slot, _)| SavedTime {
+        disk_health: draft.slot.map(|(server_name, _)| {
+            [DiskHealth::Lossy, DiskHealth::Sound][usize::from(server_name % 2)]
+        }),
+        time: draft.slot.map(|(server_name, _)| SavedTime {
             offset_ms: -7,
-            agreed_ms: slot.into(),
+            agreed_ms: server_name.into(),
             stamped_ms: 1 << 40,
             confirmed_ms: 7,
         }),
@@ -157,10 +164,10 @@ fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
     drafts.iter().map(batch).collect()
 }
 
-fn holder(slot: u8, server: u128) -> NameHolder {
-    let slot = Slot::new(format!("s{slot}")).unwrap();
+fn holder(server_name: u8, server: u128) -> NameHolder {
+    let server_name = ServerName::new(format!("s{server_name}")).unwrap();
     let minor = server.is_multiple_of(2).then_some(3);
-    NameHolder { slot, server: ServerId::new(server), generation: 4, minor }
+    NameHolder { slot: server_name, server: ServerId::new(server), generation: 4, minor }
 }
 
 fn queries() -> Vec<Query> {
@@ -377,8 +384,8 @@ fn a_disk_named_and_forgotten_in_one_batch_is_forgotten() {
     let folder = TempDir::new().unwrap();
     let mut store = FjallStore::open(&folder.path().join("db")).unwrap();
     let disks = |n| vec![(ServerId::new(1), log(n), 7)];
-    let commit = |store: &mut FjallStore, disks, slots| {
-        store.commit(&Batch { disks, slots, ..Batch::default() }).unwrap();
+    let commit = |store: &mut FjallStore, disks, server_names| {
+        store.commit(&Batch { disks, slots: server_names, ..Batch::default() }).unwrap();
     };
     commit(&mut store, disks(1), vec![holder(0, 1)]);
     commit(&mut store, disks(2), vec![holder(0, 2)]);

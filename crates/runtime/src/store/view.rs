@@ -6,7 +6,7 @@ use std::iter;
 use std::ops::Bound;
 
 use chatty_core::event::Identity;
-use chatty_core::id::{AccountId, Log, RoomId, Slot};
+use chatty_core::id::{AccountId, Log, RoomId, ServerName};
 use chatty_core::store::activity::{ActivityList, ActivityRecord};
 use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::register::{Register, RegisterKey};
@@ -15,9 +15,10 @@ use chatty_core::time::Key;
 use fjall::{Guard, Keyspace, Readable, Snapshot, UserValue};
 
 use super::encoding::{
-    CHUNK_EVENTS, KEY_BYTES, event_key, event_seq, identity_key, key_bytes, position_key,
-    read_annotations, read_chunk, read_identity, read_key, read_position, read_register,
-    read_register_key, read_slot, read_successor, read_sum, register_key, slot_key, sum_key,
+    CHUNK_EVENTS, KEY_BYTES, event_key, event_seq, identity_key, key_bytes, name_holder_key,
+    position_key, read_annotations, read_chunk, read_identity, read_key, read_name_holder,
+    read_position, read_register, read_register_key, read_successor, read_sum, register_key,
+    sum_key,
 };
 use super::recent_ids::RecentIds;
 use super::tables::{Tables, store_error};
@@ -261,12 +262,15 @@ impl View for SnapshotView<'_> {
         read_sum(&key, &value).map(|(_, sum)| sum).ok_or_else(bad)
     }
 
-    fn slot(&self, slot: &Slot) -> Result<Option<NameHolder>, StoreError> {
-        let key = slot_key(slot);
+    fn slot(&self, server_name: &ServerName) -> Result<Option<NameHolder>, StoreError> {
+        let key = name_holder_key(server_name);
         let Some(value) = self.get(&self.tables.meta, &key)? else { return Ok(None) };
-        let bad =
-            || StoreError::Corrupt(format!("the identity record of server {slot} does not parse"));
-        read_slot(&key, &value).map(Some).ok_or_else(bad)
+        let bad = || {
+            StoreError::Corrupt(format!(
+                "the identity record of server {server_name} does not parse"
+            ))
+        };
+        read_name_holder(&key, &value).map(Some).ok_or_else(bad)
     }
 }
 

@@ -17,8 +17,8 @@ use fjall::{OwnedWriteBatch, PersistMode, Readable, UserKey, UserValue};
 
 use super::encoding::{
     Chunk, disk_key, disk_prefix, event_key, file_key, format_with, health_value, identity_key,
-    key_bytes, log_key, log_value, position_key, register_key, register_value, slot_key,
-    slot_value, successor_value, sum_key, sum_value, tag, time_value,
+    key_bytes, log_key, log_value, name_holder_key, name_holder_value, position_key, register_key,
+    register_value, successor_value, sum_key, sum_value, tag, time_value,
 };
 use super::tables::{Tables, store_error};
 use super::view::SnapshotView;
@@ -130,7 +130,7 @@ impl<'a> Writes<'a> {
                 self.put(disk_key(*server, *log), upto.to_be_bytes().to_vec());
             }
             Row::ForgetDisk(server) => self.forget_disk(*server)?,
-            Row::Slot(holder) => self.put(slot_key(&holder.slot), slot_value(holder)),
+            Row::Slot(holder) => self.put(name_holder_key(&holder.slot), name_holder_value(holder)),
             Row::DiskHealth(disk_health) => {
                 self.put(tag::HEALTH.to_vec(), health_value(*disk_health));
             }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::SystemTime;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::types::roster::{Member, Roster, VOTERS_MAX};
 use chatty_net::pki::Validity;
 use chatty_net::{Authority, Connection, DialError, Trust};
@@ -32,7 +32,7 @@ pub(crate) struct Adopt {
     pub(crate) public: Option<String>,
     /// Leave out this server, because it is down. Repeat for each one.
     #[arg(long, value_name = "NAME", value_parser = server_name, value_delimiter = ',')]
-    pub(crate) without: Vec<Slot>,
+    pub(crate) without: Vec<ServerName>,
     /// On a server whose certificate has expired: enter the code that `adopt` printed.
     #[arg(long, value_name = "CODE", conflicts_with_all = ["public", "without"])]
     pub(crate) confirm: Option<Confirmation>,
@@ -59,7 +59,7 @@ pub(crate) fn run(dir: &Path, options: &Adopt) -> Outcome {
 }
 
 /// Does the work of [`run`]. Returns the members that still have a fixed list.
-pub(crate) fn hand_over(dir: &Path, options: &Adopt) -> Outcome<Vec<Slot>> {
+pub(crate) fn hand_over(dir: &Path, options: &Adopt) -> Outcome<Vec<ServerName>> {
     let layout = Layout::of(dir);
     // Two commands at once could each make their own roster 1.
     let folder = std::fs::File::open(dir).map_err(|error| format!("{}: {error}", dir.display()))?;
@@ -121,7 +121,7 @@ impl Adopter {
     fn inspect_all(
         &mut self,
         founders: &Roster,
-        without: &[Slot],
+        without: &[ServerName],
         is_new: bool,
     ) -> Outcome<Vec<(Member, AuthorityKey)>> {
         let mut seen = Vec::new();
@@ -240,7 +240,7 @@ impl Adopter {
 
 /// Checks that roster 1 describes the cluster as this server knows it.
 fn check_list(roster: &Roster, server: &Inspection) -> Result<(), String> {
-    let voters: BTreeSet<Slot> = server.servers.iter().take(VOTERS_MAX).cloned().collect();
+    let voters: BTreeSet<ServerName> = server.servers.iter().take(VOTERS_MAX).cloned().collect();
     let has_all = server.servers.iter().all(|name| roster.named(name).is_some());
     if voters != roster.voters || !has_all {
         return Err("[[servers]] in its server.toml differs from the list that `init` made".into());

@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use chatty_core::id::Slot;
-use chatty_core::io::Standing;
+use chatty_core::id::ServerName;
+use chatty_core::io::DiskHealth;
 use chatty_core::store::{Batch, Store as _};
 use chatty_core::types::roster::StoredRoster;
 use chatty_net::Authority;
@@ -100,7 +100,7 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str, old: Option<&OldCon
         // A new disk has acknowledged nothing, so it has lost nothing. A damaged database is
         // repaired when the server starts.
         if let Ok(mut database) = store::open_to_read(&data.database()) {
-            database.commit(&Batch { disk_health: Some(Standing::Sound), ..Batch::default() })?;
+            database.commit(&Batch { disk_health: Some(DiskHealth::Sound), ..Batch::default() })?;
         }
         if old.is_some_and(|old| old.is_of_member && old.config.name == identity.slot) {
             return Ok(());
@@ -185,7 +185,7 @@ pub(super) fn change_hosting(
 /// Checks the settings of a new server, before anything is written.
 pub(super) fn check_settings(
     home: &Home,
-    name: &Slot,
+    name: &ServerName,
     address: &Address,
     settings: Settings,
 ) -> Outcome {
@@ -197,11 +197,11 @@ pub(super) fn check_settings(
     )
 }
 
-fn check_config(home: &Home, name: &Slot, address: &Address, text: &str) -> Outcome {
+fn check_config(home: &Home, name: &ServerName, address: &Address, text: &str) -> Outcome {
     parse_alone(home, name, address, text).map(drop)
 }
 
-fn parse_alone(home: &Home, name: &Slot, address: &Address, text: &str) -> Outcome<Config> {
+fn parse_alone(home: &Home, name: &ServerName, address: &Address, text: &str) -> Outcome<Config> {
     // A list stands in for the roster.
     let list = format!("\n[[servers]]\nname = \"{name}\"\naddr = \"{address}\"\n");
     Ok(config::parse(&home.config_file(), &format!("{text}{list}"))?)

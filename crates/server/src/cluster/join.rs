@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use chatty_core::id::{ServerId, Slot};
+use chatty_core::id::{ServerId, ServerName};
 use chatty_core::session::ServerAddr;
 use chatty_core::types::roster::{ClusterView, Member};
 use chatty_core::types::strings::encoding::decode_text;
@@ -50,10 +50,10 @@ pub(crate) struct Join {
     client_address: Option<Address>,
     /// This server's name [default: as before, or else the first free one of s1, s2, …].
     #[arg(long, value_parser = server_name)]
-    pub(super) name: Option<Slot>,
+    pub(super) name: Option<ServerName>,
     /// Remove this dead server first, and take its name.
     #[arg(long, value_name = "NAME", value_parser = server_name, conflicts_with = "name")]
-    pub(super) replace: Option<Slot>,
+    pub(super) replace: Option<ServerName>,
     /// The web app's TCP port [default: as on the other servers].
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
     pub(super) web_port: Option<u16>,
@@ -94,7 +94,7 @@ impl Join {
     /// A join at this address that takes this name, from the member that has it if `replaces`.
     pub(super) fn at(
         address: Address,
-        name: Option<Slot>,
+        name: Option<ServerName>,
         replaces: bool,
         options: &ClusterOptions,
     ) -> Self {

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use chatty_core::config::Members;
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_runtime::store::roster_file;
 use chatty_services::control::{self, ControlError, OnTimeout};
 use chatty_services::identity::authority;
@@ -159,7 +159,7 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
     }
 }
 
-fn silent_voters(config: &config::Config, members: Option<&Members>) -> Vec<Slot> {
+fn silent_voters(config: &config::Config, members: Option<&Members>) -> Vec<ServerName> {
     let voters = config.servers.iter().filter(|server| {
         server.name != config.name && members.is_none_or(|members| members.counts(&server.name))
     });
@@ -169,8 +169,8 @@ fn silent_voters(config: &config::Config, members: Option<&Members>) -> Vec<Slot
     silent.map(|server| server.name.clone()).collect()
 }
 
-fn list(names: &[Slot]) -> String {
-    names.iter().map(Slot::as_str).collect::<Vec<_>>().join(", ")
+fn list(names: &[ServerName]) -> String {
+    names.iter().map(ServerName::as_str).collect::<Vec<_>>().join(", ")
 }
 
 pub(crate) fn stop(file: &Path) -> Outcome {

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_net::Fingerprint;
 use chatty_runtime::store::roster_file;
 use chatty_runtime::system::files;
@@ -98,7 +98,7 @@ pub(crate) fn invite(config: &Config, revoke: bool) -> Outcome {
 }
 
 /// Removes a server with the help of one of the `running` ones on this machine.
-pub(crate) fn remove(running: &[Config], name: &Slot) -> Outcome {
+pub(crate) fn remove(running: &[Config], name: &ServerName) -> Outcome {
     let leaver = running.iter().find(|config| config.name == *name);
     let executor = running.iter().find(|config| config.name != *name).or(leaver);
     let executor = executor.ok_or("no server is running here")?;
@@ -130,7 +130,7 @@ pub(crate) fn remove(running: &[Config], name: &Slot) -> Outcome {
 }
 
 /// Waits for a removed server to stop, if it has answered at an address, and says what became of its keys.
-fn describe_departure(name: &Slot, address: Option<Address>) -> String {
+fn describe_departure(name: &ServerName, address: Option<Address>) -> String {
     let began = Instant::now();
     while let Some(address) = address.as_ref().filter(|_| began.elapsed() < service::EXIT_LIMIT) {
         if !address.answers() {
@@ -152,7 +152,7 @@ pub(super) fn has_left(config: &Config) -> bool {
 }
 
 /// Corrects a server's address on all `running` servers of this machine.
-pub(crate) fn set_address(running: &[Config], name: &Slot, address: &Address) -> Outcome {
+pub(crate) fn set_address(running: &[Config], name: &ServerName, address: &Address) -> Outcome {
     let found = address.resolve()?;
     let is_same = |other: Address| {
         other
@@ -187,12 +187,21 @@ pub(crate) fn set_address(running: &[Config], name: &Slot, address: &Address) ->
 }
 
 /// Sets the address at which clients reach a server.
-pub(crate) fn set_client_address(config: &Config, name: Slot, address: String) -> Outcome<String> {
+pub(crate) fn set_client_address(
+    config: &Config,
+    name: ServerName,
+    address: String,
+) -> Outcome<String> {
     Ok(execute(config, RosterCommand::SetClientAddress { name, address })?)
 }
 
 /// Moves a server to a site.
-pub(crate) fn set_site(config: &Config, name: Slot, site: Slot, is_voter: bool) -> Outcome {
+pub(crate) fn set_site(
+    config: &Config,
+    name: ServerName,
+    site: ServerName,
+    is_voter: bool,
+) -> Outcome {
     let site = super::options::site_of(site, is_voter);
     Ok(print_out(execute(config, RosterCommand::SetSite { name, site })?)?)
 }

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use chatty_core::id::{ClusterId, ServerId, Slot};
+use chatty_core::id::{ClusterId, ServerId, ServerName};
 use chatty_core::types::roster::{ClusterView, Member, Roster, Stage};
 use chatty_net::pki::NO_EXPIRY;
 use chatty_net::{Authority, Identity};
@@ -44,7 +44,7 @@ pub(crate) struct New {
     options: ClusterOptions,
     /// This server's name.
     #[arg(long, default_value = "s1", value_parser = server_name)]
-    pub(crate) name: Slot,
+    pub(crate) name: ServerName,
     /// Set the server up in this folder and run it in the background, without a service [default: /var/lib/chatty for
     /// root with systemd, otherwise ~/.local/share/chatty-server].
     #[arg(long)]
@@ -99,7 +99,7 @@ fn check_same(new: &New, config: &Config) -> Outcome {
 pub(super) fn found(
     home: &Home,
     cluster: ClusterId,
-    name: &Slot,
+    name: &ServerName,
     address: &Address,
     public_name: Option<String>,
     settings: Settings,

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::path::PathBuf;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::types::setting_kind::{parse_switch, switch_text};
 use chatty_core::types::site::{MAIN_SITE, Site};
 use chatty_runtime::system::files;
@@ -179,7 +179,7 @@ pub(crate) struct SiteOptions {
     /// The site at which this server is, if a slow or metered link separates it from the others. It can be behind NAT or away for
     /// months, and keeps its users.
     #[arg(long, value_name = "NAME", value_parser = site_name)]
-    site: Option<Slot>,
+    site: Option<ServerName>,
     /// Let it vote although it is at another site. It must then reach all other voters, and stores all files.
     #[arg(long, requires = "site")]
     voter: bool,
@@ -195,10 +195,10 @@ impl SiteOptions {
     }
 }
 
-pub(crate) fn site_name(text: &str) -> Result<Slot, &'static str> {
-    Slot::new(text).map_err(|_| "a site's name has 1 to 32 of a-z, 0-9 and '-', as in ship")
+pub(crate) fn site_name(text: &str) -> Result<ServerName, &'static str> {
+    ServerName::new(text).map_err(|_| "a site's name has 1 to 32 of a-z, 0-9 and '-', as in ship")
 }
 
-pub(super) fn site_of(name: Slot, is_voter: bool) -> Option<Site> {
+pub(super) fn site_of(name: ServerName, is_voter: bool) -> Option<Site> {
     (name.as_str() != MAIN_SITE).then_some(Site { name, is_voter })
 }

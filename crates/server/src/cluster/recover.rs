@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use chatty_core::id::{ClusterId, ServerId, Slot};
+use chatty_core::id::{ClusterId, ServerId, ServerName};
 use chatty_core::types::roster::ClusterView;
 use chatty_core::types::secret::Secret;
 use chatty_net::Authority;
@@ -95,7 +95,7 @@ pub(crate) fn without_lost(config: &Config, recover: &Recover) -> Outcome {
         None => return Err("name the servers that are permanently lost, as in --lost s2,s3".into()),
     };
     let names = names.split([',', ' ']).filter(|name| !name.is_empty());
-    let lost = names.map(server_name).collect::<Result<Vec<Slot>, _>>()?;
+    let lost = names.map(server_name).collect::<Result<Vec<ServerName>, _>>()?;
     let done = control::roster(config, RosterCommand::Recover { lost }, |line| print_err(line))?;
     Ok(print_out(done)?)
 }

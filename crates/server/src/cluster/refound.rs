@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use chatty_core::id::{ServerId, Slot};
-use chatty_core::io::Standing;
+use chatty_core::id::{ServerId, ServerName};
+use chatty_core::io::DiskHealth;
 use chatty_core::store::{Batch, Store as _};
 use chatty_core::types::roster::{ClusterView, Era, Member, Roster, Stage, StoredRoster};
 use chatty_net::pki::NO_EXPIRY;
@@ -23,7 +23,7 @@ use super::Outcome;
 
 /// The cluster that the server is to found.
 pub(crate) struct Refounding {
-    pub(crate) name: Slot,
+    pub(crate) name: ServerName,
     pub(crate) address: String,
     pub(crate) public_name: Option<String>,
     pub(crate) authority: Authority,
@@ -92,7 +92,7 @@ impl Refounding {
             // repaired when the server starts.
             if let Ok(mut database) = store::open_to_read(&folder.database()) {
                 database
-                    .commit(&Batch { disk_health: Some(Standing::Sound), ..Batch::default() })?;
+                    .commit(&Batch { disk_health: Some(DiskHealth::Sound), ..Batch::default() })?;
             }
             folder.save_roster(&StoredRoster::new(authority.roster_key(), view))?;
             let config = config::load(file)?;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::session::ServerAddr;
 use chatty_core::types::setting_kind::unquote;
 use chatty_core::types::strings::calendar::utc_minute;
@@ -31,12 +31,12 @@ struct NewOptions {
     #[command(flatten)]
     options: ClusterOptions,
     #[arg(long, value_parser = server_name)]
-    name: Option<Slot>,
+    name: Option<ServerName>,
 }
 
 /// The server to set up in a folder without a configuration.
 struct NewServer {
-    name: Slot,
+    name: ServerName,
     address: Address,
     public_name: Option<String>,
     settings: Settings,
@@ -128,7 +128,7 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
         )
         .into());
     }
-    let site_of = |name: &Slot| setup.site_of(setup.view.as_ref()?.roster.named(name)?.disk);
+    let site_of = |name: &ServerName| setup.site_of(setup.view.as_ref()?.roster.named(name)?.disk);
     // A site goes on beside the main site, and is not restored with it.
     let rivals = setup.servers.iter().filter(|server| {
         site_of(&server.name) == site || !is_for_site && site_of(&server.name).is_none()
@@ -167,10 +167,10 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
 }
 
 /// The server of a backup's cluster that ran on this machine. The backup may be another one's.
-fn server_here(chosen: &ChosenBackup, name: Option<Slot>) -> Outcome<Option<&ServerAddr>> {
+fn server_here(chosen: &ChosenBackup, name: Option<ServerName>) -> Outcome<Option<&ServerAddr>> {
     let Some(setup) = &chosen.summary.setup else { return Ok(None) };
     let source = &chosen.summary.source.slot;
-    let named = |name: &Slot| setup.servers.iter().find(|server| server.name == *name);
+    let named = |name: &ServerName| setup.servers.iter().find(|server| server.name == *name);
     let mut candidates = named(source).into_iter().chain(&setup.servers);
     let here = name.as_ref().and_then(named).or_else(|| {
         candidates

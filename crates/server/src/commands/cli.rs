@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::io::GuestPolicy;
 use chatty_net::pki::SERVER_VALIDITY;
 use chatty_runtime::system::wall_clock::unix_ms;
@@ -131,7 +131,7 @@ enum Command {
     Remove {
         /// The server's name, such as s2.
         #[arg(value_parser = server_name)]
-        name: Slot,
+        name: ServerName,
         #[command(flatten)]
         server: AnyServer,
     },
@@ -141,7 +141,7 @@ enum Command {
     SetAddress {
         /// The server's name, such as s2.
         #[arg(value_parser = server_name)]
-        name: Slot,
+        name: ServerName,
         /// Its name or IP address, with an optional UDP port [default port: 7400].
         #[arg(value_name = "HOST[:PORT]")]
         address: Address,
@@ -157,10 +157,10 @@ enum Command {
     SetSite {
         /// The server's name, such as s4.
         #[arg(value_parser = server_name)]
-        name: Slot,
+        name: ServerName,
         /// The site's name, such as ship, or main.
         #[arg(value_parser = cluster::options::site_name)]
-        site: Slot,
+        site: ServerName,
         /// Let it vote although it is at another site.
         #[arg(long)]
         voter: bool,
@@ -216,7 +216,7 @@ enum Command {
         /// Remove this server from the running cluster instead.
         #[arg(long, value_name = "NAME", value_parser = server_name)]
         #[arg(conflicts_with_all = ["servers", "port", "guests", "names"])]
-        remove: Option<Slot>,
+        remove: Option<ServerName>,
         /// Start only these servers of an existing cluster, such as s1, and wait only until they respond.
         #[arg(conflicts_with_all = ["servers", "port", "guests"])]
         names: Vec<String>,

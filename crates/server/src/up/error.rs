@@ -3,7 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_runtime::system::files::FileError;
 use chatty_services::config::ConfigError;
 use chatty_services::init::InitError;
@@ -37,7 +37,7 @@ pub enum UpError {
     )]
     NotLocal {
         /// The server.
-        name: Slot,
+        name: ServerName,
         /// Its address.
         addr: String,
     },
@@ -79,7 +79,7 @@ pub enum UpError {
     #[error("{name} does not respond; see {}", log.display())]
     NoResponse {
         /// The server.
-        name: Slot,
+        name: ServerName,
         /// Its log.
         log: PathBuf,
     },

@@ -9,7 +9,7 @@ use std::fs::{self, File};
 use std::net::SocketAddr;
 use std::path::Path;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::session::ServerAddr;
 use chatty_core::types::roster::{ClusterView, Member};
 use chatty_runtime::store::{FjallStore, roster_file};
@@ -47,7 +47,7 @@ pub(crate) fn add(dir: Option<&Path>) -> Outcome {
 }
 
 /// Removes a server, and waits until it has stopped. Its folder stays.
-pub(crate) fn remove(dir: Option<&Path>, name: &Slot) -> Outcome {
+pub(crate) fn remove(dir: Option<&Path>, name: &ServerName) -> Outcome {
     // Check this before the cluster is adopted for it.
     let cluster = open(dir)?;
     cluster.server(name.as_str())?;
@@ -147,7 +147,7 @@ fn refresh(cluster: &mut Cluster, edit: impl FnOnce(&mut Vec<ServerAddr>)) -> Ou
 }
 
 /// Whether the server runs from this cluster's folder, and has to join before it can start.
-pub(super) fn is_empty(layout: &Layout, name: &Slot) -> bool {
+pub(super) fn is_empty(layout: &Layout, name: &ServerName) -> bool {
     let server = layout.server(name);
     layout.is_adopted() && server.dir.exists() && !server.has_data()
 }
@@ -159,7 +159,7 @@ fn next_server(cluster: &Cluster) -> Outcome<ServerAddr> {
         .and_then(|address| address.parse::<SocketAddr>().ok());
     let first = first.ok_or("add servers to this cluster with `invite` and `join`")?;
     let mut candidates = (first.port()..=u16::MAX).zip(1..).filter_map(|(port, n): (u16, u32)| {
-        let name = Slot::new(format!("s{n}")).ok()?;
+        let name = ServerName::new(format!("s{n}")).ok()?;
         let addr = SocketAddr::new(first.ip(), port);
         let server = ServerAddr { name, addr: addr.to_string() };
         let is_listed =

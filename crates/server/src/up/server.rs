@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_runtime::store::roster_file;
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, FileError};
@@ -36,7 +36,7 @@ const PORT_LIMIT: Duration = Duration::from_millis(300);
 /// A server that is to run.
 pub(super) struct Server {
     layout: Layout,
-    name: Slot,
+    name: ServerName,
     state: State,
 }
 
@@ -59,7 +59,7 @@ struct Started {
 
 impl Server {
     /// Finds its process, or starts one and does not wait for it.
-    pub(super) fn start(layout: &Layout, name: &Slot) -> Self {
+    pub(super) fn start(layout: &Layout, name: &ServerName) -> Self {
         Self { layout: layout.clone(), name: name.clone(), state: State::begin(layout, name) }
     }
 
@@ -88,11 +88,11 @@ impl Server {
 }
 
 impl State {
-    fn begin(layout: &Layout, name: &Slot) -> Self {
+    fn begin(layout: &Layout, name: &ServerName) -> Self {
         find_or_start(layout, name).unwrap_or_else(|error| Self::failed(name, &error.to_string()))
     }
 
-    fn failed(name: &Slot, reason: &str) -> Self {
+    fn failed(name: &ServerName, reason: &str) -> Self {
         print_err(format!("{name} did not start:\n  {reason}"));
         Self::Failed
     }
@@ -114,7 +114,7 @@ impl Started {
     }
 }
 
-fn find_or_start(layout: &Layout, name: &Slot) -> Result<State, UpError> {
+fn find_or_start(layout: &Layout, name: &ServerName) -> Result<State, UpError> {
     let home = layout.server(name);
     let _guard = lock_server(&home)?;
     finish_wipe(layout, name)?;
@@ -170,7 +170,7 @@ pub(super) fn lock_file(path: &Path, opened: io::Result<File>) -> Result<File, F
 
 /// Finishes a `scripts/cluster wipe` that was interrupted: a server must not start empty under its old
 /// identity, since the others count on what its old disk held.
-fn finish_wipe(layout: &Layout, name: &Slot) -> Result<(), UpError> {
+fn finish_wipe(layout: &Layout, name: &ServerName) -> Result<(), UpError> {
     let wiped = layout.server(name).dir.join("data.wiped");
     if !wiped.exists() {
         return Ok(());

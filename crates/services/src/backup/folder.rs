@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 
 use super::setup::{Coverage, Setup};
 use super::{MAGIC, OLDER_MAGIC, Record, Source};
@@ -19,7 +19,7 @@ pub struct FoundBackup {
     pub source: Source,
     pub taken_ms: u64,
     /// The site of its server, unless that is the main one or votes.
-    pub site: Option<Slot>,
+    pub site: Option<ServerName>,
     pub lineage: Lineage,
     pub coverage: Option<Coverage>,
 }
@@ -120,7 +120,7 @@ mod tests {
         }
         let source = Source {
             cluster: ClusterId::new(1),
-            slot: Slot::new("s1").unwrap(),
+            slot: ServerName::new("s1").unwrap(),
             server: ServerId::new(1),
         };
         FoundBackup { file: PathBuf::new(), source, taken_ms, site: None, lineage, coverage: None }

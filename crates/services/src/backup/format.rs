@@ -6,7 +6,7 @@ use std::io::{BufReader, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
 use chatty_core::event::{Body, Identity};
-use chatty_core::id::{Generation, Log, ServerId, Slot};
+use chatty_core::id::{Generation, Log, ServerId, ServerName};
 use chatty_core::store::{ChainVerifier, Entry};
 use chatty_core::types::file::{Attachment, Part, PieceHashes};
 use chatty_runtime::system::files::FileError;
@@ -63,7 +63,7 @@ pub struct Summary {
     /// When it was taken, unix milliseconds.
     pub taken_ms: u64,
     /// The identity that held each server name.
-    pub holders: Vec<(Slot, ServerId, Generation)>,
+    pub holders: Vec<(ServerName, ServerId, Generation)>,
     /// Every server ID that appears in its events.
     pub servers: BTreeSet<ServerId>,
     /// The number of logs.

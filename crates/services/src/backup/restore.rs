@@ -106,13 +106,13 @@ pub fn write_database(
     let new = data.join(UNFINISHED);
     files::remove_folder(&new).map_err(FileError::new(&new, "removing"))?;
     let mut store = as_owner_of(&new, || FjallStore::open(&new)).map_err(broken)?;
-    let slots = summary.holders.iter().map(|(slot, server, generation)| NameHolder {
-        slot: slot.clone(),
+    let server_names = summary.holders.iter().map(|(server_name, server, generation)| NameHolder {
+        slot: server_name.clone(),
         server: *server,
         generation: *generation,
         minor: None,
     });
-    let holders = Batch { slots: slots.collect(), ..Batch::default() };
+    let holders = Batch { slots: server_names.collect(), ..Batch::default() };
     store.commit(&holders).map_err(broken)?;
     let folder = FileFolder::in_data_folder(data);
     let write = |part: &FilePart<'_>| {

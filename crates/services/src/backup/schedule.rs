@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant, SystemTime};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::node::setting_table::{
     BACKUP_FOLDER, BACKUP_HOURS, BACKUP_KEEP, BACKUP_WITH_KEYS,
 };
@@ -45,7 +45,7 @@ const FILE_LIST_DELAY: Duration = Duration::from_secs(2);
 #[derive(Clone, PartialEq)]
 struct Schedule {
     series: Series,
-    servers: Vec<Slot>,
+    servers: Vec<ServerName>,
     interval: Duration,
     keep: usize,
     with_keys: bool,

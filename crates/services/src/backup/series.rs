@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use chatty_core::id::{ClusterId, Slot};
+use chatty_core::id::{ClusterId, ServerName};
 use chatty_core::types::strings::calendar::utc_minute;
 use chatty_runtime::system::files::{self, FileError};
 use chatty_runtime::system::wall_clock::unix_ms;
@@ -49,7 +49,7 @@ pub(super) struct Series {
     pub(super) folder: PathBuf,
     pub(super) cluster: ClusterId,
     pub(super) lineage: Lineage,
-    pub(super) server: Slot,
+    pub(super) server: ServerName,
 }
 
 impl Series {
@@ -57,7 +57,7 @@ impl Series {
         format!("chatty-{:.8}", self.cluster.to_string())
     }
 
-    fn prefix_of(&self, server: &Slot) -> String {
+    fn prefix_of(&self, server: &ServerName) -> String {
         let history = self.lineage.history().map(|recovery| format!(".{:08x}", recovery.id));
         format!("{}{}-{server}-", self.cluster_prefix(), history.unwrap_or_default())
     }
@@ -102,7 +102,7 @@ impl Series {
     }
 
     /// The starts of the names of this chat's backups that none of these servers rotates.
-    pub(super) fn orphans(&self, servers: &[Slot]) -> Result<BTreeSet<String>, FileError> {
+    pub(super) fn orphans(&self, servers: &[ServerName]) -> Result<BTreeSet<String>, FileError> {
         let mut prefixes: BTreeSet<_> = self.all()?.map(|saved| saved.prefix).collect();
         prefixes.retain(|prefix| {
             prefix.starts_with(&self.cluster_prefix())
@@ -127,7 +127,7 @@ mod tests {
             folder: folder.path().into(),
             cluster: ClusterId::new(1),
             lineage: Lineage::default(),
-            server: Slot::new("s1").unwrap(),
+            server: ServerName::new("s1").unwrap(),
         };
         let save = |second: u64, is_partial| {
             let file = series.path(1000 * second, is_partial, true);

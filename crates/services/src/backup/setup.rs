@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use chatty_core::id::{ServerId, Slot};
+use chatty_core::id::{ServerId, ServerName};
 use chatty_core::replica::Replica;
 use chatty_core::session::LinkState;
 use chatty_core::session::ServerAddr;
@@ -86,7 +86,7 @@ pub struct Keys {
 
 impl Setup {
     /// A member's site, unless that is the main one or the member votes.
-    pub fn site_of(&self, disk: ServerId) -> Option<Slot> {
+    pub fn site_of(&self, disk: ServerId) -> Option<ServerName> {
         self.view.as_ref().filter(|view| view.may_be_away(disk))?.site_name(disk)
     }
 

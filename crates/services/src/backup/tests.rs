@@ -17,7 +17,11 @@ use super::*;
 use crate::{config, init};
 
 fn source() -> Source {
-    Source { cluster: ClusterId::new(1), slot: Slot::new("s1").unwrap(), server: ServerId::new(11) }
+    Source {
+        cluster: ClusterId::new(1),
+        slot: ServerName::new("s1").unwrap(),
+        server: ServerId::new(11),
+    }
 }
 
 fn message(seq: u64) -> Event {
@@ -160,7 +164,7 @@ fn restore_with_another_clusters_folder_reissues_nothing() {
     let dir = TempDir::new().unwrap();
     let [here, there] = ["here", "there"].map(|name| {
         let cluster = init::init(&dir.path().join(name), &init::ClusterSpec::default()).unwrap();
-        cluster.layout.server(&Slot::new("s1").unwrap())
+        cluster.layout.server(&ServerName::new("s1").unwrap())
     });
     let (store, held) = store(&dir.path().join("db"), 3);
     let out = dir.path().join("backup");
@@ -193,15 +197,16 @@ fn restore_with_another_clusters_folder_reissues_nothing() {
 fn restore_under_the_old_identity_is_refused_and_keeps_the_high_water_mark() {
     let dir = TempDir::new().unwrap();
     let fixture = init::init(&dir.path().join("cluster"), &init::ClusterSpec::default()).unwrap();
-    let config = fixture.layout.server(&Slot::new("s1").unwrap()).config();
+    let config = fixture.layout.server(&ServerName::new("s1").unwrap()).config();
     let config = config::load(&config).unwrap();
-    let Identity { cluster, slot, server, .. } = credentials::load(&config).unwrap().identity;
+    let Identity { cluster, slot: server_name, server, .. } =
+        credentials::load(&config).unwrap().identity;
     let (store, held) = store(&dir.path().join("db"), 3);
     let out = dir.path().join("backup");
     Destination::open(&out)
         .unwrap()
         .save(|to| {
-            let source = Source { cluster, slot, server };
+            let source = Source { cluster, slot: server_name, server };
             produce(
                 &store.reader(),
                 &FileFolder::in_data_folder(dir.path()),

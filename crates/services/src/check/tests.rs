@@ -4,7 +4,7 @@ use std::fs;
 use std::net::UdpSocket;
 use std::path::Path;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use tempfile::TempDir;
 
 use super::*;
@@ -27,7 +27,7 @@ impl TestCluster {
     }
 
     fn server(&self) -> init::ServerLayout {
-        Layout::of(self.dir.path()).server(&Slot::new("s1").unwrap())
+        Layout::of(self.dir.path()).server(&ServerName::new("s1").unwrap())
     }
 
     /// Returns the one-line error of `check`.
@@ -50,7 +50,7 @@ fn copy(from: &Path, to: &Path) {
 fn new_server_passes_and_is_not_modified() {
     let cluster = TestCluster::new();
     let (config, credentials) = check(&cluster.server().config()).unwrap();
-    assert_eq!((config.name, credentials.identity.generation), (Slot::new("s1").unwrap(), 0));
+    assert_eq!((config.name, credentials.identity.generation), (ServerName::new("s1").unwrap(), 0));
     assert_eq!(fs::read_dir(cluster.server().data()).unwrap().count(), 0);
 }
 

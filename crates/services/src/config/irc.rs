@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 
 use super::reader::Section;
 use super::web::{self, GuestPolicy, Web};
@@ -27,7 +27,7 @@ pub struct Irc {
 /// Reads the section of the server with this name. Without `listen`, the gateway is off.
 pub(super) fn irc(
     top: &mut Section<'_>,
-    name: &Slot,
+    name: &ServerName,
     web: &Web,
 ) -> Result<Option<Irc>, ConfigError> {
     let mut given = top.section("irc", keys::IRC)?;

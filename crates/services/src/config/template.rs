@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use chatty_core::config::{Limits, Timing};
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::session::ServerAddr;
 use chatty_core::types::file::format_size;
 use toml::Table;
@@ -24,7 +24,7 @@ pub struct Sections {
 }
 
 /// The configuration of a server with a fixed list.
-pub(crate) fn template(name: &Slot, listen: SocketAddr, servers: &[ServerAddr]) -> String {
+pub(crate) fn template(name: &ServerName, listen: SocketAddr, servers: &[ServerAddr]) -> String {
     let list: String = servers
         .iter()
         .map(|server| {
@@ -43,12 +43,12 @@ pub(crate) fn template(name: &Slot, listen: SocketAddr, servers: &[ServerAddr]) 
 
 /// The configuration of a server that has its keys and the roster in its data folder.
 #[doc(hidden)]
-pub fn member_template(name: &Slot, listen: SocketAddr, sections: &Sections) -> String {
+pub fn member_template(name: &ServerName, listen: SocketAddr, sections: &Sections) -> String {
     render(name, listen, "data/", sections)
 }
 
 /// A configuration without the server list, every key explained. `keys` is the folder of the keys.
-fn render(name: &Slot, listen: SocketAddr, keys: &str, sections: &Sections) -> String {
+fn render(name: &ServerName, listen: SocketAddr, keys: &str, sections: &Sections) -> String {
     let Sections { top, web, irc, limits, retention, push } = sections;
     let irc = irc.as_ref().map(|keys| format!("[irc]\n{keys}")).unwrap_or_default();
     let Limits {

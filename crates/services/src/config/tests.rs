@@ -4,11 +4,11 @@ use super::*;
 
 fn text() -> String {
     let server = |n: u16| ServerAddr {
-        name: Slot::new(format!("s{n}")).unwrap(),
+        name: ServerName::new(format!("s{n}")).unwrap(),
         addr: format!("127.0.0.1:{}", 7399 + n),
     };
     let listen = "127.0.0.1:7400".parse().unwrap();
-    template(&Slot::new("s1").unwrap(), listen, &[server(1), server(2), server(3)])
+    template(&ServerName::new("s1").unwrap(), listen, &[server(1), server(2), server(3)])
 }
 
 fn error(text: &str) -> String {

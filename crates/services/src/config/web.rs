@@ -4,7 +4,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 pub use chatty_core::io::GuestPolicy;
 
 use super::reader::{KeyLocation, Section};
@@ -62,7 +62,7 @@ impl Web {
 
 impl Config {
     /// Each server with the address of its web app, if it is known to have one.
-    pub(crate) fn web_addresses(&self) -> impl Iterator<Item = (Slot, Option<String>)> {
+    pub(crate) fn web_addresses(&self) -> impl Iterator<Item = (ServerName, Option<String>)> {
         let names = self.servers.iter().map(|server| server.name.clone());
         names.zip(self.web.addresses.clone())
     }

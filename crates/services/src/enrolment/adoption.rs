@@ -8,7 +8,7 @@ use std::error::Error;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-use chatty_core::id::{ClusterId, Generation, Slot};
+use chatty_core::id::{ClusterId, Generation, ServerName};
 use chatty_core::node::membership::Progress;
 use chatty_core::types::roster::{ClusterView, SignedRoster, StoredRoster};
 use chatty_net::pki::NO_EXPIRY;
@@ -31,9 +31,9 @@ pub struct Inspection {
     /// Its roster, if it has been adopted.
     pub roster: Option<SignedRoster>,
     /// The servers in its list, in order.
-    pub servers: Vec<Slot>,
+    pub servers: Vec<ServerName>,
     /// The highest generation that it has met under each name.
-    pub generations: Vec<(Slot, Generation)>,
+    pub generations: Vec<(ServerName, Generation)>,
     /// The [`Confirmation::digest`] of the code that was entered there.
     pub confirmation: Option<String>,
     /// Its chat, since 0.4.0.

@@ -6,7 +6,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use chatty_core::id::{RequestId, Slot};
+use chatty_core::id::{RequestId, ServerName};
 use chatty_core::session::{Code, Item, Plain, Refused, Request};
 use chatty_net::{Endpoint, Fingerprint, SendStream, Trust};
 use chatty_runtime::links::Gates;
@@ -42,7 +42,7 @@ impl Relay {
     pub(super) async fn forward(
         &self,
         authority: Fingerprint,
-        server: &Slot,
+        server: &ServerName,
         query: Query,
         caller: &mut SendStream,
     ) {
@@ -70,7 +70,7 @@ impl Relay {
     async fn copy(
         &self,
         authority: Fingerprint,
-        server: &Slot,
+        server: &ServerName,
         query: Query,
         caller: &mut SendStream,
     ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {

@@ -299,10 +299,11 @@ impl Enrolments {
         public_key: &[u8],
     ) -> Result<Grant, Box<dyn std::error::Error + Send + Sync>> {
         let member = view.roster.member(disk).ok_or("it was removed again; repeat the command")?;
-        let slot = member.name.clone();
+        let server_name = member.name.clone();
         let generation = member.generation;
-        tracing::info!(name = %slot, address = view.address(member), "admitted a server");
-        let identity = Identity { cluster: authority.cluster(), slot, generation, server: disk };
+        tracing::info!(name = %server_name, address = view.address(member), "admitted a server");
+        let identity =
+            Identity { cluster: authority.cluster(), slot: server_name, generation, server: disk };
         let settings = Settings::of(&self.config)?;
         Ok(Grant {
             proxies: settings.proxies(),

@@ -44,7 +44,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, SystemTime};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::io::ClientSource;
 use chatty_net::Fingerprint;
 use chatty_net::transfer::Responder;
@@ -102,7 +102,7 @@ pub(super) const TLS_HANDSHAKE: u8 = 22;
 pub(crate) struct WebGateway(Arc<Inner>);
 
 struct Inner {
-    name: Slot,
+    name: ServerName,
     web: Web,
     sessions: Sessions,
     transfers: Transfers,

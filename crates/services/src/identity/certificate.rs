@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::io::Input;
 use chatty_net::Endpoint;
 use chatty_net::pki::Validity;
@@ -40,7 +40,7 @@ pub(crate) struct CertificateReloader {
     web: Certificates,
     inbox: InboxSender,
     /// For each peer, a signal that makes its dialler reconnect although it is linked.
-    redial_signals: Arc<[(Slot, Arc<Notify>)]>,
+    redial_signals: Arc<[(ServerName, Arc<Notify>)]>,
     state: Arc<Mutex<State>>,
 }
 
@@ -48,7 +48,7 @@ struct State {
     current: Files,
     validity: Validity,
     /// Links that still use the old certificate.
-    to_redial: VecDeque<Slot>,
+    to_redial: VecDeque<ServerName>,
 }
 
 /// The contents of the files that may change.
@@ -77,7 +77,7 @@ impl CertificateReloader {
         web: Certificates,
         inbox: InboxSender,
         credentials: &ServerCredentials,
-        redial_signals: Vec<(Slot, Arc<Notify>)>,
+        redial_signals: Vec<(ServerName, Arc<Notify>)>,
     ) -> Self {
         let validity = credentials.validity;
         let state = State { current: Files::of(credentials), validity, to_redial: VecDeque::new() };
@@ -135,7 +135,8 @@ impl CertificateReloader {
         self.web.set_cluster_certificate(&credentials);
         state.current = files;
         state.validity = credentials.validity;
-        state.to_redial = self.redial_signals.iter().map(|(slot, _)| slot.clone()).collect();
+        state.to_redial =
+            self.redial_signals.iter().map(|(server_name, _)| server_name.clone()).collect();
         drop(state);
         self.inbox.send(certificate(credentials.validity));
         let what = format!("loaded a new certificate: {}", describe_validity(credentials.validity));
@@ -179,7 +180,9 @@ impl CertificateReloader {
 
     fn redial_next(&self) {
         let Some(next) = self.state().to_redial.pop_front() else { return };
-        if let Some((_, bell)) = self.redial_signals.iter().find(|(slot, _)| *slot == next) {
+        if let Some((_, bell)) =
+            self.redial_signals.iter().find(|(server_name, _)| *server_name == next)
+        {
             bell.notify_one();
         }
     }
@@ -253,7 +256,7 @@ impl Alert {
         }
     }
 
-    fn log(self, name: &Slot, left: Duration) {
+    fn log(self, name: &ServerName, left: Duration) {
         let days = left.as_secs() / 86_400;
         let renew = format!("renew it with: chatty-server renew --dir DIR {name}");
         match self {

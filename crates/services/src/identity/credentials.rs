@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use chatty_core::id::{ClusterId, Slot};
+use chatty_core::id::{ClusterId, ServerName};
 use chatty_core::token::TokenKey;
 use chatty_core::types::strings::hex;
 use chatty_net::pki::{PkiError, Validity};
@@ -59,9 +59,9 @@ pub enum LoadCredentialsError {
         /// The file.
         file: PathBuf,
         /// The name in the certificate.
-        of: Slot,
+        of: ServerName,
         /// The name in the configuration.
-        name: Slot,
+        name: ServerName,
     },
     /// The token key is malformed.
     #[error("{}: a token key is 64 hexadecimal digits; copy it from another server", file.display())]

@@ -6,7 +6,7 @@
 
 use chatty_core::chat::features::admin::owner::FIRST_OWNER_NUMBER;
 use chatty_core::config::Members;
-use chatty_core::id::{ClusterId, Slot};
+use chatty_core::id::{ClusterId, ServerName};
 use chatty_core::session::ServerAddr;
 use chatty_core::token::TokenKey;
 use chatty_core::types::roster::ClusterView;
@@ -28,7 +28,7 @@ pub fn url(servers: &[ServerAddr], authority: Fingerprint) -> String {
 
 /// Builds the current URL of a cluster with a roster: its public name, then its serving members.
 /// The URL that a server gives out leads only to its own site.
-pub fn cluster_url(view: &ClusterView, me: &Slot, authority: Fingerprint) -> String {
+pub fn cluster_url(view: &ClusterView, me: &ServerName, authority: Fingerprint) -> String {
     let members = Members::of(me.clone(), view);
     let mut addresses: Vec<String> = members.serving().map(|server| server.addr.clone()).collect();
     let port = addresses.first().and_then(|address| address.rsplit_once(':'));

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use chatty_core::chat::imported_messages::{ImportedMessage, MessagePlan};
 use chatty_core::chat::room_import::{ImportError, ImportPreview, ImportedRoom, ImportedUser};
 use chatty_core::event::Identity;
-use chatty_core::id::{RoomId, Slot};
+use chatty_core::id::{RoomId, ServerName};
 use chatty_core::node::import_log::ImportLog;
 use chatty_core::replica::{ImportBlocked, ImportedState, Replica, StateOutcome};
 use chatty_core::store::View as _;
@@ -196,7 +196,7 @@ impl Session<'_> {
                     return Err(io::Error::other(reason));
                 }
                 Obstacle::Blocked(ImportBlocked::Servers(names)) => {
-                    names.iter().map(Slot::as_str).collect::<Vec<_>>().join(" and ")
+                    names.iter().map(ServerName::as_str).collect::<Vec<_>>().join(" and ")
                 }
                 Obstacle::Blocked(ImportBlocked::Quorum) => "a majority of the servers".into(),
                 Obstacle::Blocked(_) => "this server to catch up".into(),

@@ -30,24 +30,27 @@ impl Adoption {
         let record = load_record(layout.dir())?;
         let listed = ClientFile::load(layout)?.map(|client| client.servers).unwrap_or_default();
         let mut members = Vec::new();
-        for slot in &record.slots {
-            let server = layout.server(&slot.name);
-            let newest = identity(&record, slot);
+        for server_name in &record.slots {
+            let server = layout.server(&server_name.name);
+            let newest = identity(&record, server_name);
             // After a `reissue` that was undone, the data here belongs to an earlier identity.
             let held = files::read(&server.cert()).ok().and_then(|pem| identity_of(&pem).ok());
             let held = held.filter(|(held, _)| key_pair::matches_data(&server, held, &newest));
             let current = held.map_or(newest, |(held, _)| held);
-            let client_entry = listed.iter().find(|server| server.name == slot.name);
+            let client_entry = listed.iter().find(|server| server.name == server_name.name);
             members.push(Member {
                 name: current.slot,
                 generation: current.generation,
                 disk: current.server,
                 stage: Stage::Full,
-                first_address: client_entry.map_or(&slot.addr, |server| &server.addr).clone(),
+                first_address: client_entry
+                    .map_or(&server_name.addr, |server| &server.addr)
+                    .clone(),
             });
         }
         let remaining = members.iter().map(|member| member.disk).collect();
-        let generation = record.slots.iter().map(|slot| slot.generation).max().unwrap_or(0);
+        let generation =
+            record.slots.iter().map(|server_name| server_name.generation).max().unwrap_or(0);
         let roster = Roster { generation, ..Roster::first(members, public_name) };
         Ok(Self { view: ClusterView::of(roster), remaining })
     }
@@ -91,5 +94,5 @@ pub fn current_certificate(layout: &Layout, member: &Member) -> Option<String> {
 /// The address that the cluster's first server was created with.
 #[doc(hidden)]
 pub fn first_address(layout: &Layout) -> Result<Option<String>, InitError> {
-    Ok(load_record(layout.dir())?.slots.into_iter().next().map(|slot| slot.addr))
+    Ok(load_record(layout.dir())?.slots.into_iter().next().map(|server_name| server_name.addr))
 }

@@ -9,7 +9,7 @@ use std::io;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_net::Identity;
 use chatty_net::pki::{Authority, SERVER_VALIDITY};
 use chatty_runtime::system::files::{self, Readable};
@@ -72,7 +72,7 @@ pub(super) fn is_key_elsewhere(
 }
 
 /// Restores the certificate of such a server, if possible. Returns a note for the operator.
-pub(super) fn leave_key_elsewhere(layout: &Layout, name: &Slot) -> Result<String, InitError> {
+pub(super) fn leave_key_elsewhere(layout: &Layout, name: &ServerName) -> Result<String, InitError> {
     let renewal = if restore_copy(layout, name)? {
         "`renew` works without it".to_owned()
     } else {
@@ -87,7 +87,7 @@ pub(super) fn leave_key_elsewhere(layout: &Layout, name: &Slot) -> Result<String
 }
 
 /// Tells the operator that a server of an existing cluster was given a new key.
-pub(super) fn new_key_note(server: &ServerLayout, name: &Slot) -> String {
+pub(super) fn new_key_note(server: &ServerLayout, name: &ServerName) -> String {
     format!(
         "{name} has a new private key. If it runs from another folder, copy both {} and {} there",
         server.key().display(),
@@ -96,7 +96,7 @@ pub(super) fn new_key_note(server: &ServerLayout, name: &Slot) -> String {
 }
 
 /// Updates the authority's copy of a server's certificate.
-pub(super) fn save_copy(layout: &Layout, name: &Slot) -> Result<(), InitError> {
+pub(super) fn save_copy(layout: &Layout, name: &ServerName) -> Result<(), InitError> {
     let copy = layout.issued(name);
     match files::read(&layout.server(name).cert()) {
         Ok(cert) if !files::read(&copy).is_ok_and(|saved| saved == cert) => {
@@ -107,7 +107,7 @@ pub(super) fn save_copy(layout: &Layout, name: &Slot) -> Result<(), InitError> {
 }
 
 /// Restores a missing certificate from the authority's copy. Returns whether the server has one now.
-pub(super) fn restore_copy(layout: &Layout, name: &Slot) -> Result<bool, InitError> {
+pub(super) fn restore_copy(layout: &Layout, name: &ServerName) -> Result<bool, InitError> {
     let server = layout.server(name);
     let copy = layout.issued(name);
     if files::exists(&server.cert())? {
@@ -124,10 +124,10 @@ pub(super) fn restore_copy(layout: &Layout, name: &Slot) -> Result<bool, InitErr
 
 /// Whether the local data belongs to this current or previous identity of the server.
 pub(super) fn matches_data(server: &ServerLayout, held: &Identity, newest: &Identity) -> bool {
-    is_same_slot(held, newest) && data_dir::has_data_of(&server.configured_data(), held)
+    is_same_server_name(held, newest) && data_dir::has_data_of(&server.configured_data(), held)
 }
 
-fn is_same_slot(one: &Identity, other: &Identity) -> bool {
+fn is_same_server_name(one: &Identity, other: &Identity) -> bool {
     one.cluster == other.cluster && one.slot == other.slot
 }
 
@@ -186,7 +186,7 @@ fn keep_previous(server: &ServerLayout, new: &Identity) -> Result<Option<PathBuf
     let Ok((former, _)) = identity_of(&cert) else { return Ok(None) };
     let Ok(key) = files::read(&server.key()) else { return Ok(None) };
     // A pair that was copied from another server still exists there.
-    if former.server == new.server || !is_same_slot(&former, new) {
+    if former.server == new.server || !is_same_server_name(&former, new) {
         return Ok(None);
     }
     let (aside, aside_key) = server.previous_pair(former.generation);
@@ -217,7 +217,7 @@ mod tests {
     fn create_cluster() -> (TempDir, ServerLayout) {
         let dir = TempDir::new().unwrap();
         init(dir.path(), &ClusterSpec::default()).unwrap();
-        let server = Layout::of(dir.path()).server(&Slot::new("s2").unwrap());
+        let server = Layout::of(dir.path()).server(&ServerName::new("s2").unwrap());
         (dir, server)
     }
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use chatty_core::id::{Generation, Slot};
+use chatty_core::id::{Generation, ServerName};
 
 use crate::{config, data_dir};
 
@@ -44,7 +44,7 @@ impl Layout {
     }
 
     /// A copy of a server's certificate, so that a backup of the authority's folder is enough to renew it.
-    pub(super) fn issued(&self, name: &Slot) -> PathBuf {
+    pub(super) fn issued(&self, name: &ServerName) -> PathBuf {
         self.authority_dir().join(format!("server-{name}.pem"))
     }
 
@@ -80,7 +80,7 @@ impl Layout {
     }
 
     /// A server's folder.
-    pub fn server(&self, name: &Slot) -> ServerLayout {
+    pub fn server(&self, name: &ServerName) -> ServerLayout {
         ServerLayout { dir: self.servers().join(name.as_str()) }
     }
 }

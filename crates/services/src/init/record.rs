@@ -1,7 +1,7 @@
 //! The files that describe a cluster: `cluster.toml` for the authority, and `client.toml` for
 //! clients.
 
-use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
+use chatty_core::id::{ClusterId, Generation, ServerId, ServerName};
 use chatty_core::session::ServerAddr;
 use chatty_net::Fingerprint;
 use chatty_runtime::system::files::{self, FileError, Readable};
@@ -17,14 +17,14 @@ use crate::config::{self, ConfigError, RawServer};
 pub(super) struct Record {
     pub(super) cluster: ClusterId,
     #[serde(rename = "servers")]
-    pub(super) slots: Vec<SlotRecord>,
+    pub(super) slots: Vec<NameRecord>,
 }
 
 /// The newest certificate issued for a server name.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct SlotRecord {
-    pub(super) name: Slot,
+pub(super) struct NameRecord {
+    pub(super) name: ServerName,
     pub(super) addr: String,
     pub(super) generation: Generation,
     pub(super) server: ServerId,
@@ -32,7 +32,7 @@ pub(super) struct SlotRecord {
 
 impl Record {
     pub(super) fn new(cluster: ClusterId, servers: &[ServerAddr]) -> Result<Self, NoRandomness> {
-        let first = |s: &ServerAddr| SlotRecord::first(s.name.clone(), s.addr.clone());
+        let first = |s: &ServerAddr| NameRecord::first(s.name.clone(), s.addr.clone());
         Ok(Self { cluster, slots: servers.iter().map(first).collect::<Result<_, _>>()? })
     }
 
@@ -55,17 +55,17 @@ impl Record {
 
     /// Where in the list a server is.
     pub(super) fn position(&self, name: &str) -> Result<usize, InitError> {
-        let found = self.slots.iter().position(|slot| slot.name.as_str() == name);
+        let found = self.slots.iter().position(|record| record.name.as_str() == name);
         found.ok_or_else(|| self.unknown(name))
     }
 
     pub(super) fn unknown(&self, name: &str) -> InitError {
-        let known: Vec<&str> = self.slots.iter().map(|slot| slot.name.as_str()).collect();
+        let known: Vec<&str> = self.slots.iter().map(|record| record.name.as_str()).collect();
         InitError::NoServer { name: name.to_owned(), known: known.join(", ") }
     }
 
     pub(super) fn servers(&self) -> Vec<ServerAddr> {
-        let server = |s: &SlotRecord| ServerAddr { name: s.name.clone(), addr: s.addr.clone() };
+        let server = |s: &NameRecord| ServerAddr { name: s.name.clone(), addr: s.addr.clone() };
         self.slots.iter().map(server).collect()
     }
 }

@@ -89,7 +89,7 @@ fn missing_files_are_recreated_with_the_same_identity() {
     let dir = TempDir::new().unwrap();
     init(dir.path(), &three()).unwrap();
     let before = contents(dir.path());
-    let s2 = Layout::of(dir.path()).server(&Slot::new("s2").unwrap());
+    let s2 = Layout::of(dir.path()).server(&ServerName::new("s2").unwrap());
     let identity = |cert: &Path| identity_of(&fs::read_to_string(cert).unwrap()).unwrap().0;
     let held = identity(&s2.cert());
 
@@ -106,7 +106,7 @@ fn secrets_are_readable_only_by_their_owner() {
     let dir = TempDir::new().unwrap();
     init(dir.path(), &three()).unwrap();
     let layout = Layout::of(dir.path());
-    let s1 = layout.server(&Slot::new("s1").unwrap());
+    let s1 = layout.server(&ServerName::new("s1").unwrap());
     for file in [layout.authority_key(), layout.token_key(), s1.key(), s1.token_key()] {
         let mode = fs::metadata(&file).unwrap().permissions().mode();
         assert_eq!(mode & 0o077, 0, "{}", file.display());
@@ -173,7 +173,7 @@ fn reissue_increments_the_generation() {
     assert_eq!((first.generation, second.generation), (1, 2));
     assert_ne!(first.server, second.server);
 
-    let s2 = Layout::of(dir.path()).server(&Slot::new("s2").unwrap());
+    let s2 = Layout::of(dir.path()).server(&ServerName::new("s2").unwrap());
     let pem = fs::read_to_string(s2.cert()).unwrap();
     assert_eq!(identity_of(&pem).unwrap().0, second);
     init(dir.path(), &ClusterSpec::default()).unwrap();
@@ -187,7 +187,7 @@ fn reissue_increments_the_generation() {
 fn mistaken_reissue_can_be_undone() {
     let dir = TempDir::new().unwrap();
     init(dir.path(), &three()).unwrap();
-    let s2 = Layout::of(dir.path()).server(&Slot::new("s2").unwrap());
+    let s2 = Layout::of(dir.path()).server(&ServerName::new("s2").unwrap());
     let read = |files: [&str; 2]| files.map(|file| fs::read_to_string(s2.dir.join(file)).unwrap());
     let first = read(["server.pem", "server.key"]);
 
@@ -203,7 +203,7 @@ fn mistaken_reissue_can_be_undone() {
 fn saved_previous_key_is_never_overwritten() {
     let dir = TempDir::new().unwrap();
     init(dir.path(), &three()).unwrap();
-    let s2 = Layout::of(dir.path()).server(&Slot::new("s2").unwrap());
+    let s2 = Layout::of(dir.path()).server(&ServerName::new("s2").unwrap());
     let first = fs::read_to_string(s2.key()).unwrap();
     reissue(dir.path(), "s2").unwrap();
     // The operator restores the certificate but forgets the key.

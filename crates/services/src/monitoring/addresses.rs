@@ -3,7 +3,7 @@
 use std::net::ToSocketAddrs as _;
 use std::time::Duration;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::replica::Replica;
 use chatty_core::session::{LinkState, ServerAddr};
 use chatty_core::types::time::Now;
@@ -18,8 +18,9 @@ const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 fn targets(replica: &mut Replica, now: Now) -> Vec<ServerAddr> {
     let peers = replica.observe(now).peers;
     let members = replica.members();
-    let is_linked =
-        |name: &Slot| peers.iter().any(|peer| peer.name == *name && peer.link == LinkState::Up);
+    let is_linked = |name: &ServerName| {
+        peers.iter().any(|peer| peer.name == *name && peer.link == LinkState::Up)
+    };
     members
         .others()
         .filter(|server| {
@@ -32,7 +33,7 @@ fn targets(replica: &mut Replica, now: Now) -> Vec<ServerAddr> {
 }
 
 /// Runs until the server stops. It reports the servers that have missed two probes in a row.
-pub(super) async fn probe_peers(inbox: &InboxSender, unanswered: &watch::Sender<Vec<Slot>>) {
+pub(super) async fn probe_peers(inbox: &InboxSender, unanswered: &watch::Sender<Vec<ServerName>>) {
     let mut before = Vec::new();
     while let Some(mut servers) = inbox.request(targets).await {
         let (done, result) = oneshot::channel();

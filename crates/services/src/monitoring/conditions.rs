@@ -10,8 +10,8 @@ mod paging;
 use std::time::Duration;
 
 use chatty_core::chat::email::EmailOutcome;
-use chatty_core::id::Slot;
-use chatty_core::io::Standing;
+use chatty_core::id::ServerName;
+use chatty_core::io::DiskHealth;
 use chatty_core::node::clock::{Fence, HORIZON_MS};
 use chatty_core::node::membership::Rival;
 use chatty_core::node::observation::Observation;
@@ -52,7 +52,7 @@ const RENEWAL_MS: u64 = 30 * DAY_MS;
 pub(super) struct Condition {
     pub(super) code: Code,
     /// The affected server.
-    pub(super) server: Slot,
+    pub(super) server: ServerName,
     /// How long it may last before it is a problem.
     pub(super) grace: Duration,
     pub(super) summary: String,
@@ -89,7 +89,7 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
 
 struct Search<'a> {
     server: &'a Observation,
-    me: &'a Slot,
+    me: &'a ServerName,
     found: Vec<Condition>,
 }
 
@@ -325,15 +325,15 @@ impl Search<'_> {
         let server = self.server;
         let me = self.me;
         match server.disk_health {
-            Standing::Sound => {}
-            Standing::Lossy => {
+            DiskHealth::Sound => {}
+            DiskHealth::Lossy => {
                 let summary = format!(
                     "The data of {me} was damaged and is not repaired yet, so it doesn't count toward a majority."
                 );
                 let action = "The repair needs all other servers. Start them, or remove those that are gone.";
                 self.add(Code::DiskDamaged, summary, action).grace = RECOVERY_GRACE;
             }
-            Standing::RolledBack => {
+            DiskHealth::RolledBack => {
                 let summary = format!(
                     "The data of {me} was replaced by an older copy, so it doesn't count toward a majority."
                 );
@@ -567,12 +567,12 @@ impl Search<'_> {
 }
 
 /// The repair of a server, as the end of a sentence.
-fn how_to_join(name: &Slot) -> String {
+fn how_to_join(name: &ServerName) -> String {
     format!("run `chatty-server join` on {name}, with a link from `chatty-server invite`.")
 }
 
 impl Condition {
-    fn about(&mut self, server: &Slot) -> &mut Self {
+    fn about(&mut self, server: &ServerName) -> &mut Self {
         self.server = server.clone();
         self
     }

@@ -7,7 +7,7 @@ use std::time::SystemTime;
 
 use chatty_core::chat::email::EmailOutcome;
 use chatty_core::chat::features::room::paging::PagingHealth;
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::node::availability::RecentFaults;
 use chatty_core::node::membership::Rival;
 use chatty_core::node::settings::Settings;
@@ -44,17 +44,17 @@ pub(super) struct Host {
     /// Whether an off-site copy is required, and no linked server has a recent one.
     pub(super) lacks_offsite_copy: bool,
     pub(super) peer_problem: Option<PeerProblem>,
-    pub(super) with_old_keys: Vec<Slot>,
+    pub(super) with_old_keys: Vec<ServerName>,
     /// The linked servers that nobody at this site reaches at their addresses.
-    pub(super) unreachable_addresses: Vec<Slot>,
+    pub(super) unreachable_addresses: Vec<ServerName>,
     /// The limits that are nearly reached.
     pub(super) scarce: Vec<&'static str>,
     pub(super) proxy: ProxyState,
     pub(super) rivals: Vec<Rival>,
     /// The servers that a restore left out, each with its site and address.
-    pub(super) left_at_sites: BTreeMap<Slot, (Slot, String)>,
+    pub(super) left_at_sites: BTreeMap<ServerName, (ServerName, String)>,
     /// How far each site's clock is ahead, in milliseconds.
-    pub(super) clock_leads: BTreeMap<Slot, u64>,
+    pub(super) clock_leads: BTreeMap<ServerName, u64>,
 }
 
 /// Which reverse proxies have connected in this run.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use chatty_core::id::{Generation, Slot};
+use chatty_core::id::{Generation, ServerName};
 use chatty_core::node::membership::Rival;
 use chatty_core::node::observation::Observation;
 
@@ -13,11 +13,11 @@ const RIVAL_LIMIT: Duration = Duration::from_secs(60);
 #[derive(Default)]
 pub(super) struct Memory {
     /// Each with this server's uptime and its roster's generation when they last met.
-    rivals: BTreeMap<Slot, (Rival, Duration, Generation)>,
+    rivals: BTreeMap<ServerName, (Rival, Duration, Generation)>,
     /// The roster's generation at the previous check.
     generation: Option<Generation>,
     /// How far each site's clock was ahead when it was last linked, in milliseconds.
-    clock_leads: BTreeMap<Slot, u64>,
+    clock_leads: BTreeMap<ServerName, u64>,
 }
 
 impl Memory {
@@ -53,8 +53,8 @@ impl Memory {
     pub(super) fn clock_leads(
         &mut self,
         server: &Observation,
-        linked: Vec<(Slot, u64)>,
-    ) -> BTreeMap<Slot, u64> {
+        linked: Vec<(ServerName, u64)>,
+    ) -> BTreeMap<ServerName, u64> {
         self.clock_leads.extend(linked);
         self.clock_leads.retain(|name, _| server.peers.iter().any(|peer| peer.name == *name));
         self.clock_leads.clone()

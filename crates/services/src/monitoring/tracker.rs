@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::types::problem::Problem;
 
 use super::code::Code;
@@ -11,7 +11,7 @@ use super::conditions::Condition;
 
 /// The uptime at which each current condition was first seen.
 #[derive(Default)]
-pub(super) struct Tracker(BTreeMap<(Code, Slot), Duration>);
+pub(super) struct Tracker(BTreeMap<(Code, ServerName), Duration>);
 
 impl Tracker {
     /// Takes the conditions that hold now, and returns the problems among them, most urgent first.

@@ -109,8 +109,8 @@ fn describe_pending(state: &DrainStatus) -> String {
             1 => format!("1 {kind} is"),
             _ => format!("{count} {kind}s are"),
         };
-        for (slot, count) in missing {
-            parts.push(format!("{} not on the disk of {slot} yet", are(*count)));
+        for (server_name, count) in missing {
+            parts.push(format!("{} not on the disk of {server_name} yet", are(*count)));
         }
         if not_replicated > 0 {
             let away = describe_unreachable(state);
@@ -139,18 +139,18 @@ fn describe_unreachable(state: &DrainStatus) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use chatty_core::id::Slot;
+    use chatty_core::id::ServerName;
 
     #[test]
     fn pending_work_is_described() {
-        let slot = |name: &str| Slot::new(name).unwrap();
+        let server_name = |name: &str| ServerName::new(name).unwrap();
         let state = DrainStatus {
             sessions: 2,
-            missing: vec![(slot("s2"), 7)],
+            missing: vec![(server_name("s2"), 7)],
             not_replicated: 1,
-            missing_files: vec![(slot("s2"), 1)],
+            missing_files: vec![(server_name("s2"), 1)],
             files_not_replicated: 2,
-            unreachable: vec![slot("s3")],
+            unreachable: vec![server_name("s3")],
         };
         assert!(!state.is_done());
         assert_eq!(

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use chatty_core::config::Members;
-use chatty_core::id::Slot;
-use chatty_core::io::Standing;
+use chatty_core::id::ServerName;
+use chatty_core::io::DiskHealth;
 use chatty_core::node::membership::{MemberStatus, Progress, RosterChange};
 use chatty_core::node::observation::PeerObservation;
 use chatty_core::node::setting_table::release_of;
@@ -126,12 +126,12 @@ async fn warn_of_unlinked_voters(
     Ok(())
 }
 
-fn member<'a>(view: &'a ClusterView, name: &Slot) -> Result<&'a Member, String> {
+fn member<'a>(view: &'a ClusterView, name: &ServerName) -> Result<&'a Member, String> {
     view.roster.named(name).ok_or_else(|| format!("there is no server {name}. {}", summary(view)))
 }
 
 async fn remove(
-    name: Slot,
+    name: ServerName,
     view: &ClusterView,
     context: &OperatorContext,
     caller: &mut (impl AsyncWrite + Unpin),
@@ -170,7 +170,7 @@ async fn remove(
 }
 
 async fn recover(
-    mut lost: Vec<Slot>,
+    mut lost: Vec<ServerName>,
     view: &ClusterView,
     context: &OperatorContext,
     caller: &mut (impl AsyncWrite + Unpin),
@@ -178,7 +178,7 @@ async fn recover(
     let inbox = &context.inbox;
     let known = inbox
         .request(|replica, _| replica.broadcast().holders().map(|old| old.slot.clone()).collect());
-    let known: Vec<Slot> = known.await.ok_or(STOPPING)?;
+    let known: Vec<ServerName> = known.await.ok_or(STOPPING)?;
     let counter = view.roster.id.era.counter;
     let named = lost.len();
     lost.retain(|name| view.roster.named(name).is_some() || !known.contains(name));
@@ -275,7 +275,7 @@ pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
         linked: up.into_iter().map(|peer| peer.name.clone()).collect(),
         missing: needed.map(|peer| peer.name.clone()).collect(),
         is_away: server.may_be_away && !server.has_quorum,
-        is_rolled_back: server.disk_health == Standing::RolledBack,
+        is_rolled_back: server.disk_health == DiskHealth::RolledBack,
         has_forks: server.has_forks,
         versions,
         is_read_only: server.state == ServerState::ReadOnly,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_runtime::cluster_state::ClusterWatch;
 use chatty_runtime::system::random;
 use tokio::io::AsyncWrite;
@@ -35,7 +35,7 @@ impl PurgeCommand {
     /// operator disconnects.
     pub(crate) async fn execute(&self, operator: &mut (impl AsyncWrite + Unpin + Send)) -> Outcome {
         let _running = self.running.lock().await;
-        let servers: Vec<Slot> = self.board.servers().into_keys().collect();
+        let servers: Vec<ServerName> = self.board.servers().into_keys().collect();
         let mut incomplete = BTreeSet::new();
         for step in [Step::Prepare, Step::Purge] {
             for server in &servers {
@@ -54,7 +54,7 @@ impl PurgeCommand {
 
         let members = self.cluster.borrow().members.clone();
         let others = members.others().map(|server| server.name.clone());
-        let unreachable: Vec<Slot> = others.filter(|name| !servers.contains(name)).collect();
+        let unreachable: Vec<ServerName> = others.filter(|name| !servers.contains(name)).collect();
         let skipped = match unreachable.as_slice() {
             [] => String::new(),
             names => format!(
@@ -75,7 +75,7 @@ impl PurgeCommand {
     ///
     /// # Errors
     /// The server cannot be asked.
-    async fn request(&self, server: &Slot, step: Step) -> Result<Outcome, String> {
+    async fn request(&self, server: &ServerName, step: Step) -> Result<Outcome, String> {
         let id = random::bits64().map_err(|error| error.to_string())?;
         let mut watch = self.board.watch();
         let request = Request { id, server: server.clone(), step };

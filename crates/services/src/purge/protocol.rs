@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_runtime::links::{AnnouncementWatch, Announcements, Topic};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -16,7 +16,7 @@ pub(super) struct Status {
     /// What its operator's command is waiting for.
     pub(super) request: Option<Request>,
     /// Its response to the latest request of each server.
-    pub(super) responses: BTreeMap<Slot, Response>,
+    pub(super) responses: BTreeMap<ServerName, Response>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -24,7 +24,7 @@ pub(super) struct Request {
     /// A random number, which the response repeats.
     pub(super) id: u64,
     /// The server that is to execute it.
-    pub(super) server: Slot,
+    pub(super) server: ServerName,
     pub(super) step: Step,
 }
 
@@ -50,14 +50,14 @@ pub(super) type Outcome = Result<String, String>;
 /// The purge status of this server and of the linked ones. Clones share it.
 #[derive(Clone)]
 pub(crate) struct PurgeBoard {
-    pub(super) me: Slot,
+    pub(super) me: ServerName,
     own: watch::Sender<Status>,
     announcements: Announcements,
 }
 
 impl PurgeBoard {
     /// Announces that this server can purge.
-    pub(crate) fn new(me: Slot, announcements: Announcements) -> Self {
+    pub(crate) fn new(me: ServerName, announcements: Announcements) -> Self {
         let board = Self { me, own: watch::Sender::default(), announcements };
         board.update(|_| {});
         board
@@ -76,7 +76,7 @@ impl PurgeBoard {
     }
 
     /// This server and the linked ones. Older versions have no status.
-    pub(super) fn servers(&self) -> BTreeMap<Slot, Option<Status>> {
+    pub(super) fn servers(&self) -> BTreeMap<ServerName, Option<Status>> {
         let linked = self.announcements.read(Topic::Purge).into_iter();
         let linked = linked.map(|server| (server.name, server.document));
         linked.chain([(self.me.clone(), Some(self.own()))]).collect()

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::replica::Replica;
 use chatty_core::store::StoreError;
 use chatty_core::time::Now;
@@ -191,6 +191,6 @@ impl LocalPurge {
 }
 
 /// Server names, separated by commas.
-pub(super) fn list(servers: &[Slot]) -> String {
-    servers.iter().map(Slot::as_str).collect::<Vec<_>>().join(", ")
+pub(super) fn list(servers: &[ServerName]) -> String {
+    servers.iter().map(ServerName::as_str).collect::<Vec<_>>().join(", ")
 }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_runtime::system::wall_clock::unix_ms;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -52,7 +52,7 @@ struct Worker {
 
 impl Worker {
     /// A request to this server that it has not answered, and its sender.
-    fn next_request(&self) -> Option<(Slot, Request)> {
+    fn next_request(&self) -> Option<(ServerName, Request)> {
         let responses = self.board.own().responses;
         self.board.servers().into_iter().find_map(|(from, status)| {
             let request = status?.request.filter(|request| request.server == self.board.me)?;
@@ -61,7 +61,7 @@ impl Worker {
         })
     }
 
-    async fn execute(&self, from: Slot, request: Request) {
+    async fn execute(&self, from: ServerName, request: Request) {
         let outcome = match request.step {
             Step::Prepare => self.local.prepare().await,
             Step::Purge => self.purge().await,
@@ -116,7 +116,7 @@ impl Worker {
         is_first
     }
 
-    fn first_purging(&self) -> Option<Slot> {
+    fn first_purging(&self) -> Option<ServerName> {
         let mut servers = self.board.servers().into_iter();
         servers.find_map(|(name, status)| status?.is_purging.then_some(name))
     }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use chatty_core::chat::features::Open;
-use chatty_core::id::{Mid, RequestId, Slot};
+use chatty_core::id::{Mid, RequestId, ServerName};
 use chatty_core::session::{
     Attach, CLIENT_MINOR, Code, Direct, Item, Level, LinkState, Mode, Plain, Refused, Request,
     Send, Status, Target,
@@ -57,7 +57,7 @@ impl TestCluster {
     }
 
     fn config(&self, name: &str) -> PathBuf {
-        self.cluster.layout.server(&Slot::new(name).unwrap()).config()
+        self.cluster.layout.server(&ServerName::new(name).unwrap()).config()
     }
 
     /// Starts a server once the port of its last run is free. Closed connections hold the port

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use chatty_core::io::{Input, Standing};
+use chatty_core::io::{DiskHealth, Input};
 use chatty_core::store::StoreError;
 use chatty_runtime::cluster_state::ClusterWatch;
 use chatty_runtime::inbox::{InboxEvent, InboxSender};
@@ -21,7 +21,7 @@ pub(crate) async fn run(
     inbox: InboxSender,
 ) {
     if store::unrecovered(&folder).is_empty()
-        || cluster.wait_for(|cluster| cluster.disk_health == Standing::Sound).await.is_err()
+        || cluster.wait_for(|cluster| cluster.disk_health == DiskHealth::Sound).await.is_err()
     {
         return;
     }

@@ -1,7 +1,7 @@
 //! Cluster administration commands: claiming ownership, invitations, listing users and suspending
 //! them.
 
-use chatty_protocol::client::Ask;
+use chatty_protocol::client::ClientRequest;
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::account::reset::split_link;
 use chatty_protocol::features::admin::appoint::Appoint;
@@ -71,7 +71,7 @@ impl Account {
                 Ok(())
             }
             ParsedInput::Suspend(nick, reason) => {
-                let request = Ask::Who { room: format!("@{nick}") };
+                let request = ClientRequest::Who { room: format!("@{nick}") };
                 session.request(active, RequestPurpose::Suspend(reason), request);
                 Ok(())
             }

@@ -1,7 +1,7 @@
 //! Creating, listing and revoking webhooks and API tokens. A request with a room is about its webhooks, and one without
 //! is about the user's tokens.
 
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::api_tokens::{
     ApiToken, ApiTokenList, CreateApiToken, CreatedApiToken, ListApiTokens, RevokeApiToken,
 };
@@ -10,7 +10,7 @@ use chatty_protocol::features::room::webhooks::{
     CreateWebhook, CreatedWebhook, ListWebhooks, RevokeWebhook, WebhookInfo, WebhookList,
 };
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 
 use crate::account::{Account, NO_CONVERSATION, Refresh};
 use crate::model::{AccountState, CredentialList, CredentialSummary, NewCredential, RequestStatus};
@@ -73,7 +73,7 @@ pub(super) fn load(room: Option<RoomId>, purpose: RequestPurpose, session: &mut 
 }
 
 /// Stores an update about credentials. Returns whether it was one.
-pub(super) fn store(state: &mut AccountState, update: &Fact, session: &Session) -> bool {
+pub(super) fn store(state: &mut AccountState, update: &RawUpdate, session: &Session) -> bool {
     if let Some(WebhookList { room, webhooks, .. }) = WebhookList::read(update) {
         let items = webhooks.into_iter().map(of_webhook).collect();
         state.credentials = Some(CredentialList { room: Some(room), items });

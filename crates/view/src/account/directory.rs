@@ -7,7 +7,7 @@ use chatty_protocol::features::room::directory::{DirectoryMarks, ListAllRooms};
 use chatty_protocol::features::room::group::CreateGroup;
 use chatty_protocol::features::room::naming::MakeRoom;
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::{RoomInfo, Why, validate_room};
+use chatty_protocol::session::{ErrorReason, RoomInfo, validate_room};
 use chatty_protocol::types::strings::name::composed;
 
 use crate::account::{Account, NO_CONVERSATION};
@@ -68,11 +68,11 @@ impl Account {
     pub(crate) fn on_room_refused(
         &mut self,
         room: &NewRoom,
-        reason: Option<Why>,
+        reason: Option<ErrorReason>,
         failure: &Failure,
     ) {
         self.state.status = RequestStatus::Failed(match reason {
-            Some(Why::NameTaken) => name_taken(&room.name),
+            Some(ErrorReason::NameTaken) => name_taken(&room.name),
             _ => translate(&failure),
         });
     }

@@ -1,6 +1,6 @@
 //! The user's email address, the addresses that administrators see, and invitations by email.
 
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::email::{
     EmailAddresses, EmailInvitation, EmailPersonalInvitations, EmailPreferences, EmailStatus,
     EmailsRefused, GetEmailAddresses, InvitationsEmailed, SetEmail, SetEmailPreferences,
@@ -8,7 +8,7 @@ use chatty_protocol::features::account::email::{
 use chatty_protocol::features::admin::account_list::AccountPage;
 use chatty_protocol::features::invite::{INVITEES_MAX, InviteIdentities};
 use chatty_protocol::id::AccountId;
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 
 use crate::account::invitations::expiry_ms;
 use crate::account::{Account, NO_CONVERSATION, Refresh};
@@ -78,7 +78,7 @@ pub(super) fn load_addresses(state: &mut AccountState, page: &AccountPage, sessi
 }
 
 /// Stores an update about email. Returns whether it was one.
-pub(super) fn store(state: &mut AccountState, update: &Fact) -> bool {
+pub(super) fn store(state: &mut AccountState, update: &RawUpdate) -> bool {
     if let Some(status) = EmailStatus::read(update) {
         state.email = status.is_enabled.then_some(EmailState {
             address: status.address,

@@ -1,13 +1,13 @@
 //! Creating, listing and revoking invitations, and the chat's name.
 
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::admin::chat_name::SetChatName;
 use chatty_protocol::features::invite::{
     CreatedInvitation, InvitationInfo, InvitationList, Invite, LISTED_MAX, ListInvitations,
     RevokeInvitations,
 };
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::types::secret::Secret;
 
 use crate::account::Account;
@@ -38,7 +38,7 @@ fn parse(arguments: &str) -> Result<Option<RevokeInvitations>, String> {
 }
 
 /// Stores an update about invitations. Returns whether it was one.
-pub(crate) fn store(state: &mut AccountState, update: &Fact) -> bool {
+pub(crate) fn store(state: &mut AccountState, update: &RawUpdate) -> bool {
     if let Some(created) = CreatedInvitation::read(update) {
         state.links = created.links;
         state.invitation_secret = created.secret;

@@ -1,9 +1,9 @@
 //! The login commands that take two steps: `/login` and then `/verify CODE`, and `/approve CODE` and then `/approve yes`.
 
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::approval::{ApproveDevice, FindApproval, WaitingDevice};
 use chatty_protocol::features::account::login::{Login, LoginWithCode};
-use chatty_protocol::session::{Fact, Why};
+use chatty_protocol::session::{ErrorReason, RawUpdate};
 use chatty_protocol::types::secret::Secret;
 
 use crate::account::user_commands::AccountCommand;
@@ -45,7 +45,7 @@ impl LoginStep {
     /// Whether the login was refused only for lack of a code, which is no error.
     pub(super) fn lacks_code(&self, session: &Session) -> bool {
         matches!(self, Self::Checking(_))
-            && session.client().login_refusal() == Some(Why::CodeRequired)
+            && session.client().login_refusal() == Some(ErrorReason::CodeRequired)
     }
 
     /// Asks for a code if the login that has just ended needs one.
@@ -56,7 +56,10 @@ impl LoginStep {
         session: &Session,
     ) {
         let Self::Checking(login) = self else { return };
-        if matches!(session.client().login_refusal(), Some(Why::CodeRequired | Why::WrongCode)) {
+        if matches!(
+            session.client().login_refusal(),
+            Some(ErrorReason::CodeRequired | ErrorReason::WrongCode)
+        ) {
             *self = Self::NeedsCode(login.clone());
             ask_for_code(composer, conversations, session);
         } else if !session.client().is_logging_in() {
@@ -111,7 +114,7 @@ impl LoginStep {
         }
     }
 
-    pub(super) fn on_update(&mut self, update: &Fact) {
+    pub(super) fn on_update(&mut self, update: &RawUpdate) {
         if let Some(device) = WaitingDevice::read(update) {
             *self = Self::Found(device.name);
         }

@@ -1,9 +1,9 @@
 //! Password resets, and noticing when a guest should be offered a password.
 
 use chatty_protocol::client::ClientEvent;
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::reset::{PasswordResets, ResetLink};
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::token::Token;
 use chatty_protocol::types::secret::Secret;
 
@@ -14,7 +14,7 @@ use crate::session::Session;
 use crate::tr;
 
 /// Stores an update about resets. Returns whether it was one.
-pub(crate) fn store(account: &mut AccountState, update: &Fact) -> bool {
+pub(crate) fn store(account: &mut AccountState, update: &RawUpdate) -> bool {
     if let Some(link) = ResetLink::read(update) {
         account.reset_links = link.links;
     } else if let Some(PasswordResets { resets, .. }) = PasswordResets::read(update) {

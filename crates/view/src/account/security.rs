@@ -1,7 +1,7 @@
 //! The forms for second factors, single sign-on, approvals and app passwords.
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::app_passwords::{AppPassword, CreateAppPassword};
 use chatty_protocol::features::account::approval::{
     ApproveDevice, AwaitApproval, FindApproval, WaitingDevice,
@@ -9,7 +9,7 @@ use chatty_protocol::features::account::approval::{
 use chatty_protocol::features::account::login::{Login, LoginChange, LoginStatus, LoginWithCode};
 use chatty_protocol::features::account::provider::{AccountChoice, ProviderLogin};
 use chatty_protocol::features::account::second_factor::FactorSetup;
-use chatty_protocol::session::{Code, Fact, Why};
+use chatty_protocol::session::{Code, ErrorReason, RawUpdate};
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::types::strings::hex;
 
@@ -100,12 +100,12 @@ impl Account {
     }
 
     /// Ends the login from a form.
-    pub(super) fn fail_login(&mut self, message: String, reason: Option<Why>) {
+    pub(super) fn fail_login(&mut self, message: String, reason: Option<ErrorReason>) {
         self.state.status = RequestStatus::Failed(message);
         self.state.security.refusal = match reason {
-            Some(Why::CodeRequired) => Some(LoginRefusal::CodeRequired),
-            Some(Why::SecondFactorRequired) => Some(LoginRefusal::FactorRequired),
-            Some(Why::NoAccountYet) => Some(LoginRefusal::NoAccount),
+            Some(ErrorReason::CodeRequired) => Some(LoginRefusal::CodeRequired),
+            Some(ErrorReason::SecondFactorRequired) => Some(LoginRefusal::FactorRequired),
+            Some(ErrorReason::NoAccountYet) => Some(LoginRefusal::NoAccount),
             _ => None,
         };
     }
@@ -131,7 +131,7 @@ impl Account {
 }
 
 /// Stores an update about logins. Returns whether it was one.
-pub(super) fn store(state: &mut SecurityState, update: &Fact) -> bool {
+pub(super) fn store(state: &mut SecurityState, update: &RawUpdate) -> bool {
     if let Some(status) = LoginStatus::read(update) {
         state.status = Some(LoginSummary {
             name: status.name,

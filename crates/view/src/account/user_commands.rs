@@ -1,7 +1,7 @@
 //! Commands about users and accounts, in every front end: devices, password changes, whois, and the
 //! owner's commands. Most take two requests: a lookup of the user, then the action.
 
-use chatty_protocol::client::{Answer, Ask};
+use chatty_protocol::client::{Answer, ClientRequest};
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::account::devices::{ListDevices, RevokeDevice};
 use chatty_protocol::features::account::login::Login;
@@ -154,9 +154,11 @@ impl Account {
             );
         }
         match command.target_nick().map(|nick| format!("@{nick}")) {
-            Some(room) => {
-                session.request(active, RequestPurpose::AccountLookup(command), Ask::Who { room })
-            }
+            Some(room) => session.request(
+                active,
+                RequestPurpose::AccountLookup(command),
+                ClientRequest::Who { room },
+            ),
             None => session.request_feature(
                 active,
                 RequestPurpose::AccountLookup(command),

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use chatty_protocol::event::Rank;
-use chatty_protocol::id::{AccountId, Slot};
+use chatty_protocol::id::{AccountId, ServerName};
 use chatty_protocol::session::{Participant, RoomInfo, Status};
 use chatty_protocol::types::summary::labelled_name;
 
@@ -69,7 +69,7 @@ fn person(person: &Participant) -> String {
             tr!(
                 "view-online-at",
                 "at {servers}",
-                servers = servers.iter().map(Slot::as_str).collect::<Vec<_>>().join(", ")
+                servers = servers.iter().map(ServerName::as_str).collect::<Vec<_>>().join(", ")
             )
         }
     };
@@ -165,7 +165,7 @@ mod tests {
     fn participant(nick: &str, rank: Rank, servers: &[&str]) -> Participant {
         let account = AccountId::new(1);
         let nick = nick.to_owned();
-        let servers = servers.iter().map(|name| Slot::new(*name).unwrap()).collect();
+        let servers = servers.iter().map(|name| ServerName::new(*name).unwrap()).collect();
         Participant { account, nick, rank, member: true, servers }
     }
 

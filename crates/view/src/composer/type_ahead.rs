@@ -3,7 +3,7 @@
 //!
 //! Text typed during a login is sent by the previous account or not at all.
 
-use chatty_protocol::client::{Ask, Failure, Ticket};
+use chatty_protocol::client::{ClientRequest, Failure, Ticket};
 use chatty_protocol::features::Feature;
 
 use crate::commands::grammar::password_at;
@@ -220,7 +220,7 @@ impl Composer {
         session: &mut Session,
     ) {
         let Some(active) = conversations.active_id() else { return };
-        let request = Ask::Who { room: format!("@{nick}") };
+        let request = ClientRequest::Who { room: format!("@{nick}") };
         session.request(active, RequestPurpose::Person(text), request);
         self.type_ahead(nick.to_owned(), conversations, session);
     }

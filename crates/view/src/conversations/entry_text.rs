@@ -25,9 +25,9 @@ const PREVIEW_CHARS_MAX: usize = 200;
 /// The timeline entry for an event, or `None` if users do not see such events.
 pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<RawEntry> {
     let event = &line.event;
-    let besides = event.besides();
+    let trailing_fields = event.trailing_fields();
     let details = event.details();
-    let mentions_me = me.is_some_and(|me| besides.mentions.contains(&me));
+    let mentions_me = me.is_some_and(|me| trailing_fields.mentions.contains(&me));
     let body = event.body()?;
     let target = match &body {
         Body::Kick(kick) => Some(Box::new((kick.account, kick.account_nick.clone()))),
@@ -37,8 +37,9 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
     let (kind, nick, text) = match body {
         Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. }) => {
             // Use the manner that its server recorded. Older servers record only plain messages.
-            let bare = besides.manner.unmarked(&text);
-            let (manner, bare) = bare.map_or((Manner::Said, &*text), |bare| (besides.manner, bare));
+            let bare = trailing_fields.manner.unmarked(&text);
+            let (manner, bare) =
+                bare.map_or((Manner::Said, &*text), |bare| (trailing_fields.manner, bare));
             (kind(manner), nick, display_text(manner, details.caption(bare)))
         }
         body => {
@@ -324,7 +325,7 @@ pub(crate) fn describe_retention(keep: Retention) -> String {
 
 #[cfg(test)]
 mod tests {
-    use chatty_protocol::event::{Besides, Event};
+    use chatty_protocol::event::{Event, TrailingFields};
     use chatty_protocol::id::{Mid, Origin, RoomId};
     use chatty_protocol::time::Hlc;
 
@@ -334,7 +335,7 @@ mod tests {
     fn entry_uses_manner_recorded_by_its_server() {
         let shown = |text: &str, manner| {
             let body = Body::Msg(Msg { nick: "ann".into(), text: text.into() });
-            let besides = Besides { manner, ..Besides::default() }.encode();
+            let trailing_fields = TrailingFields { manner, ..TrailingFields::default() }.encode();
             let event = Event {
                 seq: 1,
                 hlc: Hlc::at_ms(5),
@@ -343,7 +344,7 @@ mod tests {
                 actor: AccountId::new(2),
                 mid: Mid::new(3),
                 kind: body.kind(),
-                body: [body.encode(), besides].concat(),
+                body: [body.encode(), trailing_fields].concat(),
             };
             let line = Line { origin: Origin::new(9), event: Arc::new(event) };
             let entry = entry(EntryId(1), &line, None).unwrap();

@@ -1,6 +1,6 @@
 //! Opens conversations for live events, and closes and trims those that are idle.
 
-use chatty_protocol::client::Ask;
+use chatty_protocol::client::ClientRequest;
 use chatty_protocol::session::CloseMode;
 
 use crate::conversations::state::{Conversation, ConversationStatus};
@@ -59,7 +59,7 @@ impl Conversations {
                 let room = conversation.room_reference(room);
                 let mode = conversation.mode;
                 self.close_idle(session);
-                let request = Ask::Open { room, last: PAGE, mode };
+                let request = ClientRequest::Open { room, last: PAGE, mode };
                 session.request(conv, RequestPurpose::Open, request);
             }
             ConversationId::Person(_) => self.load_page(conv, None, session),
@@ -89,7 +89,7 @@ impl Conversations {
             session.request(
                 conv,
                 RequestPurpose::Nothing,
-                Ask::Close { room, mode: CloseMode::Keep },
+                ClientRequest::Close { room, mode: CloseMode::Keep },
             );
         }
     }

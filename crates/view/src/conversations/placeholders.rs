@@ -58,13 +58,15 @@ impl Conversations {
         let Some(conversation) = self.get_mut(&conv) else { return };
         let has_removed = conversation.remove_placeholders(|c, root| c.message(root).is_some());
         let timeline = &conversation.timeline;
-        let standing: Vec<_> =
+        let disk_health: Vec<_> =
             timeline.newest_first().filter_map(|entry| entry.stands_for).collect();
         let mut missing: Vec<(Key, RawEntry)> = Vec::new();
         for reply in timeline.newest_first() {
             let (Some(root), Some(key)) = (reply.only_in_thread(), reply.key) else { continue };
             let text = match conversation.referenced.get(&root) {
-                _ if standing.contains(&root) || conversation.message(root).is_some() => continue,
+                _ if disk_health.contains(&root) || conversation.message(root).is_some() => {
+                    continue;
+                }
                 _ if is_deleted(root) => deleted_text(),
                 Some(_) => tr!("view-thread-root-unavailable", "This message is unavailable."),
                 None => continue,

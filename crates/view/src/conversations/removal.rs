@@ -4,7 +4,7 @@ use chatty_protocol::features::cause::Cause;
 use chatty_protocol::features::moderation::removed::Rejoin;
 use chatty_protocol::features::room::naming::DELETED_REASON;
 use chatty_protocol::features::room::policy::Door;
-use chatty_protocol::session::{ClosedWhy, RoomClosed, Why};
+use chatty_protocol::session::{ClosedWhy, ErrorReason, RoomClosed};
 
 use crate::conversations::Conversations;
 use crate::conversations::state::{Conversation, ConversationStatus};
@@ -46,7 +46,7 @@ impl Conversations {
             }
             ClosedWhy::Kicked { by, reason } => {
                 // A moderator's own words have no code, and stay as they are.
-                let fallback = by.is_empty().then_some(Why::Forbidden);
+                let fallback = by.is_empty().then_some(ErrorReason::Forbidden);
                 let reason = translate_reason(session.client(), reason, fallback);
                 let (what, advice) = match rejoin {
                     Rejoin::Banned => {

@@ -258,7 +258,7 @@ impl From<Person> for Member {
     fn from(Person { account, nick, rank, state }: Person) -> Self {
         let presence = match state {
             State::Here => Presence::Online,
-            State::Away { since_ms, why } => Presence::Away { since_ms, reason: why },
+            State::Away { since_ms, why: reason } => Presence::Away { since_ms, reason },
             State::Gone { since_ms } => Presence::Offline { since_ms },
         };
         Self {

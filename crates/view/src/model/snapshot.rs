@@ -1,6 +1,6 @@
 //! What the view gives to a front end.
 
-use chatty_protocol::id::Slot;
+use chatty_protocol::id::ServerName;
 use chatty_protocol::types::problem::Problem;
 use serde::Serialize;
 
@@ -104,7 +104,7 @@ pub enum ConnectionState {
 pub struct ServerStatus {
     /// The server's name.
     #[cfg_attr(feature = "ts", ts(type = "string"))]
-    pub name: Slot,
+    pub name: ServerName,
     /// Whether it is running, as far as the current server knows.
     pub is_up: bool,
     /// Whether this session is connected to it.
@@ -113,7 +113,7 @@ pub struct ServerStatus {
 
 impl ServerStatus {
     /// The status of the server `name`.
-    pub const fn new(name: Slot, is_up: bool, is_current: bool) -> Self {
+    pub const fn new(name: ServerName, is_up: bool, is_current: bool) -> Self {
         Self { name, is_up, is_current }
     }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use chatty_protocol::client::{Answer, ClientEvent, Failure, Ticket};
 use chatty_protocol::event::Identity;
-use chatty_protocol::features::Tell;
+use chatty_protocol::features::FeatureUpdate;
 use chatty_protocol::features::account::favourites::Favourites;
 use chatty_protocol::features::account::push::NotifyAllRooms;
 use chatty_protocol::features::account::settings::Settings;
@@ -24,7 +24,7 @@ use chatty_protocol::features::timeline::annotations::MessagesStale;
 use chatty_protocol::features::timeline::compare::ChangedRanges;
 use chatty_protocol::features::timeline::conversations::ConversationsUpdate;
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::{ACTIVITY_SINCE, Code, Fact, Line};
+use chatty_protocol::session::{ACTIVITY_SINCE, Code, Line, RawUpdate};
 use chatty_protocol::time::Time;
 use chatty_protocol::types::message::MessageUpdate;
 
@@ -80,9 +80,9 @@ impl Change {
 pub(crate) struct Cache {
     pages: Pages,
     /// The latest of each of [`STORED_UPDATES`].
-    updates: BTreeMap<u16, Fact>,
+    updates: BTreeMap<u16, RawUpdate>,
     /// The latest update of each kind that describes a room, such as whether it is archived.
-    room_updates: BTreeMap<(RoomId, u16), Fact>,
+    room_updates: BTreeMap<(RoomId, u16), RawUpdate>,
     /// The rooms whose members or topic have changed since they were stored.
     unsaved_rooms: BTreeSet<ConversationId>,
     /// The full names that this run has stored.
@@ -105,7 +105,7 @@ impl Cache {
         profiles: &mut Profiles,
         conversations: &mut Conversations,
         session: &mut Session,
-    ) -> (Self, Vec<Fact>) {
+    ) -> (Self, Vec<RawUpdate>) {
         let records = stored.iter().filter_map(|bytes| Record::decode(bytes));
         let (mut lists, others): (Vec<_>, Vec<_>) =
             records.partition(|record| matches!(record, Record::List(_)));
@@ -246,7 +246,7 @@ impl Cache {
 
     pub(crate) fn on_update(
         &mut self,
-        update: &Fact,
+        update: &RawUpdate,
         conversations: &Conversations,
         session: &Session,
     ) {

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chatty_protocol::client::{Answer, Ask, Failure, Ticket};
+use chatty_protocol::client::{Answer, ClientRequest, Failure, Ticket};
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::compare::{
     COMPARE_SINCE, ChangedRanges, CompareMessages, MessageRange, RANGES_MAX, digest,
@@ -372,7 +372,7 @@ impl Pages {
         if session.imported.has_history(conv) {
             session.read(conv, purpose, Selection::Before { key: Key::MAX, limit });
         } else {
-            session.request(conv, purpose, Ask::History { of, before: None, limit });
+            session.request(conv, purpose, ClientRequest::History { of, before: None, limit });
         }
         RequestKind::Fetch { conv, limit, is_active }
     }

@@ -3,7 +3,7 @@
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::room::policy::Door;
 use chatty_protocol::id::AccountId;
-use chatty_protocol::session::{Fact, Line};
+use chatty_protocol::session::{Line, RawUpdate};
 use chatty_protocol::time::Key;
 use serde::{Deserialize, Serialize};
 
@@ -55,7 +55,7 @@ pub(super) struct Extent {
 pub(super) struct List {
     pub(super) account: AccountId,
     /// The updates that decide how conversations are shown, such as who is blocked.
-    pub(super) updates: Vec<Fact>,
+    pub(super) updates: Vec<RawUpdate>,
     pub(super) conversations: Vec<Listing>,
 }
 

@@ -1,11 +1,11 @@
 //! Sends a [`PeopleChange`], and holds its result for the form that made it.
 
-use chatty_protocol::client::{Answer, Ask, Failure, Ticket};
+use chatty_protocol::client::{Answer, ClientRequest, Failure, Ticket};
 use chatty_protocol::features::account::settings::{ChangeSetting, Setting, Switch};
 use chatty_protocol::features::profiles::{
     AddEmoji, RemoveEmoji, SetPhoto, UpdateProfile, UserStatus,
 };
-use chatty_protocol::session::{Named, Why};
+use chatty_protocol::session::{ErrorReason, Named};
 
 use super::PeopleRequest::Change;
 use super::send;
@@ -55,7 +55,9 @@ impl LatestChange {
                 nick
             )),
             Ok(_) => RequestStatus::Done,
-            Err(_) if matches!(reason, Some(Why::Unknown | Why::UnknownRequest)) => {
+            Err(_)
+                if matches!(reason, Some(ErrorReason::Unknown | ErrorReason::UnknownRequest)) =>
+            {
                 RequestStatus::Failed(tr!(
                     "people-change-unsupported",
                     "This isn't available until the chat has been updated."
@@ -82,7 +84,7 @@ fn send_change(change: PeopleChange, session: &mut Session) {
         }
         PeopleChange::SetNick(nick) => {
             let purpose = RequestPurpose::People(Change);
-            session.request(ConversationId::default(), purpose, Ask::Nick { nick });
+            session.request(ConversationId::default(), purpose, ClientRequest::Nick { nick });
         }
         PeopleChange::SetBlocked(account, is_blocked) => {
             let to = if is_blocked { Switch::On } else { Switch::Off };

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::profiles::{
     self, EmojiList, GetImageTicket, ImageTicket, WatchEmoji,
 };
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::time::Time;
 
 use super::{PeopleRequest, RETRY_DELAY, TIMER_MAX, send};
@@ -58,7 +58,7 @@ impl Images {
     }
 
     /// Handles an update if it is about images, and returns whether it was.
-    pub(super) fn on_update(&mut self, update: &Fact, session: &Session) -> bool {
+    pub(super) fn on_update(&mut self, update: &RawUpdate, session: &Session) -> bool {
         if let Some(list) = EmojiList::read(update) {
             self.emoji = list.emoji;
         } else if let Some(ImageTicket { ticket, expires_ms, .. }) = ImageTicket::read(update) {

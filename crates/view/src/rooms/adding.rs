@@ -1,13 +1,13 @@
 //! Adding people to a room, and the offer to add those whom the user has mentioned.
 
 use chatty_protocol::event::Rank;
-use chatty_protocol::features::Tell;
+use chatty_protocol::features::FeatureUpdate;
 use chatty_protocol::features::moderation::admit::AdmitUser;
 use chatty_protocol::features::room::add::{AddMember, FindMentionedOutsiders, MentionedOutsiders};
 use chatty_protocol::features::room::policy::Door;
 use chatty_protocol::features::user_ref::UserRef;
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::{ACTIVITY_SINCE, Fact};
+use chatty_protocol::session::{ACTIVITY_SINCE, RawUpdate};
 
 use crate::conversations::Conversations;
 use crate::conversations::state::Conversation;
@@ -28,7 +28,7 @@ pub(crate) struct Offer {
 }
 
 impl Offer {
-    pub(super) fn on_update(&mut self, update: &Fact) -> bool {
+    pub(super) fn on_update(&mut self, update: &RawUpdate) -> bool {
         let Some(outsiders) = MentionedOutsiders::read(update) else { return false };
         if self.room == Some(outsiders.room) {
             self.users = outsiders.users.into_iter().map(other_user).collect();

@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 
 use chatty_protocol::client::{Answer, Failure, Ticket};
-use chatty_protocol::features::Tell;
+use chatty_protocol::features::FeatureUpdate;
 use chatty_protocol::features::timeline::file_list::{FileList, ListFiles};
 use chatty_protocol::features::timeline::pins::{ListPins, PinnedMessages};
-use chatty_protocol::session::{Fact, Line};
+use chatty_protocol::session::{Line, RawUpdate};
 use chatty_protocol::types::message::MessageRef;
 
 use crate::conversations::Conversations;
@@ -155,7 +155,11 @@ impl Panel {
     }
 
     /// Handles an update if it is about pins or files, and returns whether it was.
-    pub(crate) fn on_update(&mut self, update: &Fact, conversations: &mut Conversations) -> bool {
+    pub(crate) fn on_update(
+        &mut self,
+        update: &RawUpdate,
+        conversations: &mut Conversations,
+    ) -> bool {
         if let Some(pins) = PinnedMessages::read(update) {
             if let Some(conversation) = conversations.get_mut(&ConversationId::Room(pins.room)) {
                 conversation.pinned = pins.messages.into_iter().collect();

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use chatty_protocol::client::{Answer, Failure, Ticket};
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::notifications::{Alert, NotificationPreferences};
 use chatty_protocol::features::account::settings::Settings;
 use chatty_protocol::features::room::flags::RoomMentionRule;
@@ -15,7 +15,7 @@ use chatty_protocol::features::timeline::conversations::ConversationsUpdate;
 use chatty_protocol::features::timeline::flags::FlagChange;
 use chatty_protocol::features::timeline::urgent::MissingSites;
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::{Fact, Line};
+use chatty_protocol::session::{Line, RawUpdate};
 use chatty_protocol::types::message::{MessageRef, MessageUpdate};
 
 use crate::attention::AttentionRequest;
@@ -184,7 +184,7 @@ impl View {
     }
 
     /// Looks at an update, which other parts may handle too.
-    pub(super) fn observe_update(&mut self, update: &Fact) {
+    pub(super) fn observe_update(&mut self, update: &RawUpdate) {
         let attention = &mut self.attention;
         let conversations = &mut self.conversations;
         let panel = attention.panel.as_mut();

@@ -2,7 +2,7 @@
 
 use chatty_protocol::client::ClientEvent;
 use chatty_protocol::event::Body;
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::second_factor::WrongCodes;
 use chatty_protocol::features::admin::external::ExternalStatus;
 use chatty_protocol::features::admin::identities::OwnIdentities;
@@ -19,7 +19,7 @@ use chatty_protocol::features::timeline::files::{FileSetting, FileTickets};
 use chatty_protocol::features::timeline::pins::PinCount;
 use chatty_protocol::features::timeline::search::SearchResults;
 use chatty_protocol::features::timeline::typing::Typing;
-use chatty_protocol::session::{Fact, Level};
+use chatty_protocol::session::{Level, RawUpdate};
 use chatty_protocol::types::message::MessageUpdate;
 
 use crate::commands::format;
@@ -125,7 +125,7 @@ impl View {
         self.composer.save_later(&self.session);
     }
 
-    pub(super) fn on_update(&mut self, update: &Fact) {
+    pub(super) fn on_update(&mut self, update: &RawUpdate) {
         self.people.on_update(update, &self.session);
         self.quotations.on_update(update);
         if self.session.has_activity() {
@@ -338,7 +338,7 @@ impl View {
     }
 
     /// Handles an update if it is about messages, and returns whether it was.
-    fn route_message_update(&mut self, received: &Fact) -> bool {
+    fn route_message_update(&mut self, received: &RawUpdate) -> bool {
         if let Some(update) = MessageUpdate::read(received) {
             self.messages.on_update(
                 &update,

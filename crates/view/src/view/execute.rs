@@ -4,7 +4,7 @@ mod attention;
 mod irc_compat;
 mod messages;
 
-use chatty_protocol::client::{Ask, Command, Input};
+use chatty_protocol::client::{ClientRequest, Command, Input};
 use chatty_protocol::features::account::settings::Switch;
 use chatty_protocol::features::members::authors::FindAuthors;
 use chatty_protocol::features::timeline::pins::{ListPins, Pin, Place};
@@ -373,15 +373,19 @@ impl View {
             ParsedInput::In(room, text) => self.send_to_room(&room, text, draft),
             ParsedInput::Away(reason) => self.account.set_away(active, reason, &mut self.session),
             ParsedInput::Nick(nick) => {
-                self.session.request(active, RequestPurpose::Nick, Ask::Nick { nick })
+                self.session.request(active, RequestPurpose::Nick, ClientRequest::Nick { nick })
             }
             ParsedInput::Who(name) => match here(name) {
-                Some(room) => self.session.request(active, RequestPurpose::Who, Ask::Who { room }),
+                Some(room) => {
+                    self.session.request(active, RequestPurpose::Who, ClientRequest::Who { room })
+                }
                 None => self.conversations.show_needs_room(active, &self.session),
             },
-            ParsedInput::Rooms => self.session.request(active, RequestPurpose::Rooms, Ask::Rooms),
+            ParsedInput::Rooms => {
+                self.session.request(active, RequestPurpose::Rooms, ClientRequest::Rooms)
+            }
             ParsedInput::Status => {
-                self.session.request(active, RequestPurpose::Status, Ask::Status)
+                self.session.request(active, RequestPurpose::Status, ClientRequest::Status)
             }
             // The help is laid out in columns, so show it preformatted.
             ParsedInput::Help(about) => {
@@ -508,19 +512,19 @@ impl View {
             ParsedInput::Topic(text) => {
                 let purpose =
                     if text.is_none() { RequestPurpose::Topic } else { RequestPurpose::Nothing };
-                self.session.request(active, purpose, Ask::Topic { room, text });
+                self.session.request(active, purpose, ClientRequest::Topic { room, text });
             }
             ParsedInput::Kick(nick, reason) => {
                 self.session.request(
                     active,
                     RequestPurpose::Nothing,
-                    Ask::Kick { room, nick, reason },
+                    ClientRequest::Kick { room, nick, reason },
                 );
             }
             ParsedInput::Role(nick, rank) => self.session.request(
                 active,
                 RequestPurpose::Nothing,
-                Ask::Role { room, nick, rank },
+                ClientRequest::Role { room, nick, rank },
             ),
             ParsedInput::Rename(name) => rename_room(active, id, &name, &mut self.session),
             ParsedInput::Pins => {

@@ -1,6 +1,6 @@
 //! Navigation: the initial conversation, switching to another, and what follows leaving one.
 
-use chatty_protocol::client::Ask;
+use chatty_protocol::client::ClientRequest;
 use chatty_protocol::features::room::entry::JoinRoom;
 use chatty_protocol::session::{CloseMode, Line, Mode, validate_room};
 
@@ -138,7 +138,7 @@ impl View {
             None => self.session.request(
                 conv,
                 purpose,
-                Ask::Open { room, last: PAGE, mode: Mode::Join },
+                ClientRequest::Open { room, last: PAGE, mode: Mode::Join },
             ),
         }
     }
@@ -224,7 +224,7 @@ impl View {
                 self.session.request(
                     conv,
                     RequestPurpose::Background,
-                    Ask::Close { room, mode: CloseMode::Keep },
+                    ClientRequest::Close { room, mode: CloseMode::Keep },
                 );
                 self.close_conversation(conv);
             }
@@ -233,7 +233,7 @@ impl View {
                 self.session.request(
                     conv,
                     RequestPurpose::Leave,
-                    Ask::Close { room, mode: CloseMode::Leave },
+                    ClientRequest::Close { room, mode: CloseMode::Leave },
                 );
                 // Switch immediately, or text typed before the response would disappear with the
                 // room.
@@ -304,7 +304,11 @@ impl View {
     fn join_unknown(&mut self, name: &str) {
         let conv = self.conversations.room_named(name);
         let room = name.to_owned();
-        self.session.request(conv, RequestPurpose::RoomExists, Ask::Topic { room, text: None });
+        self.session.request(
+            conv,
+            RequestPurpose::RoomExists,
+            ClientRequest::Topic { room, text: None },
+        );
         self.join(name);
     }
 

@@ -2,7 +2,7 @@
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::timeline::plans::ScheduleMessage;
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 
 use super::View;
 use crate::account::NO_CONVERSATION;
@@ -149,7 +149,7 @@ impl View {
     }
 
     /// Handles an update if it is about plans, and returns whether it was.
-    pub(super) fn on_plans_update(&mut self, update: &Fact) -> bool {
+    pub(super) fn on_plans_update(&mut self, update: &RawUpdate) -> bool {
         let is_first = self.plans.waiting().is_none();
         let is_handled =
             self.plans.on_update(update, &self.preferences, &self.conversations, &mut self.session);

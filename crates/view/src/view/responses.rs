@@ -1,8 +1,8 @@
 //! Routes each response to the part that is waiting for it.
 
-use chatty_protocol::client::{Answer, Ask, Failure, Ticket};
+use chatty_protocol::client::{Answer, ClientRequest, Failure, Ticket};
 use chatty_protocol::features::TopicLine;
-use chatty_protocol::session::{Page, Participant, TopicIs, Why};
+use chatty_protocol::session::{ErrorReason, Page, Participant, TopicIs};
 use chatty_protocol::types::message::MessageRef;
 
 use crate::account::admin::suspend;
@@ -462,7 +462,7 @@ impl View {
         let reason =
             self.session.client().refusals().why(ticket, failure).filter(|_| failure.is_certain());
         // First-release servers give this answer whenever something does not exist.
-        let is_too_old = matches!(reason, Some(Why::Unknown | Why::UnknownRequest));
+        let is_too_old = matches!(reason, Some(ErrorReason::Unknown | ErrorReason::UnknownRequest));
         match pending {
             RequestPurpose::Follow if is_too_old => return self.on_followed(Following::No),
             // Retry with a slow server. The next server is asked in any case.
@@ -499,13 +499,15 @@ impl View {
                     &mut self.session,
                 );
             }
-            RequestPurpose::Ignored(ignored) if is_too_old || reason == Some(Why::NoSuchPerson) => {
+            RequestPurpose::Ignored(ignored)
+                if is_too_old || reason == Some(ErrorReason::NoSuchPerson) =>
+            {
                 return on_ignored(conv, ignored, None, &mut self.conversations, &mut self.session);
             }
             RequestPurpose::RoomExists => {
                 if let Some(conversation) = self.conversations.get_mut(&conv) {
                     conversation.is_newly_created =
-                        matches!(reason, Some(Why::Unknown | Why::NoSuchRoom));
+                        matches!(reason, Some(ErrorReason::Unknown | ErrorReason::NoSuchRoom));
                 }
                 return;
             }
@@ -527,13 +529,13 @@ impl View {
                 return self.on_room_response(ticket, conv, purpose, Err(failure));
             }
             RequestPurpose::FullDirectory if is_too_old => {
-                return self.session.request(conv, RequestPurpose::Directory, Ask::Rooms);
+                return self.session.request(conv, RequestPurpose::Directory, ClientRequest::Rooms);
             }
             RequestPurpose::Directory | RequestPurpose::FullDirectory => {
                 return self.account.on_directory_failed(failure);
             }
             RequestPurpose::JoinWithKey(name, key)
-                if is_too_old || reason == Some(Why::NoSuchRoom) =>
+                if is_too_old || reason == Some(ErrorReason::NoSuchRoom) =>
             {
                 let text = tr!(
                     "view-no-such-room-spaces",
@@ -601,18 +603,20 @@ impl View {
             }
             // Only the cluster's owner can delete a room that is not in their list.
             RequestPurpose::ClusterRooms { action: ClusterRoomAction::Delete(_), .. }
-                if is_too_old || reason == Some(Why::Forbidden) =>
+                if is_too_old || reason == Some(ErrorReason::Forbidden) =>
             {
                 return self.show_note(conv, EntryKind::Error, unlisted());
             }
-            RequestPurpose::Leave if reason == Some(Why::NotIn) => return self.on_left(conv),
+            RequestPurpose::Leave if reason == Some(ErrorReason::NotIn) => {
+                return self.on_left(conv);
+            }
             // The conversation may not be the active one.
             RequestPurpose::Leave => {
                 return self.show_in_active(EntryKind::Error, translate(&failure));
             }
             // Older servers do not support member lists, away status or room read markers. Or the
             // room is already closed.
-            RequestPurpose::Nothing if is_too_old || reason == Some(Why::NotIn) => return,
+            RequestPurpose::Nothing if is_too_old || reason == Some(ErrorReason::NotIn) => return,
             _ => {}
         }
         let kind = EntryKind::Error;

@@ -5,7 +5,7 @@ use chatty_protocol::features::room::flags::SetArchived;
 use chatty_protocol::features::room::section::SetSection;
 use chatty_protocol::features::timeline::conversations::{ConversationKind, ConversationsUpdate};
 use chatty_protocol::features::timeline::pins::{Pin, Place};
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 
 use crate::messages::link;
 use crate::model::{ConversationId, EntryKind, RoomAction};
@@ -74,7 +74,7 @@ impl View {
             .and_then(|failure| self.session.client().refusals().why(ticket, failure));
         match (purpose, response.err()) {
             (RoomRequest::Form, failure) => {
-                let failure = failure.filter(|_| reason != Some(Why::PersonIn));
+                let failure = failure.filter(|_| reason != Some(ErrorReason::PersonIn));
                 self.rooms.on_form_response(failure, &self.session);
                 self.account.mark_default_rooms(self.rooms.defaults());
             }
@@ -86,7 +86,7 @@ impl View {
                 );
             }
             (RoomRequest::Add(room, nick), Some(failure)) => match reason {
-                Some(Why::JoinFirst | Why::UnknownRequest) => {
+                Some(ErrorReason::JoinFirst | ErrorReason::UnknownRequest) => {
                     admit(conv, room, nick, &mut self.session)
                 }
                 _ => self.show_note(conv, EntryKind::Error, translate(failure)),

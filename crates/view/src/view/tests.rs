@@ -47,14 +47,15 @@ use chatty_protocol::features::timeline::files::{CheckUpload, SendFile};
 use chatty_protocol::features::timeline::read_messages::{ReadMessages, Selection};
 use chatty_protocol::features::timeline::replies::SendReply;
 use chatty_protocol::features::{
-    Close, Feature, History, Kick, LegacyRequest, Mark, Nick, Open, Tell, Topic, TopicLine, Who,
+    Close, Feature, FeatureUpdate, History, Kick, LegacyRequest, Mark, Nick, Open, Topic,
+    TopicLine, Who,
 };
-use chatty_protocol::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, Slot};
+use chatty_protocol::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, ServerName};
 use chatty_protocol::kit;
 use chatty_protocol::session::{
-    ClosedWhy, Code, FEATURES_SINCE, Item, Level, Line as Sent, Mode, Named, OpenedRoom, Page,
-    Participant, Participants, Plain, Refused, Request, RoomClosed, RoomOpened, Send, ServerAddr,
-    Shown, Target, TopicIs, Welcome, Why, id_and_name,
+    ClosedWhy, Code, ErrorReason, FEATURES_SINCE, Item, Level, Line as Sent, Mode, Named,
+    OpenedRoom, Page, Participant, Participants, Plain, Refused, Request, RoomClosed, RoomOpened,
+    Send, ServerAddr, Shown, Target, TopicIs, Welcome, id_and_name,
 };
 use chatty_protocol::time::{Hlc, Key, Time};
 
@@ -155,8 +156,8 @@ impl TestFrontEnd {
     }
 
     fn before_any_server(age: ServerAge, list: Vec<Listing>, saved: Vec<u8>) -> Self {
-        let slot = Slot::new("s1").unwrap();
-        let servers = vec![ServerAddr { name: slot, addr: "s1:1".into() }];
+        let server_name = ServerName::new("s1").unwrap();
+        let servers = vec![ServerAddr { name: server_name, addr: "s1:1".into() }];
         let client = ClientConfig {
             servers,
             direct: chatty_protocol::session::Direct::Take,
@@ -238,7 +239,7 @@ impl TestFrontEnd {
     fn receive_listing(&mut self, listing: Listing) {
         self.item(Item::Fact(
             ConversationsUpdate { conversations: vec![listing], ..ConversationsUpdate::default() }
-                .to_fact(),
+                .to_raw(),
         ));
     }
 
@@ -272,13 +273,13 @@ impl TestFrontEnd {
                 vec![Item::Welcome(Welcome { account: self.me, minor: self.minor, ..welcome() })]
             }
             Request::Feature(sent) if sent.number == Login::NUMBER => {
-                vec![Item::Fact(LoggedIn { account: self.me, token: vec![2] }.to_fact())]
+                vec![LoggedIn { account: self.me, token: vec![2] }.to_item()]
             }
             Request::Feature(sent) if sent.number == FollowAccount::NUMBER => {
                 if self.age == ServerAge::FirstRelease {
                     return vec![refused(sent.request, Code::Unknown)];
                 }
-                let list = Item::Fact(self.account_list.to_fact());
+                let list = self.account_list.to_item();
                 self.hold([vec![list], done(sent.request)].concat())
             }
             Request::Feature(sent) if sent.number == ReadMessages::NUMBER => {
@@ -304,7 +305,7 @@ impl TestFrontEnd {
                 if sent.number == CheckUpload::NUMBER
                     && postcard::from_bytes::<u64>(&sent.what).unwrap() > FILE_LIMIT =>
             {
-                refused_for(sent.request, Why::Full)
+                refused_for(sent.request, ErrorReason::Full)
             }
             Request::Feature(sent)
                 if [ListAccounts::NUMBER, ReadAuditLog::NUMBER, CompareMessages::NUMBER]
@@ -316,7 +317,7 @@ impl TestFrontEnd {
             }
             // There is nobody to kick.
             Request::Feature(sent) if sent.number == Kick::NUMBER => {
-                refused_for(sent.request, Why::NoSuchPerson)
+                refused_for(sent.request, ErrorReason::NoSuchPerson)
             }
             // The user owns none of these rooms.
             Request::Feature(sent) if sent.number == DeleteRoom::NUMBER => {
@@ -335,7 +336,7 @@ impl TestFrontEnd {
             }
             Request::Feature(sent) if sent.number == GetCensus::NUMBER => {
                 let all = CensusPage { people: vec![], rooms: self.cluster_rooms.clone() };
-                [vec![Item::Fact(all.to_fact())], done(sent.request)].concat()
+                [vec![all.to_item()], done(sent.request)].concat()
             }
             Request::Feature(sent) if sent.number == TopicLine::NUMBER => {
                 let request = sent.request;
@@ -350,7 +351,7 @@ impl TestFrontEnd {
                 })]
             }
             Request::Feature(sent) if sent.what.windows(5).any(|name| name == b"taken") => {
-                refused_for(sent.request, Why::NameTaken)
+                refused_for(sent.request, ErrorReason::NameTaken)
             }
             Request::Feature(sent) if sent.number == CreateGroup::NUMBER => {
                 let CreateGroup { name, .. } = postcard::from_bytes(&sent.what).unwrap();
@@ -386,7 +387,7 @@ impl TestFrontEnd {
             Request::Close(close) => {
                 let Close { request, room, .. } = kit::read(&close);
                 let is_in = room != self.outside;
-                if is_in { done(request) } else { refused_for(request, Why::NotIn) }
+                if is_in { done(request) } else { refused_for(request, ErrorReason::NotIn) }
             }
             Request::History(history) => {
                 let History { request, .. } = kit::read(&history);
@@ -541,18 +542,15 @@ fn refused(request: RequestId, code: Code) -> Item {
 }
 
 /// A refusal with its detailed reason.
-fn refused_for(request: RequestId, reason: Why) -> Vec<Item> {
-    vec![
-        Item::Fact(RefusalDetail { request, why: reason }.to_fact()),
-        refused(request, reason.into()),
-    ]
+fn refused_for(request: RequestId, reason: ErrorReason) -> Vec<Item> {
+    vec![RefusalDetail { request, why: reason }.to_item(), refused(request, reason.into())]
 }
 
 fn welcome() -> Welcome {
     Welcome {
         minor: FEATURES_SINCE,
         cluster: ClusterId::new(1),
-        server: Slot::new("s1").unwrap(),
+        server: ServerName::new("s1").unwrap(),
         origin: Origin::new(9),
         servers: vec![],
         account: ME,

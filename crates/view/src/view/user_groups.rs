@@ -5,8 +5,8 @@ use chatty_protocol::features::members::user_groups::{
     ListUserGroups, RemoveUserGroup, SetUserGroup, UserGroupNames, UserGroups,
 };
 use chatty_protocol::features::user_ref::UserRef;
-use chatty_protocol::features::{Feature, Tell};
-use chatty_protocol::session::Fact;
+use chatty_protocol::features::{Feature, FeatureUpdate};
+use chatty_protocol::session::RawUpdate;
 
 use super::View;
 use crate::account::NO_CONVERSATION;
@@ -16,7 +16,7 @@ use crate::translation::translate;
 
 impl View {
     /// Handles an update if it is about groups, and returns whether it was.
-    pub(super) fn on_user_group_update(&mut self, update: &Fact) -> bool {
+    pub(super) fn on_user_group_update(&mut self, update: &RawUpdate) -> bool {
         let me = self.session.me();
         let users = |all: Vec<(_, String)>| {
             all.iter().map(|(user, nick)| Author::new(*user, nick, *user == me)).collect()

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use chatty_core::config::{Config, Feeds, InitialPush, LinkReliability, Mesh, ServerIdentity};
 use chatty_core::event::{Body, Event, Msg};
-use chatty_core::id::{AccountId, LinkId, Log, Mid, Origin, RoomId, ServerId, Slot};
+use chatty_core::id::{AccountId, LinkId, Log, Mid, Origin, RoomId, ServerId, ServerName};
 use chatty_core::io::Peer;
 use chatty_core::kit::{self, Disk};
 use chatty_core::node::broadcast::Broadcast;
@@ -33,8 +33,8 @@ pub(super) struct Member {
 
 /// The server name of the `n`th node. Node IDs are arbitrary, but all nodes receive them in the
 /// same order.
-fn slot_of(n: usize) -> Slot {
-    Slot::new(format!("n{n}")).unwrap_or_else(|name| unreachable!("{name} is a slot"))
+fn name_of_server(n: usize) -> ServerName {
+    ServerName::new(format!("n{n}")).unwrap_or_else(|name| unreachable!("{name} is a slot"))
 }
 
 /// Node IDs cannot distinguish two runs of a node, and Maelstrom never restarts one.
@@ -52,14 +52,19 @@ impl Member {
     ) -> Self {
         let me = names.iter().position(|other| other == name).unwrap_or(0);
         let servers = (0..names.len())
-            .map(|n| ServerAddr { name: slot_of(n), addr: String::new() })
+            .map(|n| ServerAddr { name: name_of_server(n), addr: String::new() })
             .collect();
         let timing = options.timing();
         let clock = Clock::new(Hlc::default(), timing.max_skew_ms);
         let usual = kit::config(1, 1);
         let server = ServerId::new(me as u128 + 1);
         let config = Config {
-            me: ServerIdentity { slot: slot_of(me), server, origin: origin_of(me), ..usual.me },
+            me: ServerIdentity {
+                slot: name_of_server(me),
+                server,
+                origin: origin_of(me),
+                ..usual.me
+            },
             servers,
             feeds: Feeds::Some(options.feeds),
             mesh: Mesh { start: InitialPush::Pruned, links: LinkReliability::Lossy },
@@ -70,7 +75,8 @@ impl Member {
         let mut broadcast = Broadcast::new(&config, &disk.load(), seed, now);
         for n in (0..names.len()).filter(|n| *n != me) {
             let server = ServerId::new(n as u128 + 1);
-            let peer = Peer { slot: slot_of(n), server, origin: origin_of(n), ..kit::peer(1) };
+            let peer =
+                Peer { slot: name_of_server(n), server, origin: origin_of(n), ..kit::peer(1) };
             broadcast.link_up(peer, LinkId(n as u64));
         }
         Self {

@@ -7,7 +7,7 @@ use chatty_core::chat::features::account::delete::DeleteAccount;
 use chatty_core::chat::features::timeline::annotations::EditMessage;
 use chatty_core::chat::features::timeline::typing::{StartTyping, Typing};
 use chatty_core::event::Identity;
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::session::{Level, Target};
 use chatty_core::types::message::MessageUpdate;
 
@@ -191,7 +191,7 @@ pub(super) fn a_damaged_disk_has_the_only_copy(
     context.heal();
     context.start(A);
     context.eventually("the disk is repaired", |it| {
-        it.world.servers[A].disk.health() == Standing::Sound
+        it.world.servers[A].disk.health() == DiskHealth::Sound
     })?;
     let salvaged = context.world.servers[A].salvaged(behind);
     context.world.send_input(A, salvaged);

@@ -9,7 +9,7 @@ use chatty_core::chat::features::account::devices::RevokeDevice;
 use chatty_core::chat::features::admin::suspend::{Suspend, Term};
 use chatty_core::chat::features::moderation::ban::{Ban, BanAction};
 use chatty_core::chat::features::user_ref::UserRef;
-use chatty_core::client::{Ask, Ticket};
+use chatty_core::client::{ClientRequest, Ticket};
 use chatty_core::event::{Body, Event, Rank};
 use chatty_core::id::RoomId;
 use chatty_core::session::{Item, Level, Mode};
@@ -162,8 +162,11 @@ pub(super) fn ban_moves_with_its_author(context: &mut ScenarioContext<'_>) -> Sc
 pub(super) fn kick_moves_and_appears_once(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let Audience { bob, cat } = open_private_room(context)?;
     context.cut_off(A);
-    let kick =
-        Ask::Kick { room: PRIVATE_ROOM.into(), nick: bob.nick.clone(), reason: "out".into() };
+    let kick = ClientRequest::Kick {
+        room: PRIVATE_ROOM.into(),
+        nick: bob.nick.clone(),
+        reason: "out".into(),
+    };
     context.user_asks(ANN, kick)?;
     write_secret(context, ANN)?;
     expect_secret_kept(context, &cat, bob.id)?;
@@ -271,7 +274,8 @@ pub(super) fn later_lift_by_another_moderator_wins(
     context: &mut ScenarioContext<'_>,
 ) -> ScenarioResult {
     let Audience { bob, cat } = open_public_room(context, Mode::Join)?;
-    let promotion = Ask::Role { room: PRIVATE_ROOM.into(), nick: cat.nick.clone(), rank: Rank::Op };
+    let promotion =
+        ClientRequest::Role { room: PRIVATE_ROOM.into(), nick: cat.nick.clone(), rank: Rank::Op };
     context.user_asks(ANN, promotion)?;
     wait_for_replication(context)?;
     expect_later_lift_to_win(context, &bob, &cat)

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use chatty_core::chat::features::Feature;
-use chatty_core::client::{Ask, Ticket};
+use chatty_core::client::{ClientRequest, Ticket};
 use chatty_core::event::Identity;
 use chatty_core::id::AccountId;
 use chatty_core::session::{Level, ServerState, Target};
@@ -123,7 +123,7 @@ impl ScenarioContext<'_> {
     }
 
     /// The same for a request of the first release.
-    pub(super) fn user_asks(&mut self, p: usize, ask: Ask) -> ScenarioResult {
+    pub(super) fn user_asks(&mut self, p: usize, ask: ClientRequest) -> ScenarioResult {
         let ticket = self.world.ask_scripted(p, ask).map_err(|what| self.violation(what))?;
         self.wait_for_success(p, ticket)
     }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use chatty_core::chat::imported_messages::ImportedMessage;
 use chatty_core::id::EventId;
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::kit::WALL_MS;
 use chatty_core::node::import_log::IMPORT_WINDOW_BYTES;
 use chatty_core::replica::ImportBlocked;
@@ -121,7 +121,7 @@ fn import_and_damage(
     context.stall(&[]);
     context.start(A);
     context.eventually("the disk is repaired", |it| {
-        it.world.servers[A].disk.health() == Standing::Sound && is_ready(it, A)
+        it.world.servers[A].disk.health() == DiskHealth::Sound && is_ready(it, A)
     })?;
     Ok(later)
 }

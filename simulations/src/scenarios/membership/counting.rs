@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use chatty_core::id::{EventId, Log};
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 
 use crate::faults::Fault;
 use crate::scenarios::ScenarioResult;
@@ -155,7 +155,7 @@ pub(super) fn a_damaged_disk_lacks_a_message(context: &mut ScenarioContext<'_>) 
     context.refused(removal, "its disk has lost data")?;
     context.heal();
     context.eventually("B gets the message back", |context| {
-        context.holds(B, message) && context.world.servers[B].disk.health() == Standing::Sound
+        context.holds(B, message) && context.world.servers[B].disk.health() == DiskHealth::Sound
     })
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::node::membership::RosterChange;
 
 use crate::scenarios::ScenarioResult;
@@ -31,7 +31,7 @@ pub(super) fn a_survivor_has_repaired_its_disk(
     let message = context.replicate(B)?;
     context.kill(C);
     context.damage(B, message);
-    recover_with(context, Standing::Lossy)
+    recover_with(context, DiskHealth::Lossy)
 }
 
 /// C is permanently dead, and B was restored from a snapshot.
@@ -43,12 +43,12 @@ pub(super) fn a_survivor_was_rolled_back(context: &mut ScenarioContext<'_>) -> S
     context.world.servers[B].roll_back(snapshot);
     context.world.record_disk_lost(B);
     context.start(B);
-    recover_with(context, Standing::RolledBack)
+    recover_with(context, DiskHealth::RolledBack)
 }
 
 /// Only a recovery gets the cluster going, even if the survivors crash between storing the new era
 /// and updating their databases.
-fn recover_with(context: &mut ScenarioContext<'_>, health: Standing) -> ScenarioResult {
+fn recover_with(context: &mut ScenarioContext<'_>, health: DiskHealth) -> ScenarioResult {
     context.advance(Duration::from_secs(2))?;
     let is_linked = context.links(A) == 1;
     context

@@ -6,7 +6,7 @@ use chatty_core::chat::features::account::devices::RevokeDevice;
 use chatty_core::chat::features::room::naming::{DeleteRoom, MakeRoom, RenameRoom};
 use chatty_core::event::ACCESS_MAX;
 use chatty_core::id::{LinkId, Log};
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::node::membership::RosterChange;
 use chatty_core::session::{Item, Sent, ServerState, Target};
 use chatty_core::types::roster::Stage;
@@ -171,7 +171,7 @@ pub(super) fn nothing_waits_for_an_absent_site(
     context.eventually("the message is everywhere", |it| it.holds(B, event))?;
     context.damage(B, event);
     context.eventually("the repaired disk counts again", |it| {
-        it.replica(B).is_some_and(|it| it.broadcast().disk_health() == Standing::Sound)
+        it.replica(B).is_some_and(|it| it.broadcast().disk_health() == DiskHealth::Sound)
     })?;
 
     context.separate(&[A], &[B, C]);

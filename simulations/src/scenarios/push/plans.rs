@@ -10,7 +10,7 @@ use chatty_core::chat::features::timeline::plans::{
 };
 use chatty_core::chat::features::timeline::polls::{ClosePoll, Vote};
 use chatty_core::event::Identity;
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::session::{Item, Line, ServerState, Target};
 use chatty_core::store::{Query, Rows};
 use chatty_core::time::Key;
@@ -50,7 +50,7 @@ impl ScenarioContext<'_> {
         &mut self,
         by: Visitor,
         message: Identity,
-        site: Option<Slot>,
+        site: Option<ServerName>,
     ) -> ScenarioResult<bool> {
         self.perform(by, &CancelScheduled::new(message, site))?;
         Ok(self.updates(by).last().is_some_and(|it: Cancellation| it.is_confirmed))

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use chatty_core::event::{
-    Besides, Body, Boot, Change, Direct, Event, Floor, Join, Keep, Kick, Leave, Mark, Merge, Msg,
-    Nick, Retention, Role, RoomCreate, Topic, VOID,
+    Body, Boot, Change, Direct, Event, Floor, Join, Keep, Kick, Leave, Mark, Merge, Msg, Nick,
+    Retention, Role, RoomCreate, Topic, TrailingFields, VOID,
 };
-use chatty_core::id::{Mid, ServerId, Slot};
+use chatty_core::id::{Mid, ServerId, ServerName};
 use chatty_core::types::annotation::{Annotation, AnnotationKind};
 use chatty_core::types::flag::Flag;
 use chatty_core::types::message::{Extras, MessageDetails, MessageRef};
@@ -88,7 +88,7 @@ pub(super) fn change(seq: u64, merge: Merge) -> Event {
 pub(super) fn with_file(seq: u64) -> Event {
     let body = Body::from(Msg { nick: text("ann"), text: attachment().text_with("") });
     let details = MessageDetails::with_extras([7; 16], Extras::new(None, Some(attachment())));
-    Event { body: details.encode_after(&body, &Besides::default()), ..event_of(seq, body) }
+    Event { body: details.encode_after(&body, &TrailingFields::default()), ..event_of(seq, body) }
 }
 
 /// An edit, a tombstone or a reaction.
@@ -112,7 +112,7 @@ pub(super) fn bodies() -> Vec<Body> {
     let bob = || text("bob");
     let boot = Boot {
         server: ServerId::new(1),
-        slot: Slot::new("s1").expect("a name"),
+        slot: ServerName::new("s1").expect("a name"),
         generation: 1,
         prev: Some((LOG.origin, 3)),
         addr: text("s1:7"),

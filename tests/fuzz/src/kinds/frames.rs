@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use chatty_core::event::{CHAIN_START, Retention};
-use chatty_core::id::{AccountId, EventId, ServerId, Slot};
+use chatty_core::id::{AccountId, EventId, ServerId, ServerName};
 use chatty_core::session::ServerState;
 use chatty_core::types::file::FileKey;
 use chatty_core::types::roster::{
@@ -60,8 +60,8 @@ fn hello_body(hello: &Hello) -> Vec<u8> {
     body
 }
 
-fn hello(disk_health: chatty_core::io::Standing) -> Hello {
-    let voters = ["s1", "s2"].map(|name| Slot::new(name).expect("a name")).into();
+fn hello(disk_health: chatty_core::io::DiskHealth) -> Hello {
+    let voters = ["s1", "s2"].map(|name| ServerName::new(name).expect("a name")).into();
     let common = Some(SharedConfig { voters, retention: Retention { age_ms: 7, messages: 8 } });
     let origin = LOG.origin;
     let addr = "s1:7".into();
@@ -79,7 +79,7 @@ fn hello(disk_health: chatty_core::io::Standing) -> Hello {
 }
 
 fn signed_roster() -> SignedRoster {
-    let name = Slot::new("s1").expect("a name");
+    let name = ServerName::new("s1").expect("a name");
     let disk = ServerId::new(1);
     let first_address = "s1:7".into();
     let member = Member { name, generation: 0, disk, stage: Stage::Full, first_address };

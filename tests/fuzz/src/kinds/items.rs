@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use chatty_core::event::Retention;
-use chatty_core::id::{AccountId, ClusterId, Mid, RequestId, ServerId, Slot};
+use chatty_core::id::{AccountId, ClusterId, Mid, RequestId, ServerId, ServerName};
 use chatty_core::session::{self as s, ClosedWhy, Code, Item, Level, Line, LinkState, ServerState};
 use chatty_core::time::Hlc;
 
@@ -36,12 +36,12 @@ pub(super) fn values() -> Vec<Item> {
     all
 }
 
-fn slot(name: &str) -> Slot {
-    Slot::new(name).expect("a name")
+fn server_name(name: &str) -> ServerName {
+    ServerName::new(name).expect("a name")
 }
 
 fn server(name: &str) -> s::ServerAddr {
-    s::ServerAddr { name: slot(name), addr: format!("{name}:7") }
+    s::ServerAddr { name: server_name(name), addr: format!("{name}:7") }
 }
 
 fn line() -> Line {
@@ -66,7 +66,7 @@ fn welcome() -> s::Welcome {
     s::Welcome {
         minor: s::CLIENT_MINOR,
         cluster: ClusterId::new(9),
-        server: slot("s1"),
+        server: server_name("s1"),
         origin: LOG.origin,
         servers: vec![server("s1"), server("s2")],
         account: AccountId::new(1),
@@ -97,16 +97,16 @@ fn sent(level: Level) -> s::Sent {
     }
 }
 
-fn status(state: ServerState, disk_health: chatty_core::io::Standing) -> s::Status {
+fn status(state: ServerState, disk_health: chatty_core::io::DiskHealth) -> s::Status {
     let link = |state: &LinkState| s::LinkStatus {
-        server: slot("s2"),
+        server: server_name("s2"),
         state: *state,
         rtt_micros: 200,
         behind: 1,
     };
     s::Status {
         request: REQUEST,
-        server: slot("s1"),
+        server: server_name("s1"),
         disk: ServerId::new(1),
         origin: LOG.origin,
         state,
@@ -138,7 +138,7 @@ fn rooms() -> Vec<Item> {
         nick: text("bob"),
         rank: *rank,
         member: true,
-        servers: vec![slot("s1")],
+        servers: vec![server_name("s1")],
     });
     let people = people.collect();
     vec![
@@ -151,7 +151,7 @@ fn rooms() -> Vec<Item> {
 fn others() -> Vec<Item> {
     let request = REQUEST;
     let complete = false;
-    let unreachable = vec![slot("s3")];
+    let unreachable = vec![server_name("s3")];
     let mids = vec![(Mid::at(5, 6), 2)];
     let since = key();
     let vector = vector();
@@ -174,6 +174,6 @@ fn others() -> Vec<Item> {
         Item::Pong(s::Pong { request, clock_ms: 5 }),
         Item::Verified(s::Verified { request, events: 5, done: true, damage: Some(text("a row")) }),
         Item::Moved(s::Moved { shown: shown(), from: since }),
-        Item::Fact(s::Fact { number: 1, what: vec![0, 0] }),
+        Item::Fact(s::RawUpdate { number: 1, what: vec![0, 0] }),
     ]
 }

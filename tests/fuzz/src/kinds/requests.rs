@@ -87,6 +87,11 @@ fn others() -> Vec<Request> {
         Request::Verify(plain),
         Request::from(Keep { request, room: room(), keep: retention }),
         Request::Unattended(plain),
-        Request::Feature(s::Asked { request, mid: Mid::at(5, 6), number: 1, what: vec![1, 2, 3] }),
+        Request::Feature(s::RawRequest {
+            request,
+            mid: Mid::at(5, 6),
+            number: 1,
+            what: vec![1, 2, 3],
+        }),
     ]
 }

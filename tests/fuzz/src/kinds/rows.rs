@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use chatty_core::event::{Body, Event, Merge, Topic};
-use chatty_core::id::{AccountId, Origin, RoomId, ServerId, Slot};
-use chatty_core::io::Standing;
+use chatty_core::id::{AccountId, Origin, RoomId, ServerId, ServerName};
+use chatty_core::io::DiskHealth;
 use chatty_core::kit::Disk;
 use chatty_core::store::register::RegisterKey;
 use chatty_core::store::{Batch, Entry, NameHolder, SavedTime, Store as _};
@@ -71,7 +71,7 @@ fn input_of(table: u8, key: &[u8], value: &[u8]) -> Vec<u8> {
 fn write(db: &Path) {
     let mut store = FjallStore::open(db).expect("a database");
     let holder = |name, server| NameHolder {
-        slot: Slot::new(name).expect("a name"),
+        slot: ServerName::new(name).expect("a name"),
         server: ServerId::new(server),
         generation: 1,
         minor: Some(3),
@@ -83,7 +83,7 @@ fn write(db: &Path) {
     let batch = Batch {
         disks: vec![(ServerId::new(2), LOG, 1)],
         slots: vec![holder("s1", 1), holder("s2", 2)],
-        disk_health: Some(Standing::Lossy),
+        disk_health: Some(DiskHealth::Lossy),
         time: Some(SavedTime { agreed_ms: 5, stamped_ms: 6, confirmed_ms: 7, offset_ms: -8 }),
         ..Batch::default()
     };

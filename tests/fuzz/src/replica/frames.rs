@@ -6,7 +6,7 @@ use chatty_core::event::{
     Body, Boot, Direct, Event, Floor, Join, Keep, Kick, Leave, Mark, Msg, Nick, Rank, Retention,
     Role, RoomCreate, Topic,
 };
-use chatty_core::id::{EventId, Log, RoomId, ServerId, Slot};
+use chatty_core::id::{EventId, Log, RoomId, ServerId, ServerName};
 use chatty_core::session::ServerState;
 use chatty_core::time::Hlc;
 use chatty_core::vector::Vector;
@@ -200,7 +200,7 @@ fn body(input: &mut Input<'_>) -> Body {
         14 => Floor { ms: input.number(WALL_MS) }.into(),
         _ => Boot {
             server: ServerId::new(u128::from(input.byte())),
-            slot: Slot::new("s2").expect("a name"),
+            slot: ServerName::new("s2").expect("a name"),
             generation: input.number(1),
             prev: None,
             addr: RoomId::new(1).to_string(),

@@ -7,7 +7,7 @@ use chatty_core::event::{Rank, Retention};
 use chatty_core::id::{Log, Mid, RequestId};
 use chatty_core::kit;
 use chatty_core::session::{
-    Asked, Attach, CloseMode, Direct, Level, Mode, Opened, Plain, Request, Send, Target,
+    Attach, CloseMode, Direct, Level, Mode, Opened, Plain, RawRequest, Request, Send, Target,
 };
 use chatty_core::time::{Hlc, Key};
 use chatty_core::types::to_bytes;
@@ -118,7 +118,7 @@ fn numbered(request: RequestId, input: &mut Input<'_>) -> Request {
     let mid = mid(input);
     let mut what: Vec<u8> = (0..input.below(8)).flat_map(|_| part(input)).collect();
     what.extend([0; 64]);
-    kit::trim_request(&Asked { request, mid, number, what })
+    kit::trim_request(&RawRequest { request, mid, number, what })
 }
 
 fn name(input: &mut Input<'_>) -> String {

@@ -9,7 +9,7 @@ use chatty_core::chat::features::account::notifications::{
     NotificationPreferences, SetNotificationPreferences,
 };
 use chatty_core::chat::push::rank_score;
-use chatty_core::id::{AccountId, Slot};
+use chatty_core::id::{AccountId, ServerName};
 use chatty_tests::http_get;
 use nix::sys::signal::Signal;
 
@@ -173,7 +173,7 @@ impl Night {
     fn ranked(&self) -> Vec<String> {
         let mut names = self.team.cluster.names();
         names.sort_by_key(|name| {
-            std::cmp::Reverse(rank_score(self.bob, &Slot::new(name.clone()).unwrap()))
+            std::cmp::Reverse(rank_score(self.bob, &ServerName::new(name.clone()).unwrap()))
         });
         names
     }

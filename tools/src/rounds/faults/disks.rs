@@ -4,7 +4,7 @@ use std::fs;
 use std::time::{Duration, Instant};
 
 use chatty_core::id::{Origin, ServerId};
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::session::ServerState;
 use chatty_core::time::Time;
 use chatty_core::vector::Vector;
@@ -38,7 +38,7 @@ fn wait_caught_up(context: &mut RoundContext<'_>, server: Server) -> Result<(), 
     let held = until("the others answer", CONVERGE_MAX, || held_by_others(context, server))?;
     context.stage.wait_status(server, "has caught up", |status| {
         status.state == ServerState::Ready
-            && status.standing == Standing::Sound
+            && status.standing == DiskHealth::Sound
             && status.vector.covers_all(&held)
     })?;
     Ok(())
@@ -258,7 +258,7 @@ impl FaultInjection for Rollback {
     }
 
     fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
-        let rolled_back = Standing::RolledBack;
+        let rolled_back = DiskHealth::RolledBack;
         context
             .stage
             .wait_status(self.victim, "is found out", |now| now.standing == rolled_back)?;

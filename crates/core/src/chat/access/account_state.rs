@@ -13,7 +13,7 @@ use crate::chat::rooms::{Refusal, Rooms};
 use crate::text;
 use crate::types::id::AccountId;
 use crate::types::translatable::Text;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 const HOUR_MS: u64 = 3_600_000;
 
@@ -55,15 +55,15 @@ impl Inactivity {
                 "login-expired",
                 "your single sign-on has expired; log in to the web app again, which also resumes your other devices"
             );
-            (Why::LoginExpired, reason)
+            (ErrorReason::LoginExpired, reason)
         };
         match self {
             Self::Deleted => rooms.account_deletion(account).map(|_| {
                 let is_erased = rooms.is_account_erased(account);
                 let cause = if is_erased { Cause::AccountErased } else { Cause::AccountDeleted };
-                (Why::BadToken, cause.text())
+                (ErrorReason::BadToken, cause.text())
             }),
-            Self::Suspended => Some((Why::Forbidden, suspension(rooms, now_ms, account)?)),
+            Self::Suspended => Some((ErrorReason::Forbidden, suspension(rooms, now_ms, account)?)),
             Self::RefusedByProvider => rooms.is_refused_by_provider(account).then(expired),
             Self::LacksFactor => rooms.lacks_required_factor(account).then(factor_required),
             Self::SignOnExpired => rooms.is_login_expired(account).then(expired),
@@ -101,7 +101,7 @@ pub(crate) fn check_active(
             "app-paused",
             "this app is paused, because the account of its responsible user is not active"
         );
-        return Err((Why::Forbidden, reason));
+        return Err((ErrorReason::Forbidden, reason));
     }
     let mut states =
         Inactivity::ALL.into_iter().filter(|state| state.stops(scope) && !is_ignored(*state));
@@ -122,7 +122,7 @@ pub(crate) fn factor_required() -> Refusal {
         "second-factor-required",
         "this chat requires a second factor; log in with the web app or `chatty login` to set one up"
     );
-    (Why::SecondFactorRequired, reason)
+    (ErrorReason::SecondFactorRequired, reason)
 }
 
 /// The message for a currently suspended user, or `None` if not suspended. The owner never is.

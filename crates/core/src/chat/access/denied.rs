@@ -8,9 +8,9 @@ use crate::chat::rooms::Refusal;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::external::needs_shared_room;
 use crate::text;
-use crate::types::id::{RoomId, Slot};
+use crate::types::id::{RoomId, ServerName};
 use crate::types::translatable::{Arg, Text, ToArg};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The details of a kick or ban.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -101,18 +101,18 @@ pub(crate) fn no_such_room(name: &str) -> Refusal {
         "there is no room {name:?}; join it or send a message to create it",
         name
     );
-    (Why::NoSuchRoom, message)
+    (ErrorReason::NoSuchRoom, message)
 }
 
 /// The refusal for a room ID that does not exist.
 pub(crate) fn no_such_room_id() -> Refusal {
-    (Why::NoSuchRoom, text!("no-such-room", "there is no such room"))
+    (ErrorReason::NoSuchRoom, text!("no-such-room", "there is no such room"))
 }
 
 /// The refusal for a room whose events this server may lack. The unreachable servers in `away` may
 /// know it.
-pub(crate) fn room_not_replicated(name: &str, away: &[Slot]) -> Refusal {
-    let away: Vec<&str> = away.iter().map(Slot::as_str).collect();
+pub(crate) fn room_not_replicated(name: &str, away: &[ServerName]) -> Refusal {
+    let away: Vec<&str> = away.iter().map(ServerName::as_str).collect();
     let reason = if away.is_empty() {
         text!(
             "room-not-synced",
@@ -127,7 +127,7 @@ pub(crate) fn room_not_replicated(name: &str, away: &[Slot]) -> Refusal {
             servers = away.join(", ")
         )
     };
-    (Why::NotHere, reason)
+    (ErrorReason::NotHere, reason)
 }
 
 impl Denied {
@@ -256,25 +256,27 @@ impl Denied {
     }
 
     /// The machine-readable reason.
-    fn reason_code(&self, permission: Permission) -> Why {
+    fn reason_code(&self, permission: Permission) -> ErrorReason {
         match self {
-            Self::Removal(Removal { ban: None, .. }, _) => Why::Kicked,
-            Self::Removal(..) => Why::Banned,
-            _ if permission == Permission::Say => Why::CannotWrite,
-            Self::Unknown | Self::Uninvited => Why::ByInvitation,
-            Self::Unjoined => Why::JoinFirst,
-            Self::AddressBanned => Why::AddressBanned,
-            Self::BelowLevel(_) | Self::Writers(Writers::Ops) | Self::SteppedDown => Why::OpsOnly,
+            Self::Removal(Removal { ban: None, .. }, _) => ErrorReason::Kicked,
+            Self::Removal(..) => ErrorReason::Banned,
+            _ if permission == Permission::Say => ErrorReason::CannotWrite,
+            Self::Unknown | Self::Uninvited => ErrorReason::ByInvitation,
+            Self::Unjoined => ErrorReason::JoinFirst,
+            Self::AddressBanned => ErrorReason::AddressBanned,
+            Self::BelowLevel(_) | Self::Writers(Writers::Ops) | Self::SteppedDown => {
+                ErrorReason::OpsOnly
+            }
             Self::Archived
             | Self::CutOff
             | Self::Equals
             | Self::LimitedLogin
             | Self::Quiet
             | Self::Silenced
-            | Self::Writers(_) => Why::Forbidden,
-            Self::MaskBanned => Why::Banned,
-            Self::NeedsKey | Self::WrongKey => Why::WrongKey,
-            Self::Full => Why::RoomFull,
+            | Self::Writers(_) => ErrorReason::Forbidden,
+            Self::MaskBanned => ErrorReason::Banned,
+            Self::NeedsKey | Self::WrongKey => ErrorReason::WrongKey,
+            Self::Full => ErrorReason::RoomFull,
         }
     }
 

@@ -6,7 +6,7 @@ use crate::store::register::{Register, RegisterKey};
 use crate::types::event::Merge;
 use crate::types::time::Key;
 use crate::types::translatable::ToArg as _;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 const ROOM: RoomId = RoomId::new(7);
 
@@ -189,7 +189,7 @@ fn denial_reveals_only_what_user_may_know() {
     let (open, [(removed, _), (outside, _), ..]) = room(Door::Open);
     assert_eq!(denied(&open, outside, Permission::Kick), Denied::BelowLevel(AccessLevel::Op));
     let (code, _) = denied(&open, removed, Permission::Watch).to_refusal("tea", Permission::Watch);
-    assert_eq!(code, Why::Kicked, "the user is not banned");
+    assert_eq!(code, ErrorReason::Kicked, "the user is not banned");
     let (mut closed, _) = room(Door::Invited);
     keep(&mut closed, registers::BANS, outside.bits(), &Some((0_u64, "spam")));
     assert_eq!(

@@ -94,11 +94,11 @@ fn connection_plan(calls: &Calls, connection: &Connection) -> ConnectionPlan {
     let Some(seats) = calls.table.get(room) else { return plan };
     let viewing = connection.viewing;
     let camera = if viewing.is_large { Track::LargeCamera } else { Track::SmallCamera };
-    let slots = [(viewing.screen, Track::Screen)]
+    let server_names = [(viewing.screen, Track::Screen)]
         .into_iter()
         .chain(viewing.cameras.map(|account| (account, camera)));
-    let slots: Vec<_> = slots.collect();
-    plan.videos = vec![None; slots.len()];
+    let server_names: Vec<_> = server_names.collect();
+    plan.videos = vec![None; server_names.len()];
     for (stream, seat, _) in streams(*room, seats) {
         if seat.account == own.account {
             plan.sends.extend(
@@ -106,8 +106,9 @@ fn connection_plan(calls: &Calls, connection: &Connection) -> ConnectionPlan {
             );
         } else if stream.track() == Track::Voice {
             plan.voices.push(stream);
-        } else if let Some(at) =
-            slots.iter().position(|slot| *slot == (Some(seat.account), stream.track()))
+        } else if let Some(at) = server_names
+            .iter()
+            .position(|server_name| *server_name == (Some(seat.account), stream.track()))
         {
             plan.videos[at] = Some(stream);
         }

@@ -17,7 +17,7 @@ use crate::chat::access::Permission;
 use crate::chat::servers::ephemeral;
 use crate::node::Node;
 use crate::types::call::{CALLS_SINCE, Sending, StreamId, Throttle, Track};
-use crate::types::id::{AccountId, LinkId, RoomId, SessionId, Slot};
+use crate::types::id::{AccountId, LinkId, RoomId, ServerName, SessionId};
 use crate::types::time::Time;
 use crate::types::to_bytes;
 use crate::wire::frame::RawEphemeral;
@@ -44,11 +44,11 @@ pub(crate) struct Seat {
     /// Whether its media connection is taking long. The set of such users follows an [`Announcement`], where 0.4.0 stops reading.
     #[serde(skip)]
     pub(super) is_connecting: bool,
-    pub(super) site: Option<Slot>,
+    pub(super) site: Option<ServerName>,
     /// The strongest on the path.
     pub(super) throttle: Throttle,
     /// The other servers that lead to it, starting with its own.
-    pub(super) path: Vec<Slot>,
+    pub(super) path: Vec<ServerName>,
 }
 
 impl Seat {
@@ -93,7 +93,7 @@ pub(super) fn usable_links(node: &Node) -> impl Iterator<Item = LinkId> {
 }
 
 impl Calls {
-    pub(crate) fn receive(&mut self, node: &Node, server: &Slot, event: &RawEphemeral) {
+    pub(crate) fn receive(&mut self, node: &Node, server: &ServerName, event: &RawEphemeral) {
         let Some((link, _)) = node.links.iter().find(|(_, peer)| peer.slot == *server) else {
             return;
         };

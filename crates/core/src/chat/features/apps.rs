@@ -30,10 +30,12 @@ use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::token::TokenKey;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 fn require(rooms: &Rooms, app: AccountId) -> Result<(AccountId, AppSetup), Refusal> {
-    rooms.app(app).ok_or_else(|| (Why::Unknown, text!("no-such-app", "there is no such app")))
+    rooms
+        .app(app)
+        .ok_or_else(|| (ErrorReason::Unknown, text!("no-such-app", "there is no such app")))
 }
 
 fn all(rooms: &Rooms) -> impl Iterator<Item = AccountId> {

@@ -12,7 +12,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::text;
 use crate::types::call::{CallEnd, OFFER_BYTES_MAX, PARTICIPANTS_MAX};
 use crate::wire::frame::RawEphemeral;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 fn offer_text(offer: &str) -> Vec<TextField<'_>> {
     vec![TextField { what: "offer", text: offer, max: OFFER_BYTES_MAX }]
@@ -20,7 +20,10 @@ fn offer_text(offer: &str) -> Vec<TextField<'_>> {
 
 fn check_available(context: &RequestContext<'_>) -> Result<(), Refusal> {
     if !calls::is_enabled(context.node) {
-        return Err((Why::Forbidden, text!("calls-disabled", "calls are turned off in this chat")));
+        return Err((
+            ErrorReason::Forbidden,
+            text!("calls-disabled", "calls are turned off in this chat"),
+        ));
     }
     if !context.chat.calls.has_capacity_for(context.id) {
         let reason = text!(
@@ -28,7 +31,7 @@ fn check_available(context: &RequestContext<'_>) -> Result<(), Refusal> {
             "{max} people are in calls on this server; try again later",
             max = CONNECTIONS_MAX
         );
-        return Err((Why::Full, reason));
+        return Err((ErrorReason::Full, reason));
     }
     Ok(())
 }
@@ -74,7 +77,7 @@ impl FeatureHandler for JoinCall {
         let calls = &mut context.chat.calls;
         if calls.others_in(self.room, account) >= PARTICIPANTS_MAX {
             return Err((
-                Why::Full,
+                ErrorReason::Full,
                 text!("call-full", "a call can have up to {max} people", max = PARTICIPANTS_MAX),
             ));
         }

@@ -16,7 +16,7 @@ use crate::store::register::{FeatureKey, RegisterKey};
 use crate::text;
 use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
 use crate::types::translatable::Text;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// How long an ended register counts.
 pub(crate) const RECENT_MS: u64 = 30 * 86_400_000;
@@ -98,7 +98,7 @@ pub(crate) fn check(
     if ended >= ENDED_MAX {
         return Err(too_many_changes(ENDED_MAX));
     }
-    if active >= max { Err((Why::Full, full)) } else { Ok(()) }
+    if active >= max { Err((ErrorReason::Full, full)) } else { Ok(()) }
 }
 
 pub(crate) fn too_many_changes(max: usize) -> Refusal {
@@ -107,7 +107,7 @@ pub(crate) fn too_many_changes(max: usize) -> Refusal {
         "{max} of these were added and removed within 30 days; try again later",
         max
     );
-    (Why::Full, reason)
+    (ErrorReason::Full, reason)
 }
 
 impl RequestContext<'_> {

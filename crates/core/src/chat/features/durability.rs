@@ -7,7 +7,7 @@ pub use chatty_protocol::features::durability::{
     WatchRestriction,
 };
 
-use super::{FeatureHandler, Refusal, RequestContext, Tell as _, cost};
+use super::{FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost};
 use crate::chat::access::Permission;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::id::Mid;
@@ -41,7 +41,7 @@ impl FeatureHandler for WatchRestriction {
             rooms.filter(|room| context.authorize(*room, Permission::Read).is_ok()).collect();
         let mut names = context.rooms().names_leading_to(&readable);
         names.truncate(RESTRICTED_NAMES_MAX);
-        context.answer(Item::Fact(RestrictedRoomNames::new(self.key, names).to_fact()));
+        context.answer(RestrictedRoomNames::new(self.key, names).to_item());
 
         context.watch_change(Mid::default(), self.key);
         context.done();

@@ -30,7 +30,9 @@ pub use chatty_protocol::features::invite::{
 use chatty_protocol::features::invite::{CreatedInvitationFields, SECRET_BYTES};
 
 use super::moderation::admit::{admit_user, was_admitted};
-use super::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use super::{
+    CommitContext, FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::bugs::bug;
 use crate::chat::access::{Permission, has_room_role};
 use crate::chat::features::invite::list::invitation_info;
@@ -43,13 +45,13 @@ use crate::store::register::Membership;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
-use crate::types::id::{AccountId, RoomId, Slot};
+use crate::types::id::{AccountId, RoomId, ServerName};
 use crate::types::secret::Secret;
 use crate::types::secret_link::{LinkPurpose, SECRET_BYTES_MAX};
 use crate::types::time::Key;
 use crate::types::token::TokenKey;
 use crate::types::translatable::Text;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 pub use claim::{ClaimIdentity, GetIdentityOffer, IdentityOffer};
 pub use list::{InvitationId, InvitationInfo, InvitationList, LISTED_MAX, ListInvitations};
@@ -70,7 +72,7 @@ const SECRET_HASH_CONTEXT: &str = "chatty 1 invitations";
 
 impl Invitation {
     /// Finds an invitation by ID. If it is missing, the unreachable servers in `away` may know it.
-    pub(crate) fn find(rooms: &Rooms, id: u128, away: &[Slot]) -> Result<Self, Refusal> {
+    pub(crate) fn find(rooms: &Rooms, id: u128, away: &[ServerName]) -> Result<Self, Refusal> {
         StoredInvitation::find(rooms, id).map(|stored| stored.terms).ok_or_else(|| unknown(away))
     }
 
@@ -84,7 +86,7 @@ impl Invitation {
         } else {
             return Ok(());
         };
-        Err((Why::BadLink, reason))
+        Err((ErrorReason::BadLink, reason))
     }
 
     /// Like `check`, for a user who has no account yet.
@@ -95,7 +97,7 @@ impl Invitation {
                 "this invitation is for existing accounts only; ask the cluster's owner \
                        for one that allows new users"
             );
-            return Err((Why::BadLink, reason));
+            return Err((ErrorReason::BadLink, reason));
         }
         self.check(now_ms, uses)
     }
@@ -105,21 +107,21 @@ fn used_up() -> Text {
     text!("invitation-used-up", "this invitation has been used up; ask for a new one")
 }
 
-fn unknown(away: &[Slot]) -> Refusal {
+fn unknown(away: &[ServerName]) -> Refusal {
     let reason = if away.is_empty() {
         text!(
             "invitation-unknown",
             "this server has no record of that invitation; copy the whole link, or ask for a new one"
         )
     } else {
-        let away: Vec<&str> = away.iter().map(Slot::as_str).collect();
+        let away: Vec<&str> = away.iter().map(ServerName::as_str).collect();
         text!(
             "invitation-unreachable",
             "this server has no record of that invitation, and cannot reach {servers} to check: try again later",
             servers = away.join(", ")
         )
     };
-    (Why::BadLink, reason)
+    (ErrorReason::BadLink, reason)
 }
 
 /// The ID under which the invitation with this secret is stored.
@@ -150,7 +152,7 @@ fn check_terms(request: &Invite, now_ms: u64) -> Result<(), Refusal> {
     } else {
         return Ok(());
     };
-    Err((Why::Invalid, reason))
+    Err((ErrorReason::Invalid, reason))
 }
 
 pub(crate) fn authorize_invitation(
@@ -211,7 +213,7 @@ fn check_capacity(
     } else {
         return Ok(());
     };
-    Err((Why::Full, reason))
+    Err((ErrorReason::Full, reason))
 }
 
 impl FeatureHandler for Invite {
@@ -283,7 +285,7 @@ fn answer_with_links(context: &mut RequestContext<'_>, stored: Option<StoredInvi
     let local_link =
         context.local_link(LinkPurpose::Join, &secret).filter(|link| !links.contains(link));
     context.answer(Item::Fact(
-        CreatedInvitationFields { secret, links, info, local_link }.build().to_fact(),
+        CreatedInvitationFields { secret, links, info, local_link }.build().to_raw(),
     ));
     context.done();
 }
@@ -312,7 +314,7 @@ fn check_not_banned(context: &RequestContext<'_>, id: u128, room: RoomId) -> Res
     let made_ms = created_at(context.rooms(), id).map_or(0, |made| made.hlc.ms());
     let (code, reason) = if context.is_banned(room, context.account()) {
         (
-            Why::Banned,
+            ErrorReason::Banned,
             text!(
                 "invitation-banned",
                 "you are banned from the room this link is for; ask a moderator to lift the ban"
@@ -326,7 +328,7 @@ fn check_not_banned(context: &RequestContext<'_>, id: u128, room: RoomId) -> Res
             "someone at your IP address was banned from this link's room; new accounts \
                       from that address must wait a day, unless a moderator adds them"
         );
-        (Why::AddressBanned, reason)
+        (ErrorReason::AddressBanned, reason)
     } else {
         return Ok(());
     };
@@ -430,8 +432,8 @@ mod tests {
         let over = Invite { room: None, until_ms: 1000, people: 1 };
         let reason = "by the servers' clock this invitation has already expired; check your \
                    computer's clock, or choose a later expiry";
-        let (why, text) = check_terms(&over, 1000).unwrap_err();
-        assert_eq!((why, &*text), (Why::Invalid, reason));
+        let (cause, text) = check_terms(&over, 1000).unwrap_err();
+        assert_eq!((cause, &*text), (ErrorReason::Invalid, reason));
     }
 
     #[test]

@@ -5,7 +5,7 @@ pub use chatty_protocol::features::majority::{CUT_OFF_NOTICE, CheckMajority, Maj
 use super::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::bugs::bug;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for CheckMajority {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Nothing, Audit::None);
@@ -16,7 +16,10 @@ impl FeatureHandler for CheckMajority {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !context.confirms_majority(&self.needs) && !bug!(MovesUnconfirmed) {
-            return Err((Why::NotReady, "this server is not part of a working majority".into()));
+            return Err((
+                ErrorReason::NotReady,
+                "this server is not part of a working majority".into(),
+            ));
         }
         context.done();
         Ok(())

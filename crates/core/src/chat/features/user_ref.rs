@@ -5,7 +5,7 @@ pub use chatty_protocol::features::user_ref::UserRef;
 use super::{Refusal, RequestContext, TextField};
 use crate::text;
 use crate::types::id::AccountId;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl<'a> TextField<'a> {
     /// The nickname in a reference to a user, if it has one.
@@ -29,9 +29,10 @@ impl RequestContext<'_> {
             {
                 Ok(*account)
             }
-            UserRef::Account(_) => {
-                Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")))
-            }
+            UserRef::Account(_) => Err((
+                ErrorReason::NoSuchPerson,
+                text!("no-such-account", "there is no such account"),
+            )),
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::chat::features::room::webhooks::StoredWebhook;
 use crate::chat::features::{Refusal, RequestContext};
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::{Target, Why};
+use crate::wire::session::{ErrorReason, Target};
 
 /// A conversation that the requester can read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,7 +78,7 @@ impl Chat {
     ) -> Result<Writable, Refusal> {
         if self.rooms.is_account_deleted(recipient) && !self.rooms.hides_user(author, recipient) {
             return Err((
-                Why::NoSuchPerson,
+                ErrorReason::NoSuchPerson,
                 text!("recipient-deleted", "that account was deleted"),
             ));
         }
@@ -133,7 +133,7 @@ impl RequestContext<'_> {
     /// the requester resolves to an empty one, like a nonexistent room.
     pub(crate) fn room_to_read(&mut self, room_ref: &str) -> Result<Readable, Refusal> {
         if self.actor().scope == Scope::PostingBot {
-            return Err((Why::Forbidden, super::posting_only()));
+            return Err((ErrorReason::Forbidden, super::posting_only()));
         }
         let (room, name) = self.chat.resolve_room(self.node, self.id, room_ref)?;
         match self.chat.check_access(self.clock_ms(), self.account(), room, Permission::Read) {
@@ -164,7 +164,7 @@ impl RequestContext<'_> {
             Target::Account(account) if self.rooms().wanted_nick(*account).is_some() => *account,
             Target::Account(_) => {
                 return Err((
-                    Why::NoSuchPerson,
+                    ErrorReason::NoSuchPerson,
                     text!("no-such-account", "there is no such account"),
                 ));
             }

@@ -11,7 +11,7 @@ use crate::chat::sessions::request::refuse::{SESSION, refusal};
 use crate::node::Node;
 use crate::types::id::{AccountId, SessionId};
 use crate::types::token::DeviceClaims;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// A server that has everything from all others would have received a login's record by this time.
 const RECORD_ARRIVES_WITHIN_MS: u64 = 600_000;
@@ -66,7 +66,7 @@ impl Chat {
             }
         };
         if is_lost && !bug!(UnrecordedLoginWorks) {
-            return Err((Why::BadToken, Cause::LoginNotRecorded.text()));
+            return Err((ErrorReason::BadToken, Cause::LoginNotRecorded.text()));
         }
         let known_ms = recorded.map_or(known_ms, |(at, _)| now_ms.max(at.ms()));
         let device = DeviceClaims::new(credential.device_scope(rooms, account), known_ms);
@@ -85,12 +85,12 @@ impl Chat {
                     self.reject_session(
                         node,
                         id,
-                        refusal(SESSION, Why::Forbidden, super::posting_only()),
+                        refusal(SESSION, ErrorReason::Forbidden, super::posting_only()),
                     );
                 }
                 Ok(()) => {}
                 // A user who has just registered gets their response and their token first.
-                Err((Why::SecondFactorRequired, _)) if self.sessions.awaits_review(id) => {}
+                Err((ErrorReason::SecondFactorRequired, _)) if self.sessions.awaits_review(id) => {}
                 Err((code, reason)) => {
                     self.reject_session(node, id, refusal(SESSION, code, reason))
                 }

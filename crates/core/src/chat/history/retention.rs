@@ -28,7 +28,7 @@ use crate::store::register::RegisterKey;
 use crate::store::{Compacted, Query, RetentionCount, RetentionCutoffs, Rows, Swept};
 use crate::types::audit::AUDIT_ROOM;
 use crate::types::event::{Body, Floor, KEEP_MESSAGES_MAX, Retention, Topic, first_eight};
-use crate::types::id::{AccountId, EventId, Log, Mid, ReadToken, RoomId, Slot};
+use crate::types::id::{AccountId, EventId, Log, Mid, ReadToken, RoomId, ServerName};
 use crate::types::time::{Hlc, Key, Now, Time};
 use crate::types::translatable::Text;
 use crate::types::vector::Vector;
@@ -49,7 +49,7 @@ pub(crate) struct RetentionState {
     /// Whether the check waits for this server to catch up.
     is_postponed: bool,
     /// What each linked server held when the check was last postponed.
-    awaited: BTreeMap<Slot, Vector>,
+    awaited: BTreeMap<ServerName, Vector>,
     /// Rooms still to be checked.
     rooms: VecDeque<RoomId>,
     reading: Option<(ReadToken, RoomId)>,
@@ -316,7 +316,7 @@ impl Chat {
         let members = node.members();
         let me = &members.me;
         let here = members.voters().filter(|server_name| node.is_reachable(server_name));
-        let score = |server_name: &Slot| {
+        let score = |server_name: &ServerName| {
             let mut hasher = blake3::Hasher::new();
             hasher.update(&room.to_bytes());
             hasher.update(server_name.as_str().as_bytes());

@@ -18,7 +18,7 @@ use crate::chat::features::timeline::annotations::REACTIONS_MAX;
 use crate::node::Node;
 use crate::store::{Committed, Entry, Outcome};
 use crate::types::annotation::{Annotation, AnnotationKind, check_reaction};
-use crate::types::event::{Besides, Body, Change, Event, Identity, MENTIONS_MAX, Msg};
+use crate::types::event::{Body, Change, Event, Identity, MENTIONS_MAX, Msg, TrailingFields};
 use crate::types::extension::Extensions;
 use crate::types::id::{AccountId, EventId, Mid};
 use crate::types::message::EditTrailer;
@@ -216,7 +216,7 @@ impl ImportedMessage {
 
         let text = self.full_text();
         let mentions = self.mentions.iter().copied().take(MENTIONS_MAX).collect();
-        let besides = Besides { mentions, access, manner: Manner::of(&text).0 };
+        let trailing_fields = TrailingFields { mentions, access, manner: Manner::of(&text).0 };
         let message = Body::Msg(Msg { nick: self.nick.clone(), text });
         let mut extras = self.extras.clone();
         extras.is_thread_only = is_thread_only;
@@ -224,7 +224,7 @@ impl ImportedMessage {
         details.extensions = self.extensions.clone();
         details.attention.urgent_for.clone_from(&self.urgent_for);
         let kind = message.kind();
-        let body = details.encode_after(&message, &besides);
+        let body = details.encode_after(&message, &trailing_fields);
         events.push(Event { seq: 0, hlc, wall_ms: time_ms, room, actor: author, mid, kind, body });
         if bug!(ImportedMessageFirst) {
             events.rotate_right(1);

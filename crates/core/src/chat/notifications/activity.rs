@@ -28,7 +28,7 @@ use crate::types::flag::Flag;
 use crate::types::id::{AccountId, Log, Mid, RequestId, RoomId};
 use crate::types::time::{Hlc, Key, Now};
 use crate::types::vector::Vector;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 pub(crate) use watchers::Activity;
 
@@ -158,7 +158,7 @@ pub(crate) fn write_flags(
         let change = flag.to_change((*message).into());
         let written =
             node.append_change(now, Hlc::default(), (message.room, account, FLAG_MID), &change);
-        last = Some(written.map_err(|error| (Why::Forbidden, error))?);
+        last = Some(written.map_err(|error| (ErrorReason::Forbidden, error))?);
     }
     Ok(last)
 }

@@ -34,7 +34,7 @@ pub(super) fn describe(
         _ => name_of(event.actor),
     };
     let mut summary = event.summary(chars_max)?;
-    if event.besides().manner == Manner::Done && event.message_kind() == Kind::Text {
+    if event.trailing_fields().manner == Manner::Done && event.message_kind() == Kind::Text {
         summary = format!("{name} {summary}").into();
     }
     let title = if event.room.is_conversation() {

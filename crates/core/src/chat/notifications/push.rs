@@ -41,7 +41,7 @@ use crate::node::Node;
 use crate::store::{Batch, Committed, LoadedState, Outcome, Rows};
 use crate::text;
 use crate::types::event::Identity;
-use crate::types::id::{AccountId, Mid, RequestId, SessionId, Slot};
+use crate::types::id::{AccountId, Mid, RequestId, ServerName, SessionId};
 use crate::types::push::{
     Endpoint, Occasion, Push, PushId, PushOutcome, PushSettings, Subscription, SubscriptionId,
     Urgency,
@@ -301,7 +301,7 @@ impl Pushes {
 }
 
 /// A server's rendezvous hash for an account. The highest ranks first.
-pub fn rank_score(account: AccountId, server: &Slot) -> [u8; 32] {
+pub fn rank_score(account: AccountId, server: &ServerName) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new();
     hasher.update(&account.to_bytes()).update(server.as_str().as_bytes()).finalize().into()
 }

@@ -6,8 +6,8 @@ use super::*;
 
 const PAT: AccountId = AccountId::new(7);
 
-fn server_name(name: &str) -> Slot {
-    Slot::new(name).unwrap()
+fn server_name(name: &str) -> ServerName {
+    ServerName::new(name).unwrap()
 }
 
 fn at(seconds: u64) -> Now {

@@ -7,7 +7,7 @@ use crate::bugs::bug;
 use crate::chat::registers;
 use crate::text;
 use crate::types::id::AccountId;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AccountKind {
@@ -33,7 +33,7 @@ pub(crate) enum Ability {
 
 pub(crate) fn not_a_person() -> Refusal {
     (
-        Why::Forbidden,
+        ErrorReason::Forbidden,
         text!(
             "account-is-not-a-person",
             "nobody logs in to that account; choose a person's account"

@@ -12,7 +12,7 @@ use crate::chat::registers::{self, EXTERNAL};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl Rooms {
     /// An external member's terms. Without a record, the ID decides, so that a server that lacks the record can tell too.
@@ -103,7 +103,10 @@ impl Rooms {
     /// Checks that two users can write to each other.
     pub(crate) fn check_direct(&self, from: AccountId, to: AccountId) -> Result<(), Refusal> {
         if self.hides_user(from, to) {
-            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
+            return Err((
+                ErrorReason::NoSuchPerson,
+                text!("no-such-account", "there is no such account"),
+            ));
         }
         self.check_can_converse(from, to)
     }
@@ -117,7 +120,7 @@ impl Rooms {
         if self.can_converse(one, other) {
             return Ok(());
         }
-        Err((Why::Forbidden, needs_shared_room()))
+        Err((ErrorReason::Forbidden, needs_shared_room()))
     }
 }
 

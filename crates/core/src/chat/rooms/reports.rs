@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::Rooms;
 use crate::chat::registers::{self, REPORT};
 use crate::types::first_sixteen;
-use crate::types::id::{AccountId, EventId, Mid, RoomId, Slot};
+use crate::types::id::{AccountId, EventId, Mid, RoomId, ServerName};
 
 /// A user's registers for one server. The spare ones let a closed one rest.
 const REGISTERS_MAX: u128 = 2 * OWN_REPORTS_MAX as u128;
@@ -69,7 +69,11 @@ impl Rooms {
 
     /// The register for a user's next report at a server. It is the one that has been free for longest, because the
     /// other side of a partition may still close the report that a register last held.
-    pub(crate) fn free_report_subkey(&self, reporter: AccountId, server: &Slot) -> Option<u128> {
+    pub(crate) fn free_report_subkey(
+        &self,
+        reporter: AccountId,
+        server: &ServerName,
+    ) -> Option<u128> {
         let first = first_sixteen(&blake3::hash(server.as_str().as_bytes()));
         let register = |subkey: &u128| registers::report_header(reporter, *subkey);
         (0..REGISTERS_MAX)

@@ -15,7 +15,7 @@ use crate::text;
 use crate::types::id::{AccountId, Origin, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key};
-use crate::wire::session::{ROOMS_OPEN_MAX, Why};
+use crate::wire::session::{ErrorReason, ROOMS_OPEN_MAX};
 
 /// Everything that the servers share about a visitor. Only the visitor's own server changes it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
@@ -97,7 +97,7 @@ impl Rooms {
         if self.is_visitor(account) {
             let nick = self.display_name(account);
             return Err((
-                Why::Forbidden,
+                ErrorReason::Forbidden,
                 text!(
                     "user-has-no-account",
                     "{nick} has no account; ask them to register first",

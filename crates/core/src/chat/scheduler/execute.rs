@@ -19,14 +19,14 @@ use crate::chat::sessions::messages::mentions::with_current_nicks;
 use crate::node::Node;
 use crate::store::Committed;
 use crate::store::plans::{FoundPlans, FoundScheduled};
-use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg, TEXT_BYTES_MAX};
+use crate::types::event::{Body, Direct, Event, Identity, Msg, TEXT_BYTES_MAX, TrailingFields};
 use crate::types::extension::Extensions;
 use crate::types::flag::Flag;
 use crate::types::message::{Extras, MessageDetails};
 use crate::types::message_style::Manner;
 use crate::types::push::Occasion;
 use crate::types::time::{Key, Now};
-use crate::wire::session::{Line, Why};
+use crate::wire::session::{ErrorReason, Line};
 
 /// Tells users whose plans have changed.
 pub(crate) fn announce_changes(chat: &mut Chat, node: &mut Node, committed: &Committed) {
@@ -87,12 +87,12 @@ fn handle_due(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled)
     }
     let failure = match check_author(chat, now_ms, plan) {
         _ if now_ms > message.mid.unix_ms() + LATE_MAX_MS => NotSent::Late,
-        Err((Why::NotReady, _)) => return Some(now_ms + TURN_MS),
+        Err((ErrorReason::NotReady, _)) => return Some(now_ms + TURN_MS),
         Err(_) if !bug!(ScheduledUnchecked) => NotSent::LoggedOut,
         _ => match permit(chat, now_ms, plan).map(|to| send(chat, node, now, to, plan)) {
             None => NotSent::Refused,
             Some(Ok(())) => return None,
-            Some(Err((Why::Full | Why::Invalid, _))) => NotSent::TooManyMentions,
+            Some(Err((ErrorReason::Full | ErrorReason::Invalid, _))) => NotSent::TooManyMentions,
             Some(Err(_)) => return Some(now_ms + TURN_MS),
         },
     };
@@ -175,7 +175,8 @@ fn unsent_line(chat: &Chat, plan: &FoundScheduled) -> Line {
     let body = body(chat, plan);
     let mut details = MessageDetails::default();
     details.extensions = Extensions::marking(plan.content.extensions.mark());
-    let besides = Besides { manner: Manner::of(&plan.content.text).0, ..Besides::default() };
+    let trailing_fields =
+        TrailingFields { manner: Manner::of(&plan.content.text).0, ..TrailingFields::default() };
     let event = Event {
         seq,
         hlc,
@@ -184,7 +185,7 @@ fn unsent_line(chat: &Chat, plan: &FoundScheduled) -> Line {
         actor,
         mid,
         kind: body.kind(),
-        body: details.encode_after(&body, &besides),
+        body: details.encode_after(&body, &trailing_fields),
     };
     Line { origin, event: event.into() }
 }

@@ -11,7 +11,7 @@ use crate::chat::sessions::gateway::replay;
 use crate::chat::sessions::restrictions;
 use crate::node::Node;
 use crate::node::availability::ProgressReport;
-use crate::types::id::{AccountId, LinkId, RoomId, SessionId, Slot};
+use crate::types::id::{AccountId, LinkId, RoomId, ServerName, SessionId};
 use crate::types::time::Time;
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{Item, Moving};
@@ -29,7 +29,7 @@ const LEAVING_PERIOD: Duration = Duration::from_millis(250);
 pub(crate) struct Announced {
     report: Option<ProgressReport>,
     /// The servers that clients should try, while this one is cut off.
-    candidates: Option<Vec<Slot>>,
+    candidates: Option<Vec<ServerName>>,
     /// The sessions that have yet to be sent away, while this server is withdrawn.
     remaining: Option<Vec<SessionId>>,
     next_group_at: Time,
@@ -67,7 +67,7 @@ pub(crate) fn send_report(node: &mut Node, links: &[LinkId]) {
     ephemeral::send(node, links, vec![event]);
 }
 
-pub(crate) fn on_report(node: &mut Node, server: &Slot, event: &RawEphemeral) {
+pub(crate) fn on_report(node: &mut Node, server: &ServerName, event: &RawEphemeral) {
     if let Ok(report) = postcard::from_bytes(&event.what) {
         node.on_progress_report(server, report);
     }

@@ -57,7 +57,7 @@ enum BalanceStep {
     /// Nothing.
     Idle,
     /// Ask one client to move to each of these servers.
-    Ask(Vec<LinkId>),
+    RequestMoves(Vec<LinkId>),
     /// Balance is restored, after this many move requests.
     Done(u64),
 }
@@ -134,7 +134,7 @@ impl Balance {
             *lacks -= 1;
             targets.push(*link);
         }
-        BalanceStep::Ask(targets)
+        BalanceStep::RequestMoves(targets)
     }
 
     /// Whether an account is in its cooldown.
@@ -208,7 +208,7 @@ impl Chat {
                 let message = format!("client load is balanced again: {moves} were asked to move");
                 return node.log(Severity::Info, message);
             }
-            BalanceStep::Ask(targets) => targets,
+            BalanceStep::RequestMoves(targets) => targets,
         };
         let left_alone = |account| self.balance.is_in_cooldown(now.time, account);
         let idle = self.sessions.movable(now.time, settled, left_alone, targets.len());

@@ -17,7 +17,7 @@ use crate::chat::sessions::gateway::notices::NOTICE_EVENT;
 use crate::chat::sessions::gateway::users::PROFILE_EVENT;
 use crate::chat::{Chat, calls};
 use crate::node::Node;
-use crate::types::id::{LinkId, Slot};
+use crate::types::id::{LinkId, ServerName};
 use crate::types::time::Now;
 use crate::wire::frame::{EPHEMERAL_BATCH_MAX, EphemeralBatch, Frame, RawEphemeral};
 
@@ -32,7 +32,7 @@ impl Chat {
         &mut self,
         node: &mut Node,
         now: Now,
-        server_name: &Slot,
+        server_name: &ServerName,
         event: RawEphemeral,
     ) {
         match event.number {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use crate::chat::features::admin::tcp_addresses::TcpAddresses;
 use crate::config::Members;
-use crate::types::id::{AccountId, RoomId, Slot};
+use crate::types::id::{AccountId, RoomId, ServerName};
 use crate::types::secret_link::main_web_address;
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::ServerAddr;
@@ -24,16 +24,16 @@ const WEB_ADDRESS_BYTES_MAX: usize = "https://".len() + ADDRESS_BYTES_MAX;
 /// The addresses of the configured servers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Listeners {
-    tcp: BTreeMap<Slot, Vec<String>>,
+    tcp: BTreeMap<ServerName, Vec<String>>,
     /// Each server's web app, in the order of the configuration: as configured here, until that server reports it.
-    web: Vec<(Slot, Option<String>)>,
+    web: Vec<(ServerName, Option<String>)>,
     /// Whether this server's configuration admits guests on no listener.
     pub(crate) refuse_guests: bool,
 }
 
 impl Listeners {
     /// Replaces a server's TCP addresses.
-    pub(crate) fn set(&mut self, server: &Slot, mut addresses: Vec<String>) {
+    pub(crate) fn set(&mut self, server: &ServerName, mut addresses: Vec<String>) {
         addresses.retain(|address| address.len() <= ADDRESS_BYTES_MAX);
         addresses.truncate(ADDRESSES_MAX);
         if addresses.is_empty() {
@@ -44,12 +44,12 @@ impl Listeners {
     }
 
     /// Sets the web addresses that this server's configuration names.
-    pub(crate) fn configure_web(&mut self, addresses: Vec<(Slot, Option<String>)>) {
+    pub(crate) fn configure_web(&mut self, addresses: Vec<(ServerName, Option<String>)>) {
         self.web = addresses;
     }
 
     /// The address of one server's web app.
-    pub(crate) fn web_address(&self, server: &Slot) -> Option<&str> {
+    pub(crate) fn web_address(&self, server: &ServerName) -> Option<&str> {
         self.web.iter().find(|(server_name, _)| server_name == server)?.1.as_deref()
     }
 
@@ -76,14 +76,14 @@ impl Listeners {
     }
 
     /// The origin for a link that this server sends: the cluster's public name, or else its own address, since it is up.
-    pub(crate) fn link_origin(&self, me: &Slot) -> &str {
+    pub(crate) fn link_origin(&self, me: &ServerName) -> &str {
         let (origins, _) = self.webhook_origins();
         let own = self.web_address(me).filter(|own| origins.contains(own));
         own.or(origins.first().copied()).unwrap_or_default()
     }
 
     /// The event that describes this server to a new link, if there is anything to send.
-    pub(crate) fn event_for_new_link(&self, me: &Slot) -> Option<RawEphemeral> {
+    pub(crate) fn event_for_new_link(&self, me: &ServerName) -> Option<RawEphemeral> {
         if self.web.is_empty() && !self.tcp.contains_key(me) {
             return None;
         }
@@ -98,7 +98,7 @@ impl Listeners {
     }
 
     /// Handles another server's [`Self::event_for_new_link`].
-    pub(crate) fn receive(&mut self, server: &Slot, event: &RawEphemeral) {
+    pub(crate) fn receive(&mut self, server: &ServerName, event: &RawEphemeral) {
         let Ok((tcp, rest)) = postcard::take_from_bytes(&event.what) else { return };
         self.set(server, tcp);
         let entry = self.web.iter_mut().find(|(server_name, _)| server_name == server);

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::types::id::{AccountId, RoomId, Slot};
+use crate::types::id::{AccountId, RoomId, ServerName};
 use crate::types::problem::{Findings, Problem};
 use crate::wire::frame::RawEphemeral;
 
@@ -20,9 +20,9 @@ pub(crate) const FINDINGS_EVENT: u16 = 31;
 pub(crate) struct Problems {
     own: Vec<Problem>,
     own_findings: Option<Findings>,
-    pub(crate) peer_findings: BTreeMap<Slot, Findings>,
+    pub(crate) peer_findings: BTreeMap<ServerName, Findings>,
     /// Only linked servers that have problems.
-    remote: BTreeMap<Slot, Vec<Problem>>,
+    remote: BTreeMap<ServerName, Vec<Problem>>,
     /// Whether anything has changed since [`Self::take_changed`].
     is_changed: bool,
 }
@@ -59,7 +59,7 @@ impl Problems {
         })
     }
 
-    pub(crate) fn receive_findings(&mut self, server: &Slot, event: &RawEphemeral) {
+    pub(crate) fn receive_findings(&mut self, server: &ServerName, event: &RawEphemeral) {
         if let Ok(findings) = postcard::from_bytes(&event.what) {
             self.peer_findings.insert(server.clone(), findings);
         }
@@ -88,7 +88,7 @@ impl Problems {
     }
 
     /// Handles another server's event.
-    pub(crate) fn receive(&mut self, server: &Slot, event: &RawEphemeral) {
+    pub(crate) fn receive(&mut self, server: &ServerName, event: &RawEphemeral) {
         let Ok(problems) = postcard::from_bytes::<Vec<Problem>>(&event.what) else { return };
         self.is_changed |= self.remote.remove(server).is_some();
         if !problems.is_empty() {
@@ -98,7 +98,7 @@ impl Problems {
     }
 
     /// Drops what a server has reported.
-    pub(crate) fn forget(&mut self, server: &Slot) {
+    pub(crate) fn forget(&mut self, server: &ServerName) {
         self.peer_findings.remove(server);
         self.is_changed |= self.remote.remove(server).is_some();
     }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::*;
 use crate::chat::features::majority::MajorityStatus;
-use crate::chat::features::{Nick, Tell as _};
+use crate::chat::features::{FeatureUpdate as _, Nick};
 use crate::kit::{Disk, Servers};
 use crate::types::id::RequestId;
 use crate::wire::session::Plain;
@@ -78,7 +78,10 @@ fn server_with_a_hung_disk_withdraws_and_returns_after_a_quiet_period() {
     assert!(!servers.is_ready(0));
     pass(&mut servers, 7000);
     assert!(servers.is_ready(0));
-    assert!(replica(&servers, 1).node.is_unsteady(&slot(1)), "it gets no clients by rebalancing");
+    assert!(
+        replica(&servers, 1).node.is_unsteady(&nth_name(1)),
+        "it gets no clients by rebalancing"
+    );
 }
 
 #[test]
@@ -148,7 +151,7 @@ fn cut_off_server_keeps_serving_and_tells_old_and_new_clients() {
 
     pass(&mut servers, 1000);
     attach(&mut servers, 0, 2);
-    let cut_off = MajorityStatus::new(false, vec![slot(2), slot(3)]);
+    let cut_off = MajorityStatus::new(false, vec![nth_name(2), nth_name(3)]);
     assert_eq!(take_statuses(&mut servers), vec![cut_off; 3], "also before the welcome");
     assert!(servers.is_ready(0) && replica(&servers, 1).node.confirms_majority());
 
@@ -171,7 +174,7 @@ fn candidates_are_the_servers_that_may_form_a_majority_without_this_one() {
     [0, 1].into_iter().for_each(|n| five.unlink(n));
     five.link(0, 1);
     pass(&mut five, 4000);
-    assert_eq!(replica(&five, 0).node.majority_candidates(), [3, 4, 5].map(slot));
+    assert_eq!(replica(&five, 0).node.majority_candidates(), [3, 4, 5].map(nth_name));
 }
 
 #[test]
@@ -189,7 +192,7 @@ fn flapping_is_a_fault_for_a_minute_and_restarts_are_not() {
         }
         let [own, of_peer] = [0, 1].map(|n| replica(&servers, n).recent_faults());
         assert_eq!((own.is_often_cut_off, of_peer.is_often_cut_off), (!restarts, false));
-        assert_eq!(of_peer.flapping_peers.contains(&slot(1)), !restarts);
+        assert_eq!(of_peer.flapping_peers.contains(&nth_name(1)), !restarts);
 
         pass(&mut servers, 60_000);
         assert_eq!(replica(&servers, 0).recent_faults(), Default::default());
@@ -230,7 +233,7 @@ fn server_whose_peers_flap_in_turn_does_not_blame_itself() {
 
     let faults = replica(&servers, 0).recent_faults();
     assert!(!faults.is_often_cut_off);
-    assert_eq!(faults.flapping_peers, [2, 3].map(slot));
+    assert_eq!(faults.flapping_peers, [2, 3].map(nth_name));
 }
 
 #[test]

@@ -68,10 +68,10 @@ fn full_disk_redirects_clients_once_if_peers_exist() {
 #[test]
 fn repaired_disk_counts_once_all_peers_announced() {
     let disk_health = |links: &[u8]| {
-        let mut replica = of_three(Standing::Lossy, links);
+        let mut replica = of_three(DiskHealth::Lossy, links);
         replica.handle_timeout(at(100));
         replica.node.broadcast.disk_health()
     };
-    assert_eq!(disk_health(&[3]), Standing::Lossy);
-    assert_eq!(disk_health(&[2, 3]), Standing::Sound);
+    assert_eq!(disk_health(&[3]), DiskHealth::Lossy);
+    assert_eq!(disk_health(&[2, 3]), DiskHealth::Sound);
 }

@@ -13,7 +13,7 @@ fn drain_waits_for_peer_acknowledgement() {
 
     // Being sent and on this disk is not enough. The log's boot event counts too.
     let batch = save(&mut replica).expect("the event is written");
-    assert_eq!(replica.drain().missing, [(slot(2), 2)]);
+    assert_eq!(replica.drain().missing, [(nth_name(2), 2)]);
     let last = batch.entries.last().expect("two events");
     let have = |upto| Have { log: Log::of(replica.node.config.me.origin), upto, chain: last.chain };
     let haves = vec![have(2)];
@@ -23,7 +23,7 @@ fn drain_waits_for_peer_acknowledgement() {
 
     // An unlinked server is listed, but not waited for if it has everything.
     replica.handle(at(5), Input::LinkDown(LINK));
-    assert_eq!(replica.drain().unreachable, [slot(2)]);
+    assert_eq!(replica.drain().unreachable, [nth_name(2)]);
     assert!(replica.drain().is_done());
 }
 
@@ -49,17 +49,17 @@ fn drain_ignores_later_events_of_peers() {
     replica.handle(at(2), Input::Frame(LINK, pushed(2)));
     save(&mut replica);
     // The other server creates them and has not announced that they are on its disk.
-    assert_eq!(replica.drain().missing, [(slot(2), 1)]);
+    assert_eq!(replica.drain().missing, [(nth_name(2), 1)]);
     assert_eq!(replica.drain().not_replicated, 1);
 }
 
 #[test]
 fn drain_completes_without_clients_or_missing_events() {
-    let missing = vec![(slot(2), 1)];
+    let missing = vec![(nth_name(2), 1)];
     assert!(DrainStatus::default().is_done());
     assert!(!DrainStatus { sessions: 1, ..DrainStatus::default() }.is_done());
     assert!(!DrainStatus { missing, ..DrainStatus::default() }.is_done());
-    let unreachable = vec![slot(2)];
+    let unreachable = vec![nth_name(2)];
     assert!(
         DrainStatus { unreachable, ..DrainStatus::default() }.is_done(),
         "nobody is waited for"
@@ -84,7 +84,7 @@ fn drain_redirects_clients_once_and_can_be_cancelled() {
 #[test]
 fn clients_are_redirected_to_responsive_servers_or_all() {
     let named = |links: &[u8], stops_at: u64| {
-        let mut replica = of_three(Standing::Sound, links);
+        let mut replica = of_three(DiskHealth::Sound, links);
         replica.handle(at(2), Input::SessionUp(SessionId(1)));
         for ms in (3..stops_at).step_by(500) {
             replica.handle_timeout(at(ms));
@@ -105,10 +105,10 @@ fn clients_are_redirected_to_responsive_servers_or_all() {
         });
         servers.unwrap().into_iter().map(|server| server.name).collect::<Vec<_>>()
     };
-    assert_eq!(named(&[3], 3), [slot(3)], "the other is not linked");
-    assert_eq!(named(&[2, 3], 3), [slot(2), slot(3)]);
-    assert_eq!(named(&[2, 3], 2600), [slot(3)], "the other has been silent for long");
-    assert_eq!(named(&[], 3), [slot(2), slot(3)]);
+    assert_eq!(named(&[3], 3), [nth_name(3)], "the other is not linked");
+    assert_eq!(named(&[2, 3], 3), [nth_name(2), nth_name(3)]);
+    assert_eq!(named(&[2, 3], 2600), [nth_name(3)], "the other has been silent for long");
+    assert_eq!(named(&[], 3), [nth_name(2), nth_name(3)]);
 }
 
 #[test]

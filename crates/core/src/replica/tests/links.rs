@@ -40,7 +40,7 @@ fn a_link_that_falls_silent_is_suspected_pinged_and_closed() {
     let first: Vec<u64> = emitted.iter().map(|(ms, _)| *ms).take(3).collect();
     assert_eq!(first, [100, 600, 1100]);
     assert_eq!(emitted.last(), Some(&(5100, "close")));
-    assert_eq!(replica.node.unreachable(), [slot(2)]);
+    assert_eq!(replica.node.unreachable(), [nth_name(2)]);
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn protocol_violation_closes_link() {
         let closed = |output: &Output| matches!(output, Output::Close(link, _) if *link == LINK);
         assert!(emitted.iter().any(closed), "{emitted:?}");
         let [(Severity::Warn, reason)] = logged(&emitted)[..] else { panic!("{emitted:?}") };
-        assert_eq!(replica.node.unreachable(), [slot(2)]);
+        assert_eq!(replica.node.unreachable(), [nth_name(2)]);
         reason.to_string()
     };
     let hello = crate::wire::frame::Hello {
@@ -77,7 +77,7 @@ fn protocol_violation_closes_link() {
         origin: Origin::at(0, 1),
         wall_ms: 0,
         addr: String::new(),
-        standing: Standing::Sound,
+        standing: DiskHealth::Sound,
         common: None,
         roster: None,
         admits_guests: None,
@@ -114,7 +114,7 @@ fn older_certificate_is_rejected() {
     let emitted = outputs(&mut replica);
     assert!(emitted.contains(&Output::Close(LinkId(3), reason.into())), "{emitted:?}");
     assert_eq!(logged(&emitted)[0].0, Severity::Error);
-    assert_eq!(replica.node.unreachable(), [] as [Slot; 0], "the other one stays");
+    assert_eq!(replica.node.unreachable(), [] as [ServerName; 0], "the other one stays");
 }
 
 #[test]

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::kit::{self, Disk, Servers, WALL_MS, slot};
+use crate::kit::{self, Disk, Servers, WALL_MS, nth_name};
 use crate::node::membership::{Candidate, MemberStatus, Progress, RosterChange};
 use crate::replica::Replica;
 use crate::types::event::Event;
-use crate::types::id::{Log, Origin, ServerId, Slot};
+use crate::types::id::{Log, Origin, ServerId, ServerName};
 use crate::types::roster::{
     ClusterView, JoinTicket, Member, Roster, RosterKey, Stage, StoredRoster, client_key,
 };
@@ -29,7 +29,7 @@ fn disk(n: usize) -> ServerId {
 impl Cluster {
     fn of(founders: u8) -> Self {
         let member = |n: u8| Member {
-            name: slot(n),
+            name: nth_name(n),
             generation: 0,
             disk: kit::peer(n).server,
             stage: Stage::Full,
@@ -210,7 +210,7 @@ fn an_address_changes_without_a_quorum_and_spreads() {
 #[test]
 fn site_outlasts_a_recovery_without_it_and_both_sides_say_that_it_should_join() {
     let mut cluster = Cluster::of(4);
-    let ship = Site { name: Slot::new("ship").unwrap(), is_voter: false };
+    let ship = Site { name: ServerName::new("ship").unwrap(), is_voter: false };
     cluster.change(0, &RosterChange::SetSite(disk(3), Some(ship))).unwrap();
     cluster.run(Duration::from_secs(1));
     (1..4).for_each(|n| cluster.0.kill(n));

@@ -22,18 +22,18 @@ fn change() -> Change {
 
 fn peer(n: u8, minor: u16) -> Peer {
     Peer {
-        slot: slot(n),
+        slot: nth_name(n),
         generation: 0,
         server: ServerId::new(n.into()),
         origin: Origin::at(0, n.into()),
-        standing: Standing::Sound,
+        standing: DiskHealth::Sound,
         minor,
     }
 }
 
 /// `s1` of three, linked with these servers, each of that minor version.
 fn linked_with(servers: &[(u8, u16)]) -> Replica {
-    let mut replica = of_three(Standing::Sound, &[]);
+    let mut replica = of_three(DiskHealth::Sound, &[]);
     for (n, minor) in servers {
         replica.handle(at(1), Input::LinkUp(LinkId((*n).into()), peer(*n, *minor)));
     }
@@ -142,7 +142,7 @@ fn older_server_is_disconnected_before_change_is_forwarded() {
         _ => false,
     };
     assert!(!emitted.iter().any(reaches_it), "{emitted:?}");
-    assert_eq!(replica.node.unreachable(), [slot(3)]);
+    assert_eq!(replica.node.unreachable(), [nth_name(3)]);
     // It may come back as soon as it is upgraded, and this server writes changes too.
     let admitted = [OLD, NEW].map(|minor| replica.admits(&peer(3, minor)));
     assert_eq!(admitted, [Err(too_old(3)), Ok(())]);

@@ -7,7 +7,7 @@ use crate::wire::session::FEATURES_SINCE;
 #[test]
 fn multipart_response_is_delivered_whole() {
     let (mut client, conn) = attached();
-    submit(&mut client, 1, 5, Ask::Rooms);
+    submit(&mut client, 1, 5, ClientRequest::Rooms);
     let [Request::Rooms(rooms)] = &requests(&mut client)[..] else { panic!("no ask") };
     let request = read::<ListRooms>(rooms).request;
     let list = |name: &str, more| {
@@ -64,7 +64,7 @@ fn name_lost_during_failover_is_reported() {
 #[test]
 fn unanswered_request_fails_over_and_times_out() {
     let (mut client, conn) = attached();
-    submit(&mut client, 1, 5, Ask::Rooms);
+    submit(&mut client, 1, 5, ClientRequest::Rooms);
     assert_eq!(requests(&mut client).len(), 1);
     fail_over(&mut client, conn, welcome("s2"));
     assert!(matches!(&requests(&mut client)[..], [Request::Attach(_), Request::Rooms(_)]));
@@ -73,8 +73,8 @@ fn unanswered_request_fails_over_and_times_out() {
     assert!(events(&mut client).contains(&failed));
 }
 
-fn sets_topic() -> Ask {
-    Ask::Topic { room: "lobby".into(), text: Some("tea".into()) }
+fn sets_topic() -> ClientRequest {
+    ClientRequest::Topic { room: "lobby".into(), text: Some("tea".into()) }
 }
 
 /// The welcome of a server that supports change ids.
@@ -133,7 +133,7 @@ fn read_request_has_no_change_id() {
     let (conn, _) = dialed(&mut client);
     accept(&mut client, 0, conn, newer("s1", CLOCK_MS));
     drain(&mut client);
-    submit(&mut client, 1, 5, Ask::Topic { room: "lobby".into(), text: None });
+    submit(&mut client, 1, 5, ClientRequest::Topic { room: "lobby".into(), text: None });
     let requested = requests(&mut client);
     assert!(matches!(requested[..], [Request::Topic(_)]), "{requested:?}");
 }
@@ -148,7 +148,7 @@ fn client_exposes_its_state() {
     accept(&mut client, 0, conn, welcome("s1"));
     assert_eq!((client.server(), client.account()), (Some(&server_name("s1")), Some(ME)));
     assert_eq!(client.clock_ms(at(7)), CLOCK_MS + 7);
-    let names: Vec<Slot> = client.servers().into_iter().map(|server| server.name).collect();
+    let names: Vec<ServerName> = client.servers().into_iter().map(|server| server.name).collect();
     assert_eq!(names, ["s1", "s2", "s3"].map(server_name));
     drain(&mut client);
     send_text(&mut client, 1, "one");
@@ -217,7 +217,7 @@ fn requested_name_is_answered_and_assigned_name_is_reported() {
         attach.nick.clone()
     };
     let (mut client, conn) = attached();
-    submit(&mut client, 1, 4, Ask::Nick { nick: "anna".into() });
+    submit(&mut client, 1, 4, ClientRequest::Nick { nick: "anna".into() });
     let [Request::Nick(nick)] = &requests(&mut client)[..] else { panic!("no ask") };
     client.handle(at(2), Input::Item(conn, named(read::<Nick>(nick).request, "anna", None)));
     let [ClientEvent::Answered { ticket: Ticket(4), answer: Answer::Named(answer) }] =
@@ -260,5 +260,5 @@ fn unsupported_request_fails_with_reason() {
     };
     let reason = "s1 does not support that: it runs an older version; upgrade it";
     assert_eq!(failure.to_string(), reason);
-    assert_eq!(client.refusals().why(Ticket(5), failure), Some(Why::UnknownRequest));
+    assert_eq!(client.refusals().why(Ticket(5), failure), Some(ErrorReason::UnknownRequest));
 }

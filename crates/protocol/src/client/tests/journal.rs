@@ -371,7 +371,7 @@ fn new_ids_follow_restored_ones_despite_early_request() {
     let submitted = Note::Said { nth: 1, to, text, level: Level::Stored };
     let mut client =
         keeping([submitted, Note::Named { nth: 1, mid: before }].into_iter().collect());
-    submit(&mut client, 0, 4, Ask::Nick { nick: "anna".into() });
+    submit(&mut client, 0, 4, ClientRequest::Nick { nick: "anna".into() });
     attach(&mut client);
     send_text(&mut client, 5, "two");
     let (notes, _) = left(&mut client);

@@ -8,7 +8,7 @@ use crate::features::account::check_name::CheckName;
 use crate::features::account::login::{LoggedIn, Login};
 use crate::features::account::reset::ResetPassword;
 use crate::types::secret::Secret;
-use crate::wire::session::{Asked, FEATURES_SINCE};
+use crate::wire::session::{FEATURES_SINCE, RawRequest};
 
 const BOB: AccountId = AccountId::new(9);
 
@@ -19,11 +19,11 @@ fn login() -> Login {
 /// The client's requests as text, with logins decoded.
 fn request_texts(client: &mut Client) -> Vec<String> {
     let describe = |request: Request| match request {
-        Request::Feature(Asked { number: Login::NUMBER, what: payload, .. }) => {
+        Request::Feature(RawRequest { number: Login::NUMBER, what: payload, .. }) => {
             let login: Login = postcard::from_bytes(&payload).unwrap();
             format!("login {} {}", login.name, login.password.reveal())
         }
-        Request::Feature(Asked { number: CheckName::NUMBER, .. }) => "check the name".into(),
+        Request::Feature(RawRequest { number: CheckName::NUMBER, .. }) => "check the name".into(),
         Request::Attach(attach) => format!("attach {:?} as {:?}", attach.token, attach.nick),
         Request::Detach(_) => "detach".into(),
         other => panic!("{other:?}"),
@@ -32,7 +32,7 @@ fn request_texts(client: &mut Client) -> Vec<String> {
 }
 
 fn accept_login(client: &mut Client, conn: Conn) {
-    let update = LoggedIn { account: BOB, token: vec![5] }.to_fact();
+    let update = LoggedIn { account: BOB, token: vec![5] }.to_raw();
     client.handle(at(2), Input::Item(conn, Item::Fact(update)));
 }
 
@@ -107,7 +107,7 @@ fn pending_requests_do_not_apply_to_new_account() {
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
     accept(&mut client, 0, conn, Welcome { minor: FEATURES_SINCE, ..welcome("s1") });
-    submit(&mut client, 1, 5, Ask::Nick { nick: "cid".into() });
+    submit(&mut client, 1, 5, ClientRequest::Nick { nick: "cid".into() });
     client.log_in(at(1), login()).unwrap();
     let (conn, _) = dialed(&mut client);
     client.handle(at(2), Input::Connected(conn));
@@ -261,8 +261,14 @@ fn a_guest_attaches_without_the_name_check_if_a_server_is_too_old_for_it() {
     assert_eq!(request_texts(&mut client), ["attach [] as Some(\"bob\")"]);
 }
 
-fn refuse_because(client: &mut Client, ms: u64, conn: Conn, request: RequestId, reason: Why) {
-    let detail = RefusalDetail { request, why: reason }.to_fact();
+fn refuse_because(
+    client: &mut Client,
+    ms: u64,
+    conn: Conn,
+    request: RequestId,
+    reason: ErrorReason,
+) {
+    let detail = RefusalDetail { request, why: reason }.to_raw();
     for item in [Item::Fact(detail), super::refuse(request, reason.into())] {
         client.handle(at(ms), Input::Item(conn, item));
     }
@@ -282,7 +288,7 @@ fn awaiting_approval(config: Config) -> (Client, Conn) {
 fn keep_waiting(client: &mut Client, ms: u64, conn: Conn) -> Mid {
     let sent = requests(client);
     let [Request::Feature(poll)] = &sent[..] else { panic!("{sent:?}") };
-    refuse_because(client, ms, conn, poll.request, Why::ApprovalPending);
+    refuse_because(client, ms, conn, poll.request, ErrorReason::ApprovalPending);
     assert_eq!(drain(client), []);
     poll.mid
 }
@@ -309,7 +315,7 @@ fn waiting_for_approval_ends_after_ten_minutes() {
         keep_waiting(&mut client, ms, conn);
         client.handle_timeout(at(ms + 2000));
     }
-    assert_eq!((client.is_ended(), client.end_reason()), (true, Some(Why::Expired)));
+    assert_eq!((client.is_ended(), client.end_reason()), (true, Some(ErrorReason::Expired)));
 }
 
 #[test]
@@ -339,21 +345,21 @@ fn new_kind_of_login_fails_only_after_every_server_proved_too_old() {
     let (conn, _) = dialed(&mut client);
     client.handle(at(1000), Input::Connected(conn));
     refuse(&mut client, conn, Code::Protocol);
-    assert_eq!(client.end_reason(), Some(Why::UnknownRequest));
+    assert_eq!(client.end_reason(), Some(ErrorReason::UnknownRequest));
 }
 
 #[test]
 fn refused_login_and_refused_attach_each_keep_their_reason() {
     let (mut client, conn) = awaiting_approval(Config { token: vec![1], ..config() });
-    refuse_because(&mut client, 1, conn, RequestId(1), Why::WrongCode);
-    refuse_because(&mut client, 1, conn, RequestId(0), Why::SecondFactorRequired);
-    assert_eq!(client.login_refusal(), Some(Why::WrongCode));
-    assert_eq!(client.end_reason(), Some(Why::SecondFactorRequired));
+    refuse_because(&mut client, 1, conn, RequestId(1), ErrorReason::WrongCode);
+    refuse_because(&mut client, 1, conn, RequestId(0), ErrorReason::SecondFactorRequired);
+    assert_eq!(client.login_refusal(), Some(ErrorReason::WrongCode));
+    assert_eq!(client.end_reason(), Some(ErrorReason::SecondFactorRequired));
 }
 
 #[test]
 fn message_survives_a_paused_session_and_is_sent_after_the_next_login() {
-    for reason in [Why::LoginExpired, Why::SecondFactorRequired] {
+    for reason in [ErrorReason::LoginExpired, ErrorReason::SecondFactorRequired] {
         let journal = Some(journal_of(Some(ME)));
         let (mut client, conn) = attached_with(Config { journal: journal.clone(), ..config() });
         refuse_because(&mut client, 1, conn, RequestId(0), reason);
@@ -362,7 +368,7 @@ fn message_survives_a_paused_session_and_is_sent_after_the_next_login() {
 
         let token = client.token().to_vec();
         let (mut client, conn) = awaiting_approval(Config { journal, token, ..config() });
-        let update = LoggedIn { account: ME, token: vec![5] }.to_fact();
+        let update = LoggedIn { account: ME, token: vec![5] }.to_raw();
         for item in [Item::Fact(update), Item::Welcome(welcome("s1"))] {
             client.handle(at(2), Input::Item(conn, item));
         }
@@ -372,7 +378,7 @@ fn message_survives_a_paused_session_and_is_sent_after_the_next_login() {
 
 #[test]
 fn reauthenticating_keeps_the_account_and_resends_pending_messages() {
-    for (account, token, refusal) in [(ME, 5, None), (BOB, 1, Some(Why::Conflict))] {
+    for (account, token, refusal) in [(ME, 5, None), (BOB, 1, Some(ErrorReason::Conflict))] {
         let (mut client, conn) = attached();
         fail_over(&mut client, conn, Welcome { minor: FEATURES_SINCE, ..welcome("s2") });
         send_text(&mut client, 1, "hello");
@@ -380,7 +386,7 @@ fn reauthenticating_keeps_the_account_and_resends_pending_messages() {
         client.reauthenticate(at(101), &login()).unwrap();
         let (conn, _) = dialed(&mut client);
         client.handle(at(102), Input::Connected(conn));
-        let update = LoggedIn { account, token: vec![5] }.to_fact();
+        let update = LoggedIn { account, token: vec![5] }.to_raw();
         client.handle(at(102), Input::Item(conn, Item::Fact(update)));
         assert_eq!((client.token(), client.login_refusal()), (&[token][..], refusal));
         client.handle(at(103), Input::Item(conn, Item::Welcome(welcome("s2"))));

@@ -15,7 +15,7 @@ impl CutOffServer {
     pub(super) fn new(mut client: Client, conn: Conn, candidates: &[&str]) -> Self {
         let candidates = candidates.iter().map(|name| server_name(name)).collect();
         let status = MajorityStatus::new(false, candidates);
-        client.handle(at(10), Input::Item(conn, Item::Fact(status.to_fact())));
+        client.handle(at(10), Input::Item(conn, status.to_item()));
         Self { client, conn, now_ms: 10 }
     }
 
@@ -102,7 +102,7 @@ fn refusals_and_silence_keep_the_session_and_show_the_notice_until_the_majority_
     old.pass(3000);
     assert!(old.client.is_cut_off());
 
-    let back = MajorityStatus::new(true, Vec::new()).to_fact();
+    let back = MajorityStatus::new(true, Vec::new()).to_raw();
     let outputs = old.input(Input::Item(old.conn, Item::Fact(back.clone())));
     assert_eq!(outputs.last(), Some(&Output::Tell(back)));
     assert_eq!(old.pass(20_000), []);
@@ -150,11 +150,11 @@ fn client_that_arrives_at_a_cut_off_server_looks_for_a_second_before_it_sends() 
     client.handle(at(1), Input::Connected(conn));
 
     let status = MajorityStatus::new(false, vec![server_name("s2")]);
-    for item in [Item::Fact(status.to_fact()), Item::Welcome(welcome("s1"))] {
+    for item in [status.to_item(), Item::Welcome(welcome("s1"))] {
         client.handle(at(1), Input::Item(conn, item));
     }
     assert_eq!(sends(&mut client), []);
-    client.handle(at(1), Input::Item(conn, Item::Fact(status.to_fact())));
+    client.handle(at(1), Input::Item(conn, status.to_item()));
     assert_eq!(dialed(&mut client).1, "s2:1");
 
     client.handle_timeout(at(1000));

@@ -1,13 +1,13 @@
 //! What the application learns of edited and deleted messages.
 
 use super::*;
-use crate::features::Tell;
+use crate::features::FeatureUpdate;
 use crate::features::timeline::annotations::MessagesStale;
 use crate::types::extension::Extensions;
 use crate::types::message::{Annotations, Edit, MessageUpdate};
 
-fn receive(client: &mut Client, conn: Conn, update: &impl Tell) {
-    client.handle(at(3), Input::Item(conn, Item::Fact(update.to_fact())));
+fn receive(client: &mut Client, conn: Conn, update: &impl FeatureUpdate) {
+    client.handle(at(3), Input::Item(conn, update.to_item()));
 }
 
 fn edited(entry: &Line, text: &str) -> MessageUpdate {
@@ -49,10 +49,10 @@ fn lagging_server_does_not_bring_back_a_deleted_message() {
 
         client.handle(at(3), Input::Item(conn, shown(&secret)));
         receive(&mut client, conn, &edited(&secret, "hunter3"));
-        assert_eq!(drain(&mut client), [Output::Tell(deleted.to_fact())]);
+        assert_eq!(drain(&mut client), [Output::Tell(deleted.to_raw())]);
 
         let of = Target::Room("lobby".into());
-        submit(&mut client, 3, 1, Ask::History { of, before: None, limit: 5 });
+        submit(&mut client, 3, 1, ClientRequest::History { of, before: None, limit: 5 });
         let request = history_request(&mut client);
         answer_page(&mut client, conn, request, &secret, false);
         let [ClientEvent::Answered { answer: Answer::Page(page), .. }] = &events(&mut client)[..]

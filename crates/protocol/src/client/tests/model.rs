@@ -92,7 +92,7 @@ impl World {
             delivered: Vec::new(),
         };
         world.advance();
-        let open = Ask::Open { room: "lobby".into(), last: 10, mode: Mode::Watch };
+        let open = ClientRequest::Open { room: "lobby".into(), last: 10, mode: Mode::Watch };
         submit(&mut world.client, world.clock, 0, open);
         world.drain();
         world.serve(10);

@@ -138,7 +138,12 @@ fn held_messages_are_resent_one_by_one() {
 #[test]
 fn write_request_fails_with_reason() {
     let (mut client, mut conn) = attached();
-    submit(&mut client, 1000, 6, Ask::Topic { room: "lobby".into(), text: Some("tea".into()) });
+    submit(
+        &mut client,
+        1000,
+        6,
+        ClientRequest::Topic { room: "lobby".into(), text: Some("tea".into()) },
+    );
     for ms in [1000, 1010] {
         assert_eq!(reject(&mut client, &mut conn, ms, Code::Storage).len(), 1, "elsewhere");
     }

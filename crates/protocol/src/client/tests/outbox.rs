@@ -215,7 +215,7 @@ fn future_id_triggers_one_clock_check() {
         client.handle(at(3), Input::Item(conn, refuse(send.request, Code::BadMid)));
         assert_eq!(pinged(&mut client).is_some(), nth == 0, "{nth}");
     }
-    submit(&mut client, 4, 7, Ask::Rooms);
+    submit(&mut client, 4, 7, ClientRequest::Rooms);
     let [Request::Rooms(rooms)] = &requests(&mut client)[..] else { panic!("no ask") };
     let request = read::<ListRooms>(rooms).request;
     client.handle(at(5), Input::Item(conn, refuse(request, Code::BadMid)));

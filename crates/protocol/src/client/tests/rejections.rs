@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::features::refusal_detail::RefusalDetail;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The failure reported for a message rejected with this code, or `None` if it stays queued, and
 /// whether the client is still attached.
@@ -43,8 +43,10 @@ fn code_decides_between_failure_and_failover() {
 fn rejection_after_possible_acceptance_is_unsure() {
     let (mut client, conn) = attached();
     send_text(&mut client, 5, "one");
-    let topic =
-        |text: Option<&str>| Ask::Topic { room: "lobby".into(), text: text.map(Into::into) };
+    let topic = |text: Option<&str>| ClientRequest::Topic {
+        room: "lobby".into(),
+        text: text.map(Into::into),
+    };
     submit(&mut client, 2, 6, topic(Some("tea")));
     submit(&mut client, 2, 7, topic(None));
     assert_eq!(requests(&mut client).len(), 3);
@@ -110,7 +112,7 @@ fn session_rejection_ends_client_or_is_a_notice() {
 #[test]
 fn request_rejection_is_reported_and_busy_is_retried() {
     let (mut client, conn) = attached();
-    submit(&mut client, 1, 4, Ask::Rooms);
+    submit(&mut client, 1, 4, ClientRequest::Rooms);
     let [Request::Rooms(rooms)] = &requests(&mut client)[..] else { panic!("no ask") };
     let request = read::<ListRooms>(rooms).request;
     let busy = Refused { request, code: Code::Busy, reason: "later".into(), retry_ms: 200 };
@@ -129,11 +131,12 @@ fn request_rejection_is_reported_and_busy_is_retried() {
 fn detailed_reason_applies_only_to_its_request() {
     let (mut client, conn) = attached();
     // The second time, the reason refers to another request.
-    for (ticket, off, expected) in [(1, 0, Why::Banned), (2, 1, Why::Kicked)] {
+    for (ticket, off, expected) in [(1, 0, ErrorReason::Banned), (2, 1, ErrorReason::Kicked)] {
         send_text(&mut client, ticket, "hello");
         let request = sends(&mut client)[0].request;
         let detail =
-            RefusalDetail { request: RequestId(request.0 + off), why: Why::Banned }.to_fact();
+            RefusalDetail { request: RequestId(request.0 + off), why: ErrorReason::Banned }
+                .to_raw();
         for item in [Item::Fact(detail), refuse(request, Code::Kicked)] {
             client.handle(at(1), Input::Item(conn, item));
         }
@@ -169,7 +172,7 @@ enum Before {
 
 /// Whether a message is resent to a server that does not know its room. The detailed reason refers
 /// to the request `after` ids later.
-fn is_resent(before: Before, code: Why, after: u64) -> bool {
+fn is_resent(before: Before, code: ErrorReason, after: u64) -> bool {
     let (mut client, mut conn) = attached();
     send_text(&mut client, 1, "hello");
     let mut send = sends(&mut client).remove(0);
@@ -180,7 +183,7 @@ fn is_resent(before: Before, code: Why, after: u64) -> bool {
         conn = fail_over(&mut client, conn, welcome("s2"));
         send = sends(&mut client).remove(0);
     }
-    let detail = RefusalDetail { request: RequestId(send.request.0 + after), why: code }.to_fact();
+    let detail = RefusalDetail { request: RequestId(send.request.0 + after), why: code }.to_raw();
     for item in [Item::Fact(detail), refuse(send.request, Code::Unknown)] {
         client.handle(at(101), Input::Item(conn, item));
     }
@@ -191,11 +194,14 @@ fn is_resent(before: Before, code: Why, after: u64) -> bool {
 #[test]
 fn possibly_accepted_message_is_resent_until_room_is_known() {
     for before in [Before::Died, Before::Stored] {
-        assert!(is_resent(before, Why::NotHere, 0), "{before:?}");
-        assert!(!is_resent(before, Why::NoSuchRoom, 0), "{before:?}: it is gone");
-        assert!(!is_resent(before, Why::NotHere, 1), "{before:?}: that is about something else");
+        assert!(is_resent(before, ErrorReason::NotHere, 0), "{before:?}");
+        assert!(!is_resent(before, ErrorReason::NoSuchRoom, 0), "{before:?}: it is gone");
+        assert!(
+            !is_resent(before, ErrorReason::NotHere, 1),
+            "{before:?}: that is about something else"
+        );
     }
-    assert!(!is_resent(Before::NotAsked, Why::NotHere, 0), "nobody has it");
+    assert!(!is_resent(Before::NotAsked, ErrorReason::NotHere, 0), "nobody has it");
 }
 
 #[test]
@@ -203,7 +209,7 @@ fn request_beyond_a_servers_limit_is_refused_before_it_is_sent() {
     let (mut client, _) = attached();
     let long = "x".repeat(70_000);
     send_text(&mut client, 5, &long);
-    submit(&mut client, 2, 6, Ask::Topic { room: long.clone(), text: None });
+    submit(&mut client, 2, 6, ClientRequest::Topic { room: long.clone(), text: None });
     let to = Target::Nick(long);
     let send = Command::Send { ticket: Ticket(7), to, text: "hi".into(), level: Level::Stored };
     client.handle(at(2), Input::Command(send));

@@ -10,15 +10,15 @@ use crate::features::moderation::ban::{Ban, BanAction};
 use crate::features::timeline::annotations::EditMessage;
 use crate::features::timeline::plans::ScheduleMessage;
 use crate::features::user_ref::UserRef;
-use crate::features::{Feature as _, Tell};
+use crate::features::{Feature as _, FeatureUpdate};
 use crate::types::event::{Identity, Kick};
-use crate::wire::session::{Asked, MAJORITY_SINCE};
+use crate::wire::session::{MAJORITY_SINCE, RawRequest};
 
 const RESTRICTION: Key = Key { hlc: Hlc::at_ms(CLOCK_MS), origin: Origin::new(1), seq: 5 };
 const OLD: u16 = MAJORITY_SINCE - 1;
 
-fn update(client: &mut Client, conn: Conn, update: &impl Tell) {
-    client.handle(at(100), Input::Item(conn, Item::Fact(update.to_fact())));
+fn update(client: &mut Client, conn: Conn, update: &impl FeatureUpdate) {
+    client.handle(at(100), Input::Item(conn, update.to_item()));
 }
 
 fn next_server(minor: u16) -> Welcome {
@@ -55,7 +55,7 @@ fn relying(sealed: Option<Vec<u8>>) -> (Client, Conn, Mid) {
 }
 
 /// The only request that was sent, which must have this number.
-fn only_request(client: &mut Client, number: u16) -> Asked {
+fn only_request(client: &mut Client, number: u16) -> RawRequest {
     let mut requests = requests(client);
     requests.retain(|request| !matches!(request, Request::Attach(_)));
     match &requests[..] {
@@ -76,7 +76,7 @@ fn sent_mids(client: &mut Client) -> Vec<Mid> {
 fn messages_wait_until_the_new_server_has_the_restriction() {
     let (mut client, conn, mid) = relying(Some(vec![7]));
     let conn = fail_over(&mut client, conn, next_server(MAJORITY_SINCE));
-    let Asked { request, what, .. } = only_request(&mut client, ResendRestriction::NUMBER);
+    let RawRequest { request, what, .. } = only_request(&mut client, ResendRestriction::NUMBER);
     assert_eq!(postcard::from_bytes(&what), Ok(ResendRestriction::new(vec![7])));
 
     client.handle(at(101), Input::Item(conn, Item::Done(Plain { request })));
@@ -113,7 +113,7 @@ fn change_during_a_probe_prevents_the_move() {
     let request = old.connect(probe);
 
     let change = UnreplicatedRestriction::new(RESTRICTION, Dependents::All, None);
-    old.input(Input::Item(conn, Item::Fact(change.to_fact())));
+    old.input(Input::Item(conn, change.to_item()));
     let outputs = old.input(Input::Item(probe, Item::Done(Plain { request })));
     assert!(outputs.contains(&Output::Hangup(probe)) && !outputs.contains(&Output::Hangup(conn)));
 }
@@ -191,7 +191,7 @@ fn ban_at_an_older_server_holds_messages_back_and_is_named_when_lost() {
     let sentence = BanAction::Banned { for_ms: 0, reason: String::new() };
     let ban = Ban { room: lobby().id, whom: UserRef::Nick("bob".into()), sentence };
     client.ask(at(2), Ticket(9), &ban);
-    let Asked { request, mid, .. } = only_request(&mut client, Ban::NUMBER);
+    let RawRequest { request, mid, .. } = only_request(&mut client, Ban::NUMBER);
     update(&mut client, conn, &ChangeStatus::new(mid, RESTRICTION, None));
     client.handle(at(100), Input::Item(conn, Item::Done(Plain { request })));
     store_message(&mut client, conn);
@@ -258,7 +258,7 @@ fn restriction_outlasts_a_restart_with_its_messages() {
     adopting.adopt_journal(at(3), &journal);
 
     for (mut client, conn) in [(restarted, conn), (adopting, other_conn)] {
-        let Asked { request, .. } = only_request(&mut client, ResendRestriction::NUMBER);
+        let RawRequest { request, .. } = only_request(&mut client, ResendRestriction::NUMBER);
         client.handle(at(101), Input::Item(conn, Item::Done(Plain { request })));
         assert_eq!(sent_mids(&mut client).len(), 1);
     }
@@ -274,7 +274,7 @@ fn restriction_outlasts_a_restart_without_messages_until_a_server_has_it() {
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
     accept(&mut client, 0, conn, next_server(MAJORITY_SINCE));
-    let Asked { request, .. } = only_request(&mut client, ResendRestriction::NUMBER);
+    let RawRequest { request, .. } = only_request(&mut client, ResendRestriction::NUMBER);
 
     client.handle(at(101), Input::Item(conn, Item::Done(Plain { request })));
     for output in drain(&mut client) {
@@ -325,7 +325,7 @@ fn edit_that_is_held_back_is_explained_and_named_when_lost() {
     let (mut client, conn, mid) = relying(None);
     let message = Identity { room: lobby().id, account: AccountId::new(8), mid };
     client.ask(at(2), Ticket(9), &EditMessage { message, text: "he has left".into() });
-    let Asked { request, mid, .. } = only_request(&mut client, EditMessage::NUMBER);
+    let RawRequest { request, mid, .. } = only_request(&mut client, EditMessage::NUMBER);
     let key = Key { seq: RESTRICTION.seq + 2, ..RESTRICTION };
     update(&mut client, conn, &ChangeStatus::new(mid, key, None));
     client.handle(at(100), Input::Item(conn, Item::Done(Plain { request })));
@@ -342,8 +342,8 @@ fn edit_that_is_held_back_is_explained_and_named_when_lost() {
 fn room_that_a_lagging_server_refuses_is_explained() {
     for stale in [vec![], vec![(RESTRICTION.origin, 1)]] {
         let (mut client, conn) = at_first_server(MAJORITY_SINCE);
-        let why = ClosedWhy::Kicked { by: String::new(), reason: "not allowed".into() };
-        let closed = vec![RoomClosed { room: lobby().id, name: "lobby".into(), why }];
+        let reason = ClosedWhy::Kicked { by: String::new(), reason: "not allowed".into() };
+        let closed = vec![RoomClosed { room: lobby().id, name: "lobby".into(), why: reason }];
         let is_behind = !stale.is_empty();
 
         fail_over(&mut client, conn, Welcome { closed, stale, ..welcome("s2") });
@@ -393,7 +393,10 @@ fn first_edit_topic_or_scheduled_message_after_a_forced_move_is_refused_too() {
             client,
             200,
             9,
-            crate::client::Ask::Topic { room: "lobby".into(), text: Some("a secret".into()) },
+            crate::client::ClientRequest::Topic {
+                room: "lobby".into(),
+                text: Some("a secret".into()),
+            },
         );
     };
 

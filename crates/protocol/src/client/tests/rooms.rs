@@ -31,7 +31,7 @@ fn pending_work_addresses_room_by_id() {
     client.handle(at(3), Input::Disconnected(conn, "gone".into()));
     let (conn, _) = dialed(&mut client);
     send_text(&mut client, 1, "hello");
-    submit(&mut client, 3, 2, Ask::Close { room: "Lobby".into(), mode: CloseMode::Keep });
+    submit(&mut client, 3, 2, ClientRequest::Close { room: "Lobby".into(), mode: CloseMode::Keep });
     let rooms = vec![OpenedRoom { name: "hall".into(), ..lobby() }];
     accept(&mut client, 4, conn, Welcome { minor: IDS_SINCE, rooms, ..welcome("s2") });
     let requested = requests(&mut client);
@@ -55,7 +55,12 @@ fn den(id: RoomId) -> OpenedRoom {
 /// the client's requests.
 fn fail_over_to_unaware_server() -> (Client, Conn, Vec<Request>) {
     let (mut client, conn) = attached();
-    submit(&mut client, 1, 1, Ask::Open { room: "den".into(), last: 0, mode: Mode::Join });
+    submit(
+        &mut client,
+        1,
+        1,
+        ClientRequest::Open { room: "den".into(), last: 0, mode: Mode::Join },
+    );
     let [Request::Open(open)] = &requests(&mut client)[..] else { panic!("no open") };
     let request = read::<Open>(open).request;
     let entries = vec![];
@@ -80,7 +85,7 @@ fn group_traffic_never_reaches_namesake_room() {
     let other = by_id(RoomId::public("den"), "den");
     let group = by_id(GROUP, "den");
     assert_eq!((&close.room, &open.room), (&other, &group));
-    let detail = RefusalDetail { request: open.request, why: Why::NotHere }.to_fact();
+    let detail = RefusalDetail { request: open.request, why: ErrorReason::NotHere }.to_raw();
     for item in [Item::Fact(detail), refuse(open.request, Code::Unknown)] {
         client.handle(at(101), Input::Item(conn, item));
     }
@@ -133,7 +138,12 @@ fn leaving_renamed_room_waits_for_earlier_messages() {
     let rooms = vec![OpenedRoom { name: "hall".into(), ..lobby() }];
     let conn = fail_over(&mut client, conn, Welcome { rooms, ..welcome("s2") });
     let send = sends(&mut client).remove(0);
-    submit(&mut client, 101, 2, Ask::Close { room: "hall".into(), mode: CloseMode::Leave });
+    submit(
+        &mut client,
+        101,
+        2,
+        ClientRequest::Close { room: "hall".into(), mode: CloseMode::Leave },
+    );
     assert_eq!(requests(&mut client), []);
     client.handle(at(102), Input::Item(conn, sent(&send, Level::Stored)));
     assert!(matches!(requests(&mut client)[..], [Request::Close(_)]));
@@ -144,8 +154,18 @@ fn leave_and_rejoin_wait_for_earlier_messages() {
     let (mut client, conn) = attached();
     send_text(&mut client, 1, "good");
     send_text(&mut client, 2, "bye");
-    submit(&mut client, 2, 3, Ask::Close { room: "Lobby".into(), mode: CloseMode::Leave });
-    submit(&mut client, 2, 4, Ask::Open { room: "lobby".into(), last: 0, mode: Mode::Join });
+    submit(
+        &mut client,
+        2,
+        3,
+        ClientRequest::Close { room: "Lobby".into(), mode: CloseMode::Leave },
+    );
+    submit(
+        &mut client,
+        2,
+        4,
+        ClientRequest::Open { room: "lobby".into(), last: 0, mode: Mode::Join },
+    );
     let conn = fail_over(&mut client, conn, welcome("s2"));
     let requested = requests(&mut client);
     let [Request::Attach(_), Request::Send(good), Request::Send(bye)] = &requested[..] else {
@@ -167,9 +187,14 @@ fn messages_do_not_delay_requests_for_other_rooms() {
     let level = Level::Stored;
     client.handle(at(1), Input::Command(Command::Send { ticket: Ticket(2), to, text, level }));
     drain(&mut client);
-    let leave = |room: &str| Ask::Close { room: room.into(), mode: CloseMode::Leave };
+    let leave = |room: &str| ClientRequest::Close { room: room.into(), mode: CloseMode::Leave };
     submit(&mut client, 2, 3, leave("lobby"));
-    submit(&mut client, 2, 4, Ask::Open { room: "attic".into(), last: 0, mode: Mode::Join });
+    submit(
+        &mut client,
+        2,
+        4,
+        ClientRequest::Open { room: "attic".into(), last: 0, mode: Mode::Join },
+    );
     submit(&mut client, 2, 5, leave("cellar"));
     let requested = requests(&mut client);
     assert!(matches!(&requested[..], [Request::Open(_), Request::Close(_)]), "{requested:?}");
@@ -179,7 +204,12 @@ fn messages_do_not_delay_requests_for_other_rooms() {
 fn leave_is_sent_before_detach() {
     let (mut client, _) = attached();
     send_text(&mut client, 1, "bye");
-    submit(&mut client, 2, 2, Ask::Close { room: "lobby".into(), mode: CloseMode::Leave });
+    submit(
+        &mut client,
+        2,
+        2,
+        ClientRequest::Close { room: "lobby".into(), mode: CloseMode::Leave },
+    );
     client.handle(at(3), Input::Command(Command::Detach));
     let requested = requests(&mut client);
     let order = matches!(&requested[..], [Request::Send(_), Request::Close(_), Request::Detach(_)]);
@@ -197,7 +227,12 @@ fn leave_at_dead_server_takes_effect() {
     for (requested, by_another) in [("Lobby", false), ("attic", true)] {
         let (mut client, conn) = attached();
         open_lobby(&mut client, conn, vec![]);
-        submit(&mut client, 3, 5, Ask::Close { room: requested.into(), mode: CloseMode::Leave });
+        submit(
+            &mut client,
+            3,
+            5,
+            ClientRequest::Close { room: requested.into(), mode: CloseMode::Leave },
+        );
         fail_over(&mut client, conn, Welcome { closed: vec![left("lobby")], ..welcome("s2") });
         let outputs = drain(&mut client);
         let reported = |event: ClientEvent| outputs.contains(&Output::Emit(event));
@@ -257,7 +292,12 @@ fn slowly_reopened_room_stays_open() {
 #[test]
 fn room_closed_during_reopen_is_closed_on_server() {
     let (mut client, conn, opened) = opens_again();
-    submit(&mut client, 101, 5, Ask::Close { room: "lobby".into(), mode: CloseMode::Keep });
+    submit(
+        &mut client,
+        101,
+        5,
+        ClientRequest::Close { room: "lobby".into(), mode: CloseMode::Keep },
+    );
     let [Request::Close(close)] = &requests(&mut client)[..] else { panic!("not closed") };
     let request = read::<Close>(close).request;
     client.handle(at(102), Input::Item(conn, Item::Done(Plain { request })));
@@ -270,7 +310,7 @@ fn room_closed_during_reopen_is_closed_on_server() {
 fn late_open_is_undone_unless_requested_again() {
     for is_retried in [false, true] {
         let (mut client, conn) = attached();
-        let open = || Ask::Open { room: "lobby".into(), last: 10, mode: Mode::Watch };
+        let open = || ClientRequest::Open { room: "lobby".into(), last: 10, mode: Mode::Watch };
         submit(&mut client, 1, 5, open());
         let [Request::Open(first)] = &requests(&mut client)[..] else { panic!("no open") };
         let request = read::<Open>(first).request;
@@ -292,7 +332,12 @@ fn late_open_is_undone_unless_requested_again() {
 #[test]
 fn joined_room_is_rejoined_where_unknown() {
     let (mut client, conn) = attached();
-    submit(&mut client, 1, 1, Ask::Open { room: "lobby".into(), last: 5, mode: Mode::Join });
+    submit(
+        &mut client,
+        1,
+        1,
+        ClientRequest::Open { room: "lobby".into(), last: 5, mode: Mode::Join },
+    );
     let [Request::Open(open)] = &requests(&mut client)[..] else { panic!("no open") };
     let opened = RoomOpened {
         request: read::<Open>(open).request,

@@ -4,7 +4,7 @@ use super::*;
 use crate::client::server_clock::ServerClock;
 use crate::features::{Feature as _, LegacyRequest};
 use crate::types::rng::Rng;
-use crate::wire::session::{Asked, FEATURES_SINCE};
+use crate::wire::session::{FEATURES_SINCE, RawRequest};
 
 #[test]
 fn clock_estimate_adds_half_a_round_trip() {
@@ -143,9 +143,14 @@ fn retried_change_keeps_its_id() {
     let (mut client, conn) = attached();
     let conn = fail_over(&mut client, conn, modern("s2"));
     drain(&mut client);
-    submit(&mut client, 101, 6, Ask::Topic { room: "lobby".into(), text: Some("tea".into()) });
+    submit(
+        &mut client,
+        101,
+        6,
+        ClientRequest::Topic { room: "lobby".into(), text: Some("tea".into()) },
+    );
     let requested = requests(&mut client);
-    let [Request::Feature(Asked { number: Topic::NUMBER, .. })] = requested[..] else {
+    let [Request::Feature(RawRequest { number: Topic::NUMBER, .. })] = requested[..] else {
         panic!("{requested:?}")
     };
     client.handle(at(102), Input::Disconnected(conn, "gone".into()));
@@ -220,7 +225,7 @@ fn a_stopping_server_hands_over_without_an_error() {
 #[test]
 fn detach_ends_client_and_fails_pending_requests() {
     let (mut client, conn) = attached();
-    submit(&mut client, 1, 5, Ask::Rooms);
+    submit(&mut client, 1, 5, ClientRequest::Rooms);
     client.handle(at(2), Input::Command(Command::Detach));
     let sent = requests(&mut client);
     let Some(Request::Detach(plain)) = sent.last() else { panic!() };

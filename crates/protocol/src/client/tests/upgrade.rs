@@ -32,7 +32,7 @@ fn no_upgrade_while_response_is_pending() {
     assert_eq!(offered(&mut client, conn), [], "it is on one disk");
     let replicated = Replicated { mids: vec![(send.mid, 2)] };
     client.handle(at(10), Input::Item(conn, Item::Replicated(replicated)));
-    submit(&mut client, 10, 2, Ask::Rooms);
+    submit(&mut client, 10, 2, ClientRequest::Rooms);
     let [Request::Rooms(requested)] = &requests(&mut client)[..] else { panic!("not asked") };
     assert_eq!(offered(&mut client, conn), [], "a list was asked for");
     let request = read::<ListRooms>(requested).request;

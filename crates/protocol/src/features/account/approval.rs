@@ -12,7 +12,7 @@ use crate::types::{first_sixteen, to_bytes};
 pub const CODE_CHARS: usize = 12;
 
 /// Asks for the token of a device. Sent before the attach, and answered by [`LoggedIn`](super::login::LoggedIn). Until
-/// the device is approved, it is refused with [`Why::ApprovalPending`](crate::wire::session::Why::ApprovalPending), and the client repeats it.
+/// the device is approved, it is refused with [`ErrorReason::ApprovalPending`](crate::wire::session::ErrorReason::ApprovalPending), and the client repeats it.
 ///
 /// - Response: `LoggedIn`, or `approval-pending`: repeat it every 2 s.
 #[request(154, Reads)]

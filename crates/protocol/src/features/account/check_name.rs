@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::features::Feature;
 use crate::types::id::{Mid, RequestId};
-use crate::wire::session::{Asked, Request};
+use crate::wire::session::{RawRequest, Request};
 
 /// The reason given for a name that belongs to an account.
 pub const NAME_IN_USE: &str = "That name is taken. If it is yours, log in.";
@@ -23,7 +23,7 @@ impl CheckName {
     /// The request as it is sent.
     pub fn before_attach(&self, request: RequestId) -> Request {
         let payload = crate::types::to_bytes(self);
-        Request::Feature(Asked {
+        Request::Feature(RawRequest {
             request,
             mid: Mid::default(),
             number: Self::NUMBER,

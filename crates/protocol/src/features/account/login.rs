@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::features::Feature;
 use crate::types::id::AccountId;
 use crate::types::secret::Secret;
-use crate::wire::session::Asked;
+use crate::wire::session::RawRequest;
 
 pub use status::{GetLoginStatus, LoginStatus};
 pub use with_code::{LoginChange, LoginWithCode};
@@ -42,7 +42,7 @@ pub struct LoggedIn {
 impl Login {
     /// Decodes it, or returns `None` for another request. Trailing fields from newer clients are
     /// ignored.
-    pub(crate) fn read(feature_request: &Asked) -> Option<Self> {
+    pub(crate) fn read(feature_request: &RawRequest) -> Option<Self> {
         if feature_request.number != Self::NUMBER {
             return None;
         }

@@ -25,7 +25,7 @@ pub struct ProviderLogin {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum AccountChoice {
-    /// The one that they have. Without one, the login is refused with [`Why::NoAccountYet`](crate::wire::session::Why::NoAccountYet).
+    /// The one that they have. Without one, the login is refused with [`ErrorReason::NoAccountYet`](crate::wire::session::ErrorReason::NoAccountYet).
     Existing,
     /// A new one, unless they have one.
     Create,

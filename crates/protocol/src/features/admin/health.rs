@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::features::Feature;
 use crate::types::id::{Mid, RequestId};
 use crate::types::problem::Problem;
-use crate::wire::session::{Asked, Request};
+use crate::wire::session::{RawRequest, Request};
 
 /// Asks for a [`HealthReport`]. Like a server's status, it needs no account, and is answered even
 /// while the server accepts no clients.
@@ -37,7 +37,7 @@ impl GetHealth {
     /// The request as it is sent without an account.
     pub fn before_attach(self, request: RequestId) -> Request {
         let payload = crate::types::to_bytes(&self);
-        Request::Feature(Asked {
+        Request::Feature(RawRequest {
             request,
             mid: Mid::default(),
             number: Self::NUMBER,

@@ -3,11 +3,11 @@
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
 
-use crate::features::Tell;
+use crate::features::FeatureUpdate;
 use crate::features::invite::InvitationId;
 use crate::types::id::AccountId;
 use crate::types::to_bytes;
-use crate::wire::session::Fact;
+use crate::wire::session::RawUpdate;
 
 /// The maximum number of identities that one account can hold.
 pub const HELD_MAX: usize = 64;
@@ -87,13 +87,13 @@ pub struct OwnIdentities {
     pub identities: Vec<AccountId>,
 }
 
-impl Tell for IdentityList {
-    fn to_fact(&self) -> Fact {
+impl FeatureUpdate for IdentityList {
+    fn to_raw(&self) -> RawUpdate {
         let trailer: Vec<_> = self.identities.iter().map(|identity| &identity.details).collect();
-        Fact { number: Self::NUMBER, what: to_bytes(&(self, trailer)) }
+        RawUpdate { number: Self::NUMBER, what: to_bytes(&(self, trailer)) }
     }
 
-    fn read(update: &Fact) -> Option<Self> {
+    fn read(update: &RawUpdate) -> Option<Self> {
         if update.number != Self::NUMBER {
             return None;
         }

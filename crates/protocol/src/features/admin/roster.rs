@@ -4,8 +4,8 @@ use chatty_derive::{Fields, request, update};
 use serde::{Deserialize, Serialize};
 
 use crate::features::Feature;
-use crate::types::id::{Mid, RequestId, Slot};
-use crate::wire::session::{Asked, Request, ServerAddr};
+use crate::types::id::{Mid, RequestId, ServerName};
+use crate::wire::session::{RawRequest, Request, ServerAddr};
 
 /// Asks for a [`ServerRoster`]. Like a server's status, it needs no account.
 #[request(116, Reads)]
@@ -18,7 +18,7 @@ pub struct GetRoster;
 #[non_exhaustive]
 pub struct ServerRoster {
     /// The server that answers.
-    pub sender: Slot,
+    pub sender: ServerName,
     /// The roster's era and number, or `None` for a fixed list. The greatest is the newest.
     pub version: Option<(u64, u64)>,
     /// All servers.
@@ -30,7 +30,7 @@ pub struct ServerRoster {
 impl GetRoster {
     /// The request as it is sent without an account.
     pub const fn before_attach(self, request: RequestId) -> Request {
-        Request::Feature(Asked {
+        Request::Feature(RawRequest {
             request,
             mid: Mid::new(0),
             number: Self::NUMBER,

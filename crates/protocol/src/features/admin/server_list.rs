@@ -3,7 +3,7 @@
 use chatty_derive::update;
 use serde::{Deserialize, Serialize};
 
-use crate::types::id::Slot;
+use crate::types::id::ServerName;
 
 /// All servers. Sent initially and whenever one connects or disconnects.
 #[update(4)]
@@ -17,7 +17,7 @@ pub struct ServersUpdate {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ServerReachability {
     /// Its name.
-    pub name: Slot,
+    pub name: ServerName,
     /// Whether it is linked, or is the sender itself.
     pub is_up: bool,
 }

@@ -3,7 +3,7 @@
 use chatty_derive::{Fields, New, update};
 use serde::{Deserialize, Serialize};
 
-use crate::types::id::Slot;
+use crate::types::id::ServerName;
 use crate::types::server::ServerAddr;
 
 /// Sent after `Welcome` if the cluster has sites, and to following sessions whenever a server connects or disconnects.
@@ -14,7 +14,7 @@ pub struct SitesUpdate {
     /// The servers at other sites, which `Welcome` leaves out.
     pub servers: Vec<ServerAddr>,
     /// The sites with no linked server, and since when in Unix milliseconds. `None` is the main site.
-    pub away: Vec<(Option<Slot>, u64)>,
+    pub away: Vec<(Option<ServerName>, u64)>,
 }
 
 /// Precedes the `Status` that a session requests without attaching.
@@ -23,7 +23,7 @@ pub struct SitesUpdate {
 #[non_exhaustive]
 pub struct NetworkStatus {
     /// The server's site, unless that is the main one.
-    pub site: Option<Slot>,
+    pub site: Option<ServerName>,
     /// What it adds to its host's clock.
     pub clock_offset_ms: i64,
     /// One for each server that it should be linked to.
@@ -35,9 +35,9 @@ pub struct NetworkStatus {
 #[non_exhaustive]
 pub struct LinkDetails {
     /// The other server.
-    pub server: Slot,
+    pub server: ServerName,
     /// Its site, unless that is the main one.
-    pub site: Option<Slot>,
+    pub site: Option<ServerName>,
     /// Since when it has been away, in Unix milliseconds, if that is normal for this link.
     pub away_since_ms: Option<u64>,
     /// The bytes of IP packets sent to it since this server started, without files.

@@ -7,7 +7,7 @@ use crate::features::Feature;
 use crate::types::id::{Mid, RequestId};
 use crate::types::secret::Secret;
 use crate::types::to_bytes;
-use crate::wire::session::{Asked, Request};
+use crate::wire::session::{RawRequest, Request};
 
 /// Whom a personal invitation is for. It precedes the `Done` of [`UseInvitation`](super::UseInvitation).
 #[update(109)]
@@ -52,7 +52,7 @@ impl GetIdentityOffer {
     pub fn before_attach(&self, request: RequestId) -> Request {
         let mid = Mid::default();
         let what = to_bytes(self);
-        Request::Feature(Asked { request, mid, number: Self::NUMBER, what })
+        Request::Feature(RawRequest { request, mid, number: Self::NUMBER, what })
     }
 }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::features::user_ref::UserRef;
 use crate::types::id::{AccountId, RoomId};
 
-/// Makes a user a member of a room. [`Why::JoinFirst`](crate::wire::session::Why::JoinFirst) means that they can only be admitted.
+/// Makes a user a member of a room. [`ErrorReason::JoinFirst`](crate::wire::session::ErrorReason::JoinFirst) means that they can only be admitted.
 ///
 /// - Response: `Done`. After the refusal `join-first`, use `AdmitUser`: the user is a visitor, or a server is too
 ///   old.

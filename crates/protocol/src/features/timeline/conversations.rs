@@ -3,13 +3,13 @@
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
 
-use crate::features::Tell;
+use crate::features::FeatureUpdate;
 use crate::features::room::policy::Door;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::types::vector::Vector;
-use crate::wire::session::Fact;
+use crate::wire::session::RawUpdate;
 
 /// Unread counts saturate at this value, which means "this many or more".
 pub const UNREAD_COUNT_MAX: u8 = 100;
@@ -36,8 +36,8 @@ pub struct ConversationsUpdate {
     pub later: Vec<RoomId>,
 }
 
-impl Tell for ConversationsUpdate {
-    fn read(update: &Fact) -> Option<Self> {
+impl FeatureUpdate for ConversationsUpdate {
+    fn read(update: &RawUpdate) -> Option<Self> {
         if update.number != Self::NUMBER {
             return None;
         }

@@ -7,7 +7,7 @@ use crate::features::Feature;
 use crate::types::file::{Attachment, FileState};
 use crate::types::id::RoomId;
 use crate::types::message::{MessageRef, Reply};
-use crate::wire::session::{Asked, Level, Request, Send, Target};
+use crate::wire::session::{Level, RawRequest, Request, Send, Target};
 
 /// Sends the message of a file, whose bytes are uploaded afterwards. It is ordered, retried and
 /// acknowledged like [`Send`], and the request's ID for the change is the message's ID.
@@ -35,7 +35,7 @@ impl SendFile {
     pub fn request(send: Send, reply: Option<Reply>, file: Attachment) -> Request {
         let Send { request, to, mid, text, level } = send;
         let payload = crate::types::to_bytes(&Self { to, text, level, reply, file });
-        Request::Feature(Asked { request, mid, number: Self::NUMBER, what: payload })
+        Request::Feature(RawRequest { request, mid, number: Self::NUMBER, what: payload })
     }
 }
 
@@ -53,7 +53,7 @@ pub struct CheckUpload {
 /// Requests tickets for the files of up to [`SELECTED_MAX`](crate::features::timeline::read_messages::SELECTED_MAX) messages of a conversation. Answered by
 /// [`FileTickets`].
 ///
-/// - Response: `Fact` 34 with a ticket and a state for each, then `Done`.
+/// - Response: Update 34 with a ticket and a state for each, then `Done`.
 #[request(55, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

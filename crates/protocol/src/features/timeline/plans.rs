@@ -7,7 +7,7 @@ use crate::text;
 use crate::types::content::Kind;
 use crate::types::event::Identity;
 use crate::types::extension::Extensions;
-use crate::types::id::Slot;
+use crate::types::id::ServerName;
 use crate::types::message::Reply;
 pub use crate::types::plan::{NotSent, ScheduledMessage};
 use crate::types::translatable::Text;
@@ -120,7 +120,7 @@ pub struct CancelScheduled {
     /// The message.
     pub message: Identity,
     /// Its [`ScheduledMessage::site`].
-    pub site: Option<Slot>,
+    pub site: Option<ServerName>,
 }
 
 /// The response to [`CancelScheduled`].

@@ -12,7 +12,7 @@ pub const SELECTED_MAX: usize = 100;
 
 /// Requests messages of a room or a direct conversation. Answered by a page.
 ///
-/// - Response: `Page`, after `Fact` 30 for each deleted message that was requested.
+/// - Response: `Page`, after update 30 for each deleted message that was requested.
 #[request(49, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]

@@ -32,7 +32,7 @@ impl SendReply {
     pub fn request(send: Send, reply: Reply) -> Request {
         let Send { request, to, mid, text, level } = send;
         let payload = crate::types::to_bytes(&Self { to, text, level, reply });
-        Request::Feature(crate::wire::session::Asked {
+        Request::Feature(crate::wire::session::RawRequest {
             request,
             mid,
             number: Self::NUMBER,

@@ -15,7 +15,7 @@ pub const HITS_MAX: u32 = 50;
 
 /// Finds messages, newest first. Answered by [`SearchResults`], and then `Done`.
 ///
-/// - Response: `Fact` 33, then `Done`.
+/// - Response: Update 33, then `Done`.
 #[request(51, Reads)]
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::features::Feature;
 use crate::types::id::{Mid, RequestId};
 use crate::types::message::Reply;
-use crate::wire::session::{Asked, Request, Target};
+use crate::wire::session::{RawRequest, Request, Target};
 
 /// The maximum length of a message's tags, in bytes. Together with the text they must fit in an event.
 pub const TAGS_BYTES_MAX: usize = 13 * 1024;
@@ -35,6 +35,6 @@ impl SendTagged {
     /// The request that sends it.
     pub fn request(&self, request: RequestId, mid: Mid) -> Request {
         let payload = crate::types::to_bytes(self);
-        Request::Feature(Asked { request, mid, number: Self::NUMBER, what: payload })
+        Request::Feature(RawRequest { request, mid, number: Self::NUMBER, what: payload })
     }
 }

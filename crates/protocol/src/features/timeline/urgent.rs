@@ -9,7 +9,7 @@ use crate::types::file::Attachment;
 use crate::types::id::RoomId;
 use crate::types::message::{Extras, Reply};
 use crate::types::time::Key;
-use crate::wire::session::{Asked, Level, Request, Send, Target};
+use crate::wire::session::{Level, RawRequest, Request, Send, Target};
 
 /// Sends a message with any extras. It is ordered, retried and acknowledged like [`Send`], and the request's ID for the
 /// change is the message's ID.
@@ -51,7 +51,7 @@ impl SendMessage {
         let Extras { reply, file, is_thread_only, is_urgent, .. } = extras;
         let message = Self { to, text, level, reply, file, is_thread_only, is_urgent, extensions };
         let payload = crate::types::to_bytes(&message);
-        Request::Feature(Asked { request, mid, number: Self::NUMBER, what: payload })
+        Request::Feature(RawRequest { request, mid, number: Self::NUMBER, what: payload })
     }
 }
 

@@ -3,7 +3,7 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::*;
-use crate::types::event::{Besides, Body, Msg};
+use crate::types::event::{Body, Msg, TrailingFields};
 use crate::types::extension::{EXTENSIONS_MAX, Extensions};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::message::{Annotations, Edit, MessageDetails, MessageUpdate};
@@ -18,7 +18,7 @@ const ORIGINAL: Identity =
 fn message(text: &str, extensions: Extensions) -> Event {
     let body = Body::Msg(Msg { nick: "ann".into(), text: text.into() });
     let body = MessageDetails { extensions, ..MessageDetails::default() }
-        .encode_after(&body, &Besides::default());
+        .encode_after(&body, &TrailingFields::default());
     let Identity { room, account: actor, mid } = ORIGINAL;
     Event { seq: 1, hlc: Hlc::at_ms(5), wall_ms: 5, room, actor, mid, kind: Msg::KIND, body }
 }

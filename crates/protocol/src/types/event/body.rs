@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Rank, Retention};
-use crate::types::id::{AccountId, EventId, Generation, Origin, ServerId, Slot};
+use crate::types::id::{AccountId, EventId, Generation, Origin, ServerId, ServerName};
 use crate::types::message_style::Manner;
 use crate::types::vector::Vector;
 
@@ -85,7 +85,7 @@ bodies! {
         /// The disk.
         server: ServerId,
         /// The server's name in the configuration.
-        slot: Slot,
+        slot: ServerName,
         /// The generation of its certificate.
         generation: Generation,
         /// The previous run on this disk, and how much of its log the disk held at startup.
@@ -232,7 +232,7 @@ impl super::Event {
 /// ignore trailing bytes, so messages grow at the end. Newer fields follow these, in
 /// [`MessageDetails`](crate::types::message::MessageDetails).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
-pub struct Besides {
+pub struct TrailingFields {
     /// The mentioned accounts, up to [`MENTIONS_MAX`] and the members of groups, as resolved by the accepting server.
     pub mentions: Vec<AccountId>,
     /// For a direct message or one in a private room: the latest access changes known to the
@@ -243,7 +243,10 @@ pub struct Besides {
     pub manner: Manner,
 }
 
-impl Besides {
+#[doc(hidden)]
+pub use TrailingFields as Besides;
+
+impl TrailingFields {
     /// The bytes appended to the [`Body`] in [`Event::body`](super::Event::body).
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = crate::types::to_bytes(&self.mentions);
@@ -282,27 +285,32 @@ mod tests {
     #[test]
     fn mentions_follow_the_body_compatibly() {
         let body = Body::Msg(Msg { nick: "ann".into(), text: "@bob tea?".into() });
-        let besides = Besides { mentions: vec![AccountId::new(7)], ..Besides::default() };
+        let trailing_fields =
+            TrailingFields { mentions: vec![AccountId::new(7)], ..TrailingFields::default() };
         let plain = Event { body: body.encode(), ..event(1) };
-        let naming = Event { body: [body.encode(), besides.encode()].concat(), ..event(1) };
+        let naming = Event { body: [body.encode(), trailing_fields.encode()].concat(), ..event(1) };
         let newer = Event { body: [naming.body.clone(), vec![9, 9]].concat(), ..event(1) };
         for event in [&plain, &naming, &newer] {
             assert_eq!(event.body().as_ref(), Some(&body));
         }
-        let read = [plain, naming.clone(), newer].map(|event| event.besides());
-        assert_eq!(read, [Besides::default(), besides.clone(), besides]);
-        assert_eq!(Event { kind: Topic::KIND, ..naming }.besides(), Besides::default());
+        let read = [plain, naming.clone(), newer].map(|event| event.trailing_fields());
+        assert_eq!(read, [TrailingFields::default(), trailing_fields.clone(), trailing_fields]);
+        assert_eq!(
+            Event { kind: Topic::KIND, ..naming }.trailing_fields(),
+            TrailingFields::default()
+        );
     }
 
     #[test]
     fn access_changes_follow_the_mentions() {
         let body = Body::Msg(Msg { nick: "ann".into(), text: "tea?".into() });
         let kick = EventId { log: Log::of(Origin::new(9)), seq: 300 };
-        let besides = Besides { access: vec![kick], ..Besides::default() };
-        let event = Event { body: [body.encode(), besides.encode()].concat(), ..event(1) };
-        assert_eq!((event.body(), event.besides()), (Some(body), besides));
-        let many = Besides { access: vec![kick; ACCESS_MAX + 1], ..Besides::default() };
-        assert_eq!(Besides::decode(&many.encode()).access.len(), ACCESS_MAX);
+        let trailing_fields = TrailingFields { access: vec![kick], ..TrailingFields::default() };
+        let event = Event { body: [body.encode(), trailing_fields.encode()].concat(), ..event(1) };
+        assert_eq!((event.body(), event.trailing_fields()), (Some(body), trailing_fields));
+        let many =
+            TrailingFields { access: vec![kick; ACCESS_MAX + 1], ..TrailingFields::default() };
+        assert_eq!(TrailingFields::decode(&many.encode()).access.len(), ACCESS_MAX);
     }
 
     #[test]
@@ -316,10 +324,11 @@ mod tests {
         for (body, access) in
             [(Body::Msg(Msg { nick, text }), vec![kick]), (Body::Direct(direct), vec![])]
         {
-            let besides = Besides { access, manner: Manner::Done, ..Besides::default() };
-            let bytes = [body.encode(), besides.encode()].concat();
+            let trailing_fields =
+                TrailingFields { access, manner: Manner::Done, ..TrailingFields::default() };
+            let bytes = [body.encode(), trailing_fields.encode()].concat();
             let event = Event { kind: body.kind(), body: bytes, ..event(1) };
-            assert_eq!((event.body(), event.besides()), (Some(body), besides));
+            assert_eq!((event.body(), event.trailing_fields()), (Some(body), trailing_fields));
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::types::annotation::{Annotation, AnnotationKind};
 use crate::types::attention::{Attention, GroupMention};
 use crate::types::button::Button;
 use crate::types::content::Kind;
-use crate::types::event::{Besides, Body, Direct, Event, Identity, Msg};
+use crate::types::event::{Body, Direct, Event, Identity, Msg, TrailingFields};
 use crate::types::extension::Extensions;
 use crate::types::id::{AccountId, EventId};
 use crate::types::mentioned::MentionedUsers;
@@ -109,8 +109,8 @@ impl From<EncodedUpdate> for MessageUpdate {
 
 impl MessageDetails {
     /// The bytes of a whole message: its body, followed by `besides` and these details.
-    pub fn encode_after(&self, body: &Body, besides: &Besides) -> Vec<u8> {
-        let Besides { mentions, access, manner } = besides;
+    pub fn encode_after(&self, body: &Body, trailing_fields: &TrailingFields) -> Vec<u8> {
+        let TrailingFields { mentions, access, manner } = trailing_fields;
         // Serializing plain data into a vector cannot fail.
         let mut bytes = postcard::to_extend(&(mentions, access, manner, self), body.encode())
             .unwrap_or_default();
@@ -177,8 +177,14 @@ impl Event {
     }
 
     /// The optional trailing fields of a message. Empty for other kinds.
-    pub fn besides(&self) -> Besides {
-        self.text_and_rest().map_or_else(Besides::default, |(_, rest)| Besides::decode(rest))
+    pub fn trailing_fields(&self) -> TrailingFields {
+        self.text_and_rest()
+            .map_or_else(TrailingFields::default, |(_, rest)| TrailingFields::decode(rest))
+    }
+
+    #[doc(hidden)]
+    pub fn besides(&self) -> TrailingFields {
+        self.trailing_fields()
     }
 
     /// What a message replies to, and its current state. Empty for other kinds.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::requests::{Level, Plain};
 use super::status::{Status, Verified};
 use crate::types::event::{Event, Identity, Rank, Retention};
-use crate::types::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, Slot};
+use crate::types::id::{AccountId, ClusterId, Mid, Origin, RequestId, RoomId, ServerName};
 use crate::types::message::Annotations;
 use crate::types::server::ServerAddr;
 use crate::types::time::{Hlc, Key};
@@ -26,8 +26,8 @@ wire! {
         /// server lacks.
         1 => Welcome(Welcome),
         /// The request was rejected and changed nothing. Contains a code, a reason and a retry time. Request ID 0
-        /// means that the session is ending. `Fact` 11 may come just before it, with the request ID and a more
-        /// specific [error code](errors.md). Before both, `Fact` 77 may give the
+        /// means that the session is ending. Update 11 may come just before it, with the request ID and a more
+        /// specific [error code](errors.md). Before both, update 77 may give the
         /// [code of the reason](#codes-of-texts).
         2 => Refused(Refused),
         /// The request succeeded.
@@ -39,7 +39,7 @@ wire! {
         5 => Replicated(Replicated),
         /// The room is open. Contains its latest messages.
         6 => RoomOpened(RoomOpened),
-        /// The user was removed from a room, or left it in another session. `Fact` 27 comes just before it if the
+        /// The user was removed from a room, or left it in another session. Update 27 comes just before it if the
         /// user is banned or needs an invitation to rejoin. From minor version 4, that fact also comes before a
         /// `Welcome`, for each such room that it lists as closed.
         7 => RoomClosed(RoomClosed),
@@ -59,7 +59,7 @@ wire! {
         /// A room's topic.
         13 => TopicIs(TopicIs),
         /// The server's state, links and disk contents. Direct messages and rooms that aren't visible to everyone
-        /// are combined into one entry. Before `Attach`, `Fact` 38 comes first and counts the server's files, if
+        /// are combined into one entry. Before `Attach`, update 38 comes first and counts the server's files, if
         /// there are any.
         14 => Status(Status),
         /// A newer token, at most once per second. It covers everything sent before it.
@@ -78,9 +78,9 @@ wire! {
         20 => Moved(Moved),
         /// A numbered update that the client requested with a `Feature`, such as its conversations and unread
         /// counts, a room's members, or its settings. The servers' TCP addresses follow `Welcome` without a
-        /// request. `Feature` 44 may be sent before `Attach`, and is answered by `Fact` 29 with the cluster's
+        /// request. `Feature` 44 may be sent before `Attach`, and is answered by update 29 with the cluster's
         /// [problems](monitoring.md#problems).
-        21 => Fact(Fact),
+        21 => RawUpdate(RawUpdate),
     }
 }
 
@@ -126,7 +126,7 @@ impl Item {
 
 /// An encoded feature update. The code in `features` interprets its number and bytes.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Fact {
+pub struct RawUpdate {
     /// The type of the update.
     pub number: u16,
     /// The payload, encoded by the feature.
@@ -134,10 +134,13 @@ pub struct Fact {
     pub what: Vec<u8>,
 }
 
+#[doc(hidden)]
+pub use RawUpdate as Fact;
+
 /// Omits the payload, which may contain a token or a link's secret.
-impl fmt::Debug for Fact {
+impl fmt::Debug for RawUpdate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Fact(number {}, {} bytes)", self.number, self.what.len())
+        write!(f, "RawUpdate(number {}, {} bytes)", self.number, self.what.len())
     }
 }
 
@@ -149,7 +152,7 @@ pub struct Welcome {
     /// The cluster.
     pub cluster: ClusterId,
     /// The server attached to.
-    pub server: Slot,
+    pub server: ServerName,
     /// Its run.
     pub origin: Origin,
     /// All servers, to fail over to.
@@ -187,7 +190,7 @@ pub struct OpenedRoom {
 }
 
 /// A machine-readable error code. Programs of the first release drop the connection on an unknown
-/// code, so none may be added. New reasons go in [`Why`](super::Why).
+/// code, so none may be added. New reasons go in [`ErrorReason`](super::ErrorReason).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Code {
     /// The request is invalid.
@@ -269,7 +272,7 @@ pub struct RoomOpened {
     /// Whether the messages are known to be complete. See [`Page`].
     pub complete: bool,
     /// Servers that cannot be reached now.
-    pub unreachable: Vec<Slot>,
+    pub unreachable: Vec<ServerName>,
 }
 
 /// The session was removed from a room.
@@ -368,7 +371,7 @@ pub struct Page {
     /// is linked to all others, knows what they hold, and has stored it.
     pub complete: bool,
     /// Servers that cannot be reached now.
-    pub unreachable: Vec<Slot>,
+    pub unreachable: Vec<ServerName>,
 }
 
 /// A list of rooms.
@@ -424,7 +427,7 @@ pub struct Participant {
     /// Whether the user has joined, as opposed to watching for one session.
     pub member: bool,
     /// The servers on which the user has this room open. Empty if they are away.
-    pub servers: Vec<Slot>,
+    pub servers: Vec<ServerName>,
 }
 
 /// The account was assigned a name.

@@ -1,7 +1,7 @@
 //! Machine-readable rejection reasons.
 //!
 //! Programs of the first release drop the connection on an unknown [`Code`], so that list never
-//! grows. This one does: an unknown number decodes as [`Why::Other`]. Each reason maps to the
+//! grows. This one does: an unknown number decodes as [`ErrorReason::Other`]. Each reason maps to the
 //! closest code, which is what those programs receive. `docs/reference/errors.md` has the list.
 
 use serde::{Deserialize, Serialize};
@@ -14,13 +14,13 @@ macro_rules! reasons {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(from = "u16", into = "u16")]
         #[non_exhaustive]
-        pub enum Why {
+        pub enum ErrorReason {
             $(#[doc = $meaning] $reason,)+
             /// A reason that this version does not know.
             Other,
         }
 
-        impl Why {
+        impl ErrorReason {
             /// All reasons that this version knows.
             pub const ALL: &[Self] = &[$(Self::$reason,)+];
 
@@ -48,7 +48,7 @@ macro_rules! reasons {
             }
         }
 
-        impl From<u16> for Why {
+        impl From<u16> for ErrorReason {
             fn from(number: u16) -> Self {
                 match number {
                     $($number => Self::$reason,)+
@@ -57,11 +57,11 @@ macro_rules! reasons {
             }
         }
 
-        impl From<Why> for Code {
-            fn from(why: Why) -> Self {
+        impl From<ErrorReason> for Code {
+            fn from(why: ErrorReason) -> Self {
                 match why {
-                    $(Why::$reason => Self::$code,)+
-                    Why::Other => Self::Forbidden,
+                    $(ErrorReason::$reason => Self::$code,)+
+                    ErrorReason::Other => Self::Forbidden,
                 }
             }
         }
@@ -113,7 +113,7 @@ reasons! {
     38 ApprovalPending "approval-pending" => Forbidden, "The device has not been approved yet. Ask again.";
 }
 
-impl Why {
+impl ErrorReason {
     /// Whether it is more specific than its code.
     pub fn is_finer(self) -> bool {
         Self::from(Code::from(self)) != self
@@ -132,14 +132,14 @@ impl Why {
     }
 }
 
-impl From<Why> for u16 {
-    fn from(code: Why) -> Self {
+impl From<ErrorReason> for u16 {
+    fn from(code: ErrorReason) -> Self {
         code.number()
     }
 }
 
 /// The reason implied by a rejection that has only a code.
-impl From<Code> for Why {
+impl From<Code> for ErrorReason {
     fn from(code: Code) -> Self {
         // The codes come first in the list.
         let nearest = Self::ALL.iter().find(|reason| Code::from(**reason) == code);
@@ -153,8 +153,8 @@ mod tests {
 
     #[test]
     fn reasons_have_unique_wire_numbers() {
-        assert!(Why::ALL.is_sorted_by(|one, other| one.number() < other.number()));
-        for reason in Why::ALL {
+        assert!(ErrorReason::ALL.is_sorted_by(|one, other| one.number() < other.number()));
+        for reason in ErrorReason::ALL {
             let bytes = postcard::to_allocvec(reason).unwrap();
             assert_eq!(bytes, postcard::to_allocvec(&reason.number()).unwrap());
             assert_eq!(postcard::from_bytes(&bytes), Ok(*reason));
@@ -164,20 +164,20 @@ mod tests {
     #[test]
     fn unknown_number_decodes_as_other() {
         let newer = postcard::to_allocvec(&u16::MAX).unwrap();
-        assert_eq!(postcard::from_bytes(&newer), Ok(Why::Other));
+        assert_eq!(postcard::from_bytes(&newer), Ok(ErrorReason::Other));
     }
 
     #[test]
     fn the_table_has_a_row_for_each() {
-        let table = Why::table();
+        let table = ErrorReason::table();
         let row = "| `not-in` | You are not in that room. | 17 | `Unknown` |";
         assert!(table.lines().any(|line| line == row), "{table}");
-        assert_eq!(table.lines().count(), 2 + Why::ALL.len());
+        assert_eq!(table.lines().count(), 2 + ErrorReason::ALL.len());
     }
 
     #[test]
     fn every_code_is_a_reason_of_the_same_name() {
-        let plain = Why::ALL.iter().filter(|reason| !reason.is_finer());
+        let plain = ErrorReason::ALL.iter().filter(|reason| !reason.is_finer());
         let names =
             plain.map(|reason| (format!("{reason:?}"), format!("{:?}", Code::from(*reason))));
         let names: Vec<(String, String)> = names.collect();

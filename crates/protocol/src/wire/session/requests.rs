@@ -130,9 +130,9 @@ wire! {
         /// - Response: None
         18 => Unattended(Plain),
         /// Any request added after the first release, identified by its number.
-        /// - Response: `Done`, `Page`, `Rooms` or `RoomOpened`, plus a `Fact` for any data that it requests
+        /// - Response: `Done`, `Page`, `Rooms` or `RoomOpened`, plus a `RawUpdate` for any data that it requests
         /// - Cost: 1 to 80. A group costs 40, plus 20 per member.
-        19 => Feature(Asked),
+        19 => Feature(RawRequest),
     }
 }
 
@@ -211,7 +211,7 @@ pub struct Send {
 
 /// An encoded feature request. The code in `features` interprets its number and bytes.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Asked {
+pub struct RawRequest {
     /// The id that the response carries.
     pub request: RequestId,
     /// The idempotency id of a change, which is the same on every retry.
@@ -223,11 +223,14 @@ pub struct Asked {
     pub what: Vec<u8>,
 }
 
+#[doc(hidden)]
+pub use RawRequest as Asked;
+
 /// Omits the payload, which may contain a password.
-impl fmt::Debug for Asked {
+impl fmt::Debug for RawRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { request, mid, number, what: payload } = self;
-        write!(f, "Asked({}, {mid}, number {number}, {} bytes)", request.0, payload.len())
+        write!(f, "RawRequest({}, {mid}, number {number}, {} bytes)", request.0, payload.len())
     }
 }
 

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::types::disk_health::Standing;
-use crate::types::id::{Origin, RequestId, ServerId, Slot};
+use crate::types::disk_health::DiskHealth;
+use crate::types::id::{Origin, RequestId, ServerId, ServerName};
 use crate::types::server::{LinkState, ServerState};
 use crate::types::vector::Vector;
 
@@ -13,7 +13,7 @@ pub struct Status {
     /// The request that this answers.
     pub request: RequestId,
     /// The server's name.
-    pub server: Slot,
+    pub server: ServerName,
     /// Its disk.
     pub disk: ServerId,
     /// Its run.
@@ -21,7 +21,7 @@ pub struct Status {
     /// Its state.
     pub state: ServerState,
     /// The health of its disk.
-    pub standing: Standing,
+    pub standing: DiskHealth,
     /// Every other server of the configuration.
     pub links: Vec<LinkStatus>,
     /// What it holds on disk.
@@ -57,7 +57,7 @@ pub struct Verified {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LinkStatus {
     /// The other server.
-    pub server: Slot,
+    pub server: ServerName,
     /// Its state.
     pub state: LinkState,
     /// Round trip in microseconds, smoothed; 0 if not measured.

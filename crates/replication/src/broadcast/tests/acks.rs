@@ -6,12 +6,12 @@ use chatty_protocol::wire::frame::{Frame, SERVER_MINOR};
 
 use super::harness::*;
 use crate::config::Config;
-use crate::io::{Peer, Standing};
+use crate::io::{DiskHealth, Peer};
 use crate::store::{LoadedState, NameHolder, RetentionCutoffs};
 
 /// How many of the events held here are missing on that server's disk.
 fn missing_on(world: &World, n: u8) -> u64 {
-    world.broadcast.missing_on(&slot(n), &world.broadcast.held())
+    world.broadcast.missing_on(&nth_name(n), &world.broadcast.held())
 }
 
 fn not_replicated(world: &World) -> u64 {
@@ -115,7 +115,7 @@ fn drain_counts_all_held_events_missing_on_a_disk() {
 #[test]
 fn drain_counts_only_this_run_for_rolled_back_disk() {
     let mut world = World::new(&config(3), &loaded(&[(101, 3)]));
-    let put_back = Peer { standing: Standing::RolledBack, ..peer(2) };
+    let put_back = Peer { standing: DiskHealth::RolledBack, ..peer(2) };
     world.broadcast.link_up(put_back, link(2));
     world.frame(2, vector(&[(101, 3)]));
     world.append_event();
@@ -185,7 +185,7 @@ fn replaced_disk_loses_its_counts() {
     assert!(sent.iter().any(|line| line.starts_with("log Warn: s2 has a new disk")), "{sent:?}");
     let holders: Vec<&NameHolder> = world.broadcast.holders().collect();
     let holder = |n, server, generation| NameHolder {
-        slot: slot(n),
+        slot: nth_name(n),
         server: ServerId::new(server),
         generation,
         minor: Some(SERVER_MINOR),
@@ -224,7 +224,7 @@ fn peer_disk_counts_are_persisted_with_next_events() {
     assert_eq!(batch.disks, [(server, log(1), 1), (server, log(1), 2)]);
 
     let disks = vec![(server, log(1), 2)];
-    let name_holders = vec![NameHolder { slot: slot(2), server, generation: 0, minor: None }];
+    let name_holders = vec![NameHolder { slot: nth_name(2), server, generation: 0, minor: None }];
     let world =
         World::new(&config(3), &LoadedState { disks, slots: name_holders, ..loaded(&[(1, 2)]) });
     assert_eq!(world.broadcast.replicated_upto(log(1)), 2);
@@ -252,11 +252,11 @@ fn pending_peer_disk_counts_are_bounded() {
 
 #[test]
 fn rolled_back_disk_does_not_count() {
-    let rolled_back = LoadedState { disk_health: Standing::RolledBack, ..loaded(&[(1, 2)]) };
+    let rolled_back = LoadedState { disk_health: DiskHealth::RolledBack, ..loaded(&[(1, 2)]) };
     let world = World::new(&config(1), &rolled_back);
-    assert_eq!(world.broadcast.on_disk_of(&slot(1), log(1)), 0);
+    assert_eq!(world.broadcast.on_disk_of(&nth_name(1), log(1)), 0);
     assert_eq!(world.broadcast.replicated_upto(log(1)), 0);
-    assert_eq!(world.broadcast.disk_health(), Standing::RolledBack);
+    assert_eq!(world.broadcast.disk_health(), DiskHealth::RolledBack);
 }
 
 #[test]

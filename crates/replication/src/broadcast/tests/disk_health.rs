@@ -3,17 +3,17 @@
 use chatty_protocol::wire::frame::{Frame, HAVES_MAX, Haves, RolledBack};
 
 use super::harness::*;
-use crate::io::{Peer, Standing};
+use crate::io::{DiskHealth, Peer};
 use crate::store::LoadedState;
 
 const NOTHING: [&str; 0] = [];
 
-fn with(disk_health: Standing) -> Peer {
+fn with(disk_health: DiskHealth) -> Peer {
     Peer { standing: disk_health, ..peer(2) }
 }
 
 /// s1 of three with two own events that s2 also has on disk. Then s2 reconnects.
-fn again(disk_health: Standing) -> World {
+fn again(disk_health: DiskHealth) -> World {
     let mut world = World::linked(&config(3));
     world.append_event();
     world.append_event();
@@ -27,12 +27,12 @@ fn again(disk_health: Standing) -> World {
 }
 
 fn counted(world: &World) -> u64 {
-    world.broadcast.on_disk_of(&slot(2), log(1))
+    world.broadcast.on_disk_of(&nth_name(2), log(1))
 }
 
 #[test]
 fn rollback_is_detected_and_reported() {
-    let mut world = again(Standing::Sound);
+    let mut world = again(DiskHealth::Sound);
     world.frame(2, vector(&[(1, 1)]));
     let lines = ["log Error: ROLLED BACK", "to s2: rolled back: s1 1 not 2"];
     assert_eq!(world.flush()[..2], lines);
@@ -48,17 +48,17 @@ fn rollback_is_detected_and_reported() {
 /// A copy of a disk that holds less is linked first, then the original with everything.
 #[test]
 fn original_counts_again_after_its_copy_was_accused() {
-    let mut world = again(Standing::Sound);
+    let mut world = again(DiskHealth::Sound);
     world.frame(2, vector(&[(1, 1)]));
     world.flush();
     world.frame(2, vector(&[(1, 2)]));
     assert_eq!(counted(&world), 0, "what was accused fetches, and was put back all the same");
     world.broadcast.link_down(world.now, link(2));
-    world.broadcast.link_up(with(Standing::RolledBack), link(2));
+    world.broadcast.link_up(with(DiskHealth::RolledBack), link(2));
     world.frame(2, vector(&[(1, 2)]));
     assert_eq!(counted(&world), 0, "it says so itself");
     world.broadcast.link_down(world.now, link(2));
-    world.broadcast.link_up(with(Standing::Sound), link(2));
+    world.broadcast.link_up(with(DiskHealth::Sound), link(2));
     world.flush();
     assert_eq!(counted(&world), 0, "it has not said what it holds");
     world.frame(2, vector(&[(1, 2)]));
@@ -69,45 +69,45 @@ fn original_counts_again_after_its_copy_was_accused() {
 
 #[test]
 fn disk_holding_more_than_announced_is_healthy() {
-    let mut world = again(Standing::Sound);
+    let mut world = again(DiskHealth::Sound);
     world.frame(2, vector(&[(1, 2), (2, 5)]));
     assert!(!world.flush().iter().any(|line| line.contains("ROLLED")));
-    assert_eq!((counted(&world), world.broadcast.on_disk_of(&slot(2), log(2))), (2, 5));
+    assert_eq!((counted(&world), world.broadcast.on_disk_of(&nth_name(2), log(2))), (2, 5));
 }
 
 #[test]
 fn disk_reporting_loss_is_recounted() {
-    let mut world = again(Standing::Lossy);
+    let mut world = again(DiskHealth::Lossy);
     world.frame(2, vector(&[(1, 1)]));
     assert!(!world.flush().iter().any(|line| line.contains("ROLLED")));
     assert_eq!(counted(&world), 1);
-    let mut world = again(Standing::Lossy);
+    let mut world = again(DiskHealth::Lossy);
     world.frame(2, vector(&[(2, 3)]));
-    assert_eq!((counted(&world), world.broadcast.on_disk_of(&slot(2), log(2))), (0, 3));
+    assert_eq!((counted(&world), world.broadcast.on_disk_of(&nth_name(2), log(2))), (0, 3));
 }
 
 #[test]
 fn disk_reporting_loss_stops_counting_before_its_vector_arrives() {
-    assert_eq!(counted(&again(Standing::Sound)), 2);
-    assert_eq!(counted(&again(Standing::Lossy)), 0);
+    assert_eq!(counted(&again(DiskHealth::Sound)), 2);
+    assert_eq!(counted(&again(DiskHealth::Lossy)), 0);
 }
 
 #[test]
 fn disk_reporting_rollback_does_not_count() {
     let mut world = World::linked(&config(3));
     world.broadcast.link_down(world.now, link(2));
-    world.broadcast.link_up(with(Standing::RolledBack), link(2));
+    world.broadcast.link_up(with(DiskHealth::RolledBack), link(2));
     assert_eq!(world.flush(), ["log Error: ROLLED BACK", "to s2: digest"]);
     world.frame(2, vector(&[(2, 3)]));
-    assert_eq!(world.broadcast.on_disk_of(&slot(2), log(2)), 0);
+    assert_eq!(world.broadcast.on_disk_of(&nth_name(2), log(2)), 0);
     world.broadcast.link_down(world.now, link(2));
-    world.broadcast.link_up(with(Standing::RolledBack), link(2));
+    world.broadcast.link_up(with(DiskHealth::RolledBack), link(2));
     assert_eq!(world.flush(), ["to s2: digest"], "it is in the log already");
 }
 
 #[test]
 fn multipart_vector_ends_at_partial_frame() {
-    let mut world = again(Standing::Sound);
+    let mut world = again(DiskHealth::Sound);
     let Frame::Vector(Haves { haves }) = vector(&[(2, 0)]) else { unreachable!() };
     world.frame(2, Frame::Vector(Haves { haves: vec![haves[0]; HAVES_MAX] }));
     assert!(!world.broadcast.has_announced(link(2)));
@@ -158,32 +158,32 @@ fn reported_own_rollback_is_persisted() {
     let lost = RolledBack { log: log(1), announced: 2, held: 0 };
     world.frame(2, Frame::RolledBack(lost));
     assert_eq!(world.flush(), ["log Error: ROLLED BACK"]);
-    assert_eq!(world.broadcast.disk_health(), Standing::RolledBack);
+    assert_eq!(world.broadcast.disk_health(), DiskHealth::RolledBack);
     let disk_health = world.broadcast.saving().and_then(|(_, batch)| batch.disk_health);
-    assert_eq!(disk_health, Some(Standing::RolledBack));
+    assert_eq!(disk_health, Some(DiskHealth::RolledBack));
     world.frame(3, Frame::RolledBack(lost));
     assert_eq!(world.flush(), NOTHING);
 }
 
 #[test]
 fn damaged_disk_is_healthy_after_catching_up() {
-    let lossy = LoadedState { disk_health: Standing::Lossy, ..loaded(&[]) };
+    let lossy = LoadedState { disk_health: DiskHealth::Lossy, ..loaded(&[]) };
     let mut world = World::new(&config(3), &lossy);
     world.link(2);
     world.frame(2, vector(&[(2, 1)]));
     world.flush();
     world.broadcast.check_repaired();
-    assert_eq!(world.broadcast.disk_health(), Standing::Lossy, "s3 has not told");
+    assert_eq!(world.broadcast.disk_health(), DiskHealth::Lossy, "s3 has not told");
     world.link(3);
     world.frame(3, vector(&[]));
     world.broadcast.check_repaired();
-    assert_eq!(world.broadcast.disk_health(), Standing::Lossy, "an event of s2 is missing");
+    assert_eq!(world.broadcast.disk_health(), DiskHealth::Lossy, "an event of s2 is missing");
     world.frame(2, events(2, 1, 1, 0));
     world.settle();
     world.broadcast.check_repaired();
     let sent = world.flush();
     assert!(sent.iter().any(|line| line.starts_with("log Info: the damaged disk")), "{sent:?}");
-    assert_eq!(world.broadcast.disk_health(), Standing::Sound);
+    assert_eq!(world.broadcast.disk_health(), DiskHealth::Sound);
     world.broadcast.check_repaired();
     assert_eq!(world.flush(), NOTHING);
     let mut healthy = World::linked(&config(3));

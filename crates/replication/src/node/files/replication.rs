@@ -5,25 +5,25 @@ use std::collections::BTreeSet;
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::event::Identity;
 use chatty_protocol::types::file::{FileKey, FileState};
-use chatty_protocol::types::id::{LinkId, Slot};
+use chatty_protocol::types::id::{LinkId, ServerName};
 use chatty_protocol::types::time::Time;
 
 use super::FileLedger;
 use crate::broadcast::Broadcast;
-use crate::io::Standing;
+use crate::io::DiskHealth;
 use crate::node::Node;
 
 impl Broadcast {
     /// Whether the named server is known to hold a file whole. As for events, only the newest disk
     /// of that name counts, and not if it was rolled back, since it is about to be wiped.
-    pub(crate) fn has_file(&self, name: &Slot, key: FileKey) -> bool {
+    pub(crate) fn has_file(&self, name: &ServerName, key: FileKey) -> bool {
         let Some(disk) =
             self.holders().find(|holder| holder.slot == *name).map(|holder| holder.server)
         else {
             return false;
         };
         let (is_whole, is_rolled_back) = if disk == self.server() {
-            (self.files.is_whole(key), self.disk_health() == Standing::RolledBack)
+            (self.files.is_whole(key), self.disk_health() == DiskHealth::RolledBack)
         } else {
             let mut peers = self.files.peers.values();
             let is_whole =
@@ -57,7 +57,7 @@ impl Node {
         let key = FileKey::of(message);
         let event = ledger.event_of(key)?;
         let own = ledger.is_whole(key).then_some(&self.members().me);
-        let holders: BTreeSet<&Slot> =
+        let holders: BTreeSet<&ServerName> =
             ledger.peers_where(|held| held.whole.contains(&key)).chain(own).collect();
         let is_uploading = ledger.own.is_receiving(now, key)
             || ledger.peers_where(|held| held.is_receiving(now, key)).next().is_some();
@@ -101,7 +101,7 @@ impl Node {
 
     /// The linked servers that lack files which this one held when its drain started, and how many.
     #[doc(hidden)]
-    pub fn undrained_files(&self) -> Vec<(Slot, u64)> {
+    pub fn undrained_files(&self) -> Vec<(ServerName, u64)> {
         let missing = self.relied_links().map(|(link, peer)| {
             (peer.slot.clone(), self.broadcast.files.missing_on(*link, &self.drained_files))
         });

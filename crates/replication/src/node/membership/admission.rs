@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use chatty_protocol::bugs::bug;
-use chatty_protocol::types::id::{ServerId, Slot};
+use chatty_protocol::types::id::{ServerId, ServerName};
 use chatty_protocol::types::roster::{Roster, SignedRoster};
 use chatty_protocol::types::time::Time;
 
@@ -16,7 +16,7 @@ use crate::io::Peer;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Greeting {
     /// It has a fixed list with these voters. The oldest servers don't send them.
-    Fixed(Option<BTreeSet<Slot>>),
+    Fixed(Option<BTreeSet<ServerName>>),
     /// It has a roster, and knows that these other members have the same one.
     Roster(SignedRoster, Vec<ServerId>),
 }
@@ -122,7 +122,7 @@ impl Membership {
             return Err(format!("{} has been removed from this cluster", self.me.slot));
         }
         // A server with a fixed list would go on counting by that list.
-        let is_outdated = |voters: &BTreeSet<Slot>| {
+        let is_outdated = |voters: &BTreeSet<ServerName>| {
             (*voters != roster.voters || roster.next_voters.is_some()) && !bug!(FixedListTrusted)
         };
         if self.unadopted.get(&peer.server).is_some_and(is_outdated) {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chatty_protocol::bugs::bug;
-use chatty_protocol::types::id::{ServerId, Slot};
+use chatty_protocol::types::id::{ServerId, ServerName};
 use chatty_protocol::types::roster::{Roster, Stage, VOTERS_MAX};
 use chatty_protocol::types::time::Time;
 
@@ -108,7 +108,7 @@ impl Changing {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Awaited {
     /// The marks of these servers.
-    Marks(Vec<Slot>),
+    Marks(Vec<ServerName>),
     /// This many events to reach a majority of the next voters.
     Events(u64),
 }
@@ -204,7 +204,7 @@ impl Membership {
         broadcast: &Broadcast,
         now: Time,
         roster: &Roster,
-        next_voters: &BTreeSet<Slot>,
+        next_voters: &BTreeSet<ServerName>,
     ) -> Awaited {
         let counts = |disk| self.marks.has_healthy(broadcast, disk);
         let has_majorities = roster.has_majority(&roster.voters, counts)
@@ -221,7 +221,7 @@ impl Membership {
             false => !counts(disk),
         };
         let awaited = roster.members.iter().filter(|member| is_awaited(member.disk));
-        let awaited: Vec<Slot> = awaited.map(|member| member.name.clone()).collect();
+        let awaited: Vec<ServerName> = awaited.map(|member| member.name.clone()).collect();
         if !has_majorities || !awaited.is_empty() {
             return Awaited::Marks(awaited);
         }
@@ -239,7 +239,7 @@ impl Membership {
         broadcast: &Broadcast,
         now: Time,
         roster: &Roster,
-        next_voters: &BTreeSet<Slot>,
+        next_voters: &BTreeSet<ServerName>,
     ) -> Option<Roster> {
         let missing = match self.awaited(broadcast, now, roster, next_voters) {
             Awaited::Marks(_) => u64::MAX,

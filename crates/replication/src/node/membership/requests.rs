@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use chatty_protocol::bugs::bug;
-use chatty_protocol::types::id::{Generation, ServerId, Slot};
+use chatty_protocol::types::id::{Generation, ServerId, ServerName};
 use chatty_protocol::types::roster::{
     Address, ClusterView, Era, JoinTicket, LinkUse, MEMBERS_MAX, Member, Roster, RosterId, Stage,
     VOTERS_MAX,
@@ -28,7 +28,7 @@ const LINK_USES_MAX: usize = 1024;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Candidate {
     /// Its name, or `None` for the first free one of s1, s2 and so on.
-    pub name: Option<Slot>,
+    pub name: Option<ServerName>,
     /// Its disk.
     pub disk: ServerId,
     /// Its host:port.
@@ -296,7 +296,7 @@ impl Membership {
         let has_voter = present.clone().any(|member| self.may_vote(member.disk));
         let voters =
             present.filter(|member| self.may_vote(member.disk) || !has_voter).take(VOTERS_MAX);
-        let voters: BTreeSet<Slot> = voters.map(|member| member.name.clone()).collect();
+        let voters: BTreeSet<ServerName> = voters.map(|member| member.name.clone()).collect();
         let era = Era { counter: roster.id.era.counter.saturating_add(1), id: self.rng.bits() };
         let next = Roster {
             id: RosterId { era, number: 1 },
@@ -354,7 +354,7 @@ impl Membership {
         &self,
         broadcast: &Broadcast,
         roster: &Roster,
-        voters: &BTreeSet<Slot>,
+        voters: &BTreeSet<ServerName>,
     ) -> Option<String> {
         let ignores_health = [bug!(UnhealthyVotes), bug!(UnhealthyMarks)].contains(&true);
         let is_available =
@@ -417,7 +417,7 @@ fn with_candidate(
         return Err("too many servers joined today; run `chatty-server invite --revoke`".into());
     }
     check_address_free(view, *disk, addr)?;
-    let mut usual = (1..=MEMBERS_MAX).filter_map(|n| Slot::new(format!("s{n}")).ok());
+    let mut usual = (1..=MEMBERS_MAX).filter_map(|n| ServerName::new(format!("s{n}")).ok());
     let name = name.clone().or_else(|| usual.find(|name| roster.named(name).is_none()));
     let name = name.ok_or("there is no free name; choose one with --name")?;
     if roster.named(&name).is_some() {
@@ -439,7 +439,7 @@ fn with_candidate(
 }
 
 /// The voters once a member is at this site, if they must change. A newcomer takes its vote by itself.
-fn voters_at(roster: &Roster, disk: ServerId, site: Option<&Site>) -> Option<BTreeSet<Slot>> {
+fn voters_at(roster: &Roster, disk: ServerId, site: Option<&Site>) -> Option<BTreeSet<ServerName>> {
     let name = &roster.member(disk).filter(|member| member.stage == Stage::Full)?.name;
     let mut voters = roster.voters.clone();
     let has_changed = match site.is_none_or(|site| site.is_voter) {

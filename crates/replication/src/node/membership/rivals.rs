@@ -2,7 +2,7 @@
 //! or a restore drill or a stolen backup could capture it. The operator is told which side should join the other.
 
 use chatty_protocol::bugs::bug;
-use chatty_protocol::types::id::{ServerId, Slot};
+use chatty_protocol::types::id::{ServerId, ServerName};
 use chatty_protocol::types::roster::{ClusterView, MEMBERS_MAX, Member, Roster};
 use chatty_protocol::types::to_bytes;
 
@@ -13,7 +13,7 @@ use super::Membership;
 #[non_exhaustive]
 pub struct Rival {
     /// Its name there.
-    pub name: Slot,
+    pub name: ServerName,
     /// Its host:port.
     pub address: String,
     /// Whether it should join this cluster. Otherwise this server should join its cluster.
@@ -22,7 +22,7 @@ pub struct Rival {
 
 impl Rival {
     /// Describes one.
-    pub const fn new(name: Slot, address: String, should_join: bool) -> Self {
+    pub const fn new(name: ServerName, address: String, should_join: bool) -> Self {
         Self { name, address, should_join }
     }
 }

@@ -84,8 +84,11 @@ impl<V: View> Plan<'_, V> {
             // Its plan is over.
             self.activity_mut(event.actor, message)?;
         }
-        let named =
-            event.besides().mentions.into_iter().map(|account| (account, ActivityKind::Mention));
+        let named = event
+            .trailing_fields()
+            .mentions
+            .into_iter()
+            .map(|account| (account, ActivityKind::Mention));
         let urgent =
             attention.urgent_for.iter().map(|(account, _)| (*account, ActivityKind::Urgent));
         for (account, kind) in named.chain(urgent) {

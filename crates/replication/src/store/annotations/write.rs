@@ -126,7 +126,7 @@ impl<V: View> Plan<'_, V> {
             return Ok(());
         }
         let record = self.record_mut(root)?;
-        record.require(key, &event.besides().access);
+        record.require(key, &event.trailing_fields().access);
         let count = record.replies.entry(event.actor).or_default();
         *count = count.saturating_add_signed(if is_added { 1 } else { -1 });
         record.replies.retain(|_, count| *count > 0);

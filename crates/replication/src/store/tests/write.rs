@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use chatty_protocol::types::disk_health::Standing;
+use chatty_protocol::types::disk_health::DiskHealth;
 use chatty_protocol::types::event::{Body, Event, Identity, Topic, VOID};
-use chatty_protocol::types::id::{AccountId, Log, Mid, RoomId, ServerId, Slot};
+use chatty_protocol::types::id::{AccountId, Log, Mid, RoomId, ServerId, ServerName};
 use chatty_protocol::types::time::{Hlc, Key};
 use proptest::prelude::*;
 
@@ -222,7 +222,7 @@ fn late_expired_message_is_erased_by_next_sweep() {
 fn new_holder_drops_counts_of_old_disk() {
     let mut disk = Disk::default();
     let holder = |server| NameHolder {
-        slot: Slot::new("s2").unwrap(),
+        slot: ServerName::new("s2").unwrap(),
         server: ServerId::new(server),
         generation: 0,
         minor: None,
@@ -231,10 +231,10 @@ fn new_holder_drops_counts_of_old_disk() {
     disk.commit(&Batch { disks: vec![(ServerId::new(2), log(1), 5)], ..of(2) });
     disk.commit(&of(2));
     assert_eq!(disk.disks.len(), 1);
-    disk.commit(&Batch { disk_health: Some(Standing::Lossy), ..of(3) });
+    disk.commit(&Batch { disk_health: Some(DiskHealth::Lossy), ..of(3) });
     assert_eq!(disk.disks.len(), 0);
-    assert_eq!(disk.slots[&Slot::new("s2").unwrap()], holder(3));
-    assert_eq!(disk.standing, Standing::Lossy);
+    assert_eq!(disk.slots[&ServerName::new("s2").unwrap()], holder(3));
+    assert_eq!(disk.standing, DiskHealth::Lossy);
 }
 
 proptest! {

@@ -18,7 +18,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
 use chatty_core::id::Log;
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::store::{Batch, ChainVerifier, Entry, Store as _, StoreError, View as _};
 use fjall::Readable as _;
 
@@ -26,7 +26,7 @@ use crate::system::files;
 
 use super::quarantine::quarantine;
 use crate::store::encoding::{
-    event_key, log_of_event_key, read_health, read_log, read_slot, read_time, tag,
+    event_key, log_of_event_key, read_health, read_log, read_name_holder, read_time, tag,
 };
 use crate::store::integrity::journal;
 use crate::store::tables::Tables;
@@ -101,7 +101,7 @@ fn rebuild(
     // The database may panic on damaged files.
     let copied = catch_unwind(AssertUnwindSafe(|| copy(aside, &mut store)));
     let opened = copied.unwrap_or(Ok(false))?;
-    let disk_health = Some(Standing::Lossy.max(store.load()?.disk_health));
+    let disk_health = Some(DiskHealth::Lossy.max(store.load()?.disk_health));
     store.commit(&Batch { disk_health, ..Batch::default() })?;
     let retained = event_count(&store.heads);
     store.high_water.lower(retained).map_err(io)?;
@@ -126,7 +126,7 @@ fn copy(from: &Path, to: &mut FjallStore) -> Result<bool, StoreError> {
         Err(error @ (StoreError::Io(_) | StoreError::Unusable(_))) => return Err(error),
         Err(StoreError::Corrupt(_)) => return Ok(false),
     };
-    let slots = meta_rows(&tables, tag::SLOT, read_slot).map_while(Result::ok);
+    let slots = meta_rows(&tables, tag::NAME_HOLDER, read_name_holder).map_while(Result::ok);
     let disk_health = tables.meta.get(tag::HEALTH).ok().flatten();
     let disk_health = disk_health.and_then(|row| read_health(&row).ok());
     let time = tables.meta.get(tag::TIME).ok().flatten().and_then(|row| read_time(&row).ok());

@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 
 use chatty_core::types::secret::Secret;
 use chatty_core::types::setting_kind::{parse_number, unquote};
@@ -78,7 +78,7 @@ pub(crate) struct Serve {
     pub(super) replace_after: u64,
     /// This server's name, if it is new [default: s1, s2, … by its position among the peers].
     #[arg(long, value_parser = server_name)]
-    pub(super) name: Option<Slot>,
+    pub(super) name: Option<ServerName>,
     /// The server's folder [default: as for `new`].
     #[arg(long)]
     pub(super) dir: Option<PathBuf>,
@@ -138,7 +138,7 @@ pub(crate) fn secret_in_environment() -> Option<Secret> {
 
 impl Serve {
     /// The name that this server would like.
-    pub(super) fn preferred_name(&self) -> Outcome<Slot> {
+    pub(super) fn preferred_name(&self) -> Outcome<ServerName> {
         let list = &self.peers.list;
         let position = list.iter().position(|listed| *listed == self.address).unwrap_or(list.len());
         Ok(self.name.clone().map_or_else(|| server_name(&format!("s{}", position + 1)), Ok)?)

@@ -1,6 +1,6 @@
 //! Decides from its peers' answers what a server that is not a member does next.
 
-use chatty_core::id::{ServerId, Slot};
+use chatty_core::id::{ServerId, ServerName};
 use chatty_core::types::roster::Stage;
 use chatty_services::enrolment::discovery::{
     Answers, MemberState, PeerState, members, newest_member,
@@ -21,7 +21,7 @@ pub(super) enum Decision<'a> {
     Create,
     Join {
         through: &'a MemberState,
-        replacing: Option<Slot>,
+        replacing: Option<ServerName>,
     },
     /// Wait for this reason. It is logged whenever it changes.
     Wait(String),

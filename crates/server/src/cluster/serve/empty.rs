@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use chatty_core::id::{ClusterId, ServerId, Slot};
+use chatty_core::id::{ClusterId, ServerId, ServerName};
 use chatty_net::endpoint::is_enrolment;
 use chatty_net::pki::NO_EXPIRY;
 use chatty_net::{Accepted, Authority, Connection, Endpoint, Identity, ServerEndpointConfig};
@@ -42,7 +42,7 @@ struct Responder {
 
 impl EmptyListener {
     /// The certificate is made up, since only the secret counts.
-    pub(super) fn start(listen: SocketAddr, name: Slot, peers: Peers) -> Outcome<Self> {
+    pub(super) fn start(listen: SocketAddr, name: ServerName, peers: Peers) -> Outcome<Self> {
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
         let entered = runtime.enter();
         let cluster = ClusterId::new(random::uuid_v4()?);

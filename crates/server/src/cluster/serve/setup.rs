@@ -2,7 +2,7 @@
 
 use std::fs::File;
 
-use chatty_core::id::{ClusterId, Slot};
+use chatty_core::id::{ClusterId, ServerName};
 use chatty_core::types::problem::Problem;
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, Readable};
@@ -160,7 +160,12 @@ fn create(serve: &Serve, home: &Home, settings: &[SettingChange]) -> Outcome {
     Ok(())
 }
 
-fn enrol(serve: &Serve, home: &Home, through: &MemberState, replacing: Option<Slot>) -> Outcome {
+fn enrol(
+    serve: &Serve,
+    home: &Home,
+    through: &MemberState,
+    replacing: Option<ServerName>,
+) -> Outcome {
     let link = JoinLink {
         addresses: vec![through.address.clone()],
         authority: through.authority.parse()?,

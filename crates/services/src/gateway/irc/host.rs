@@ -8,7 +8,7 @@ use std::future::{pending, poll_fn};
 use std::pin::Pin;
 use std::time::Duration;
 
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::account::certificate::Fingerprint;
 use chatty_core::chat::features::account::login::{LoggedIn, Login};
 use chatty_core::io::ClientSource;

@@ -8,7 +8,7 @@
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use chatty_core::node::membership::MemberStatus;
 use chatty_core::types::roster::Stage;
 use chatty_net::Fingerprint;
@@ -66,7 +66,7 @@ struct Status {
 
 /// The task that keeps the certificate current.
 pub(super) struct AutomaticHttps {
-    name: Slot,
+    name: ServerName,
     data: PathBuf,
     mode: Https,
     scope: Scope,
@@ -179,7 +179,7 @@ impl AutomaticHttps {
             Topic::WebCertificate
         };
         let linked = self.announcements.read::<Status>(topic);
-        let peers: Vec<(&Slot, &Status)> = linked
+        let peers: Vec<(&ServerName, &Status)> = linked
             .iter()
             .filter_map(|peer| Some((&peer.name, peer.document.as_ref()?)))
             .filter(|(_, status)| status.subject == self.subject)
@@ -277,7 +277,7 @@ impl AutomaticHttps {
 
     /// Takes another server's credential if it is better: the newest certificate, but the oldest
     /// root, which devices have installed, in its version with the most names.
-    fn adopt(&mut self, peer: &Slot, status: &Status) {
+    fn adopt(&mut self, peer: &ServerName, status: &Status) {
         let is_root = self.mode == Https::Private;
         let rank = |credential: &Credential| {
             let age =
@@ -298,7 +298,7 @@ impl AutomaticHttps {
         self.cluster.borrow().status == MemberStatus::Member(Stage::Full)
     }
 
-    fn is_own_turn(&mut self, peers: &[(&Slot, &Status)]) -> bool {
+    fn is_own_turn(&mut self, peers: &[(&ServerName, &Status)]) -> bool {
         let serving = peers.iter().filter(|(_, status)| status.is_serving);
         let own = self.is_serving().then_some((&self.name, self.backoff.own_failures));
         let candidates: Vec<Candidate> = serving
@@ -306,7 +306,7 @@ impl AutomaticHttps {
             .chain(own)
             .map(|(name, failures)| Candidate { name: name.clone(), failures })
             .collect();
-        let may_provide = |(_, status): &(&Slot, &Status)| {
+        let may_provide = |(_, status): &(&ServerName, &Status)| {
             status.is_ordering || status.has_credential && status.credential.is_none()
         };
         self.backoff.allows(&candidates, Instant::now())
@@ -319,9 +319,10 @@ impl AutomaticHttps {
     /// would lock devices out, so a minority never creates one.
     fn has_waited_for(&mut self, linked: &[Announced<Status>]) -> bool {
         let cluster = self.cluster.borrow();
-        let find = |name: &Slot| linked.iter().find(|peer| peer.name == *name);
-        let has_answered = |name: &Slot| find(name).is_some_and(|peer| peer.document.is_some());
-        let is_present = |name: &Slot| *name == self.name || find(name).is_some();
+        let find = |name: &ServerName| linked.iter().find(|peer| peer.name == *name);
+        let has_answered =
+            |name: &ServerName| find(name).is_some_and(|peer| peer.document.is_some());
+        let is_present = |name: &ServerName| *name == self.name || find(name).is_some();
         let now = Instant::now();
         if cluster.members.others().all(|server| has_answered(&server.name)) {
             self.wait_until = now;
@@ -434,7 +435,7 @@ impl AutomaticHttps {
     }
 
     /// Answers the challenge of whichever server is ordering, since the name may resolve to any.
-    fn answer_challenge(&mut self, peers: &[(&Slot, &Status)]) {
+    fn answer_challenge(&mut self, peers: &[(&ServerName, &Status)]) {
         let own = self.challenge.as_ref().map(|(challenge, _)| *challenge);
         let wanted = own.or_else(|| peers.iter().find_map(|(_, status)| status.challenge));
         if wanted != self.answering {

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use tokio::time::Instant;
 
 /// The delays after the first failures. Let's Encrypt allows five failed validations an hour.
@@ -20,15 +20,16 @@ const RETRY: Duration = Duration::from_hours(1);
 
 /// A serving server that needs the credential.
 pub(super) struct Candidate {
-    pub(super) name: Slot,
+    pub(super) name: ServerName,
     /// Its failed attempts since the credential became due.
     pub(super) failures: u32,
 }
 
 /// Chooses by rendezvous hashing among those that failed least, so that a server without access to
 /// the authority does not block the others.
-pub(super) fn choose<'a>(subject: &str, candidates: &'a [Candidate]) -> Option<&'a Slot> {
-    let weight = |name: &Slot| *blake3::hash(format!("{subject} {name}").as_bytes()).as_bytes();
+pub(super) fn choose<'a>(subject: &str, candidates: &'a [Candidate]) -> Option<&'a ServerName> {
+    let weight =
+        |name: &ServerName| *blake3::hash(format!("{subject} {name}").as_bytes()).as_bytes();
     candidates
         .iter()
         .min_by_key(|candidate| (candidate.failures, weight(&candidate.name)))
@@ -43,7 +44,7 @@ pub(super) struct Backoff {
     /// The highest number of failures that was seen, of all candidates together.
     failures: u32,
     retry_at: Option<Instant>,
-    candidates: BTreeSet<Slot>,
+    candidates: BTreeSet<ServerName>,
 }
 
 impl Backoff {
@@ -82,7 +83,7 @@ mod tests {
 
     fn candidates(failures: &[u32]) -> Vec<Candidate> {
         let candidate = |(n, failures): (usize, &u32)| Candidate {
-            name: Slot::new(format!("s{n}")).unwrap(),
+            name: ServerName::new(format!("s{n}")).unwrap(),
             failures: *failures,
         };
         failures.iter().enumerate().map(candidate).collect()

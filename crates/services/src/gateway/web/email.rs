@@ -6,7 +6,7 @@ use std::time::Duration;
 use chatty_core::chat::features::Feature;
 use chatty_core::chat::features::account::email::{ConfirmEmail, ForgotPassword, UnsubscribeEmail};
 use chatty_core::id::Mid;
-use chatty_core::session::Why;
+use chatty_core::session::ErrorReason;
 use chatty_core::types::secret::Secret;
 use chatty_runtime::gateway::local::{LocalSession, Rejection};
 use hyper::body::Incoming;
@@ -73,9 +73,9 @@ impl WebGateway {
         };
         let general = format!("why-{}", cause.word());
         let (status, code) = match cause {
-            Why::BadLink => (StatusCode::FORBIDDEN, "mail-link-ended"),
-            Why::Forbidden | Why::Invalid => (StatusCode::FORBIDDEN, &*general),
-            Why::Full => (StatusCode::TOO_MANY_REQUESTS, "mail-throttled"),
+            ErrorReason::BadLink => (StatusCode::FORBIDDEN, "mail-link-ended"),
+            ErrorReason::Forbidden | ErrorReason::Invalid => (StatusCode::FORBIDDEN, &*general),
+            ErrorReason::Full => (StatusCode::TOO_MANY_REQUESTS, "mail-throttled"),
             _ => (StatusCode::SERVICE_UNAVAILABLE, &*general),
         };
         response(status, "application/json", json!({"error": code, "message": reason}).to_string())

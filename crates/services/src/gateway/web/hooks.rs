@@ -11,13 +11,13 @@ mod payload;
 
 use std::time::Duration;
 
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::room::paging::{PostAlerts, WebhookPages};
 use chatty_core::chat::features::room::webhooks::{
     PATH_PREFIX, PostUrgentWebhook, PostWebhook, RetryIds,
 };
 use chatty_core::id::{AccountId, Mid};
-use chatty_core::session::{self, Item, Plain, Why};
+use chatty_core::session::{self, ErrorReason, Item, Plain};
 use chatty_core::types::secret::Secret;
 use chatty_core::types::secret_link::SECRET_BYTES_MAX;
 use chatty_runtime::gateway::local::{LocalSession, Rejection};
@@ -93,14 +93,14 @@ impl HookError {
 impl From<Rejection> for HookError {
     fn from(Rejection { cause, reason, retry_ms }: Rejection) -> Self {
         let (status, code) = match cause {
-            Why::Unknown | Why::BadLink => (StatusCode::NOT_FOUND, "no_service"),
-            Why::NoSuchRoom => (StatusCode::GONE, "channel_is_archived"),
-            Why::Forbidden => (StatusCode::FORBIDDEN, "action_prohibited"),
+            ErrorReason::Unknown | ErrorReason::BadLink => (StatusCode::NOT_FOUND, "no_service"),
+            ErrorReason::NoSuchRoom => (StatusCode::GONE, "channel_is_archived"),
+            ErrorReason::Forbidden => (StatusCode::FORBIDDEN, "action_prohibited"),
             // An urgent message needs a recipient, and must not have too many.
-            Why::Invalid | Why::NoSuchPerson | Why::Full => {
+            ErrorReason::Invalid | ErrorReason::NoSuchPerson | ErrorReason::Full => {
                 (StatusCode::BAD_REQUEST, "invalid_payload")
             }
-            Why::Busy => (StatusCode::TOO_MANY_REQUESTS, "rate_limited"),
+            ErrorReason::Busy => (StatusCode::TOO_MANY_REQUESTS, "rate_limited"),
             _ => (StatusCode::SERVICE_UNAVAILABLE, "service_unavailable"),
         };
         Self { status, code, reason, retry_ms }
@@ -266,7 +266,13 @@ mod tests {
 
     #[test]
     fn a_server_that_cannot_post_asks_for_a_retry_on_a_new_connection() {
-        for code in [Why::NotReady, Why::ClockSkew, Why::Storage, Why::BadMid, Why::Protocol] {
+        for code in [
+            ErrorReason::NotReady,
+            ErrorReason::ClockSkew,
+            ErrorReason::Storage,
+            ErrorReason::BadMid,
+            ErrorReason::Protocol,
+        ] {
             let rejection = Rejection { cause: code, reason: String::new(), retry_ms: 0 };
             let response = HookError::from(rejection).into_response();
             assert_eq!(response.status(), 503, "{code:?}");

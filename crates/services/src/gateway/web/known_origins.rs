@@ -103,7 +103,7 @@ impl KnownOrigins {
 
 #[cfg(test)]
 mod tests {
-    use chatty_core::id::Slot;
+    use chatty_core::id::ServerName;
 
     use super::*;
 
@@ -112,7 +112,7 @@ mod tests {
         for (disk, origin) in origins {
             known.set(ServerId::new(*disk), Some((*origin).to_owned()));
         }
-        let name = Slot::new("peer").unwrap();
+        let name = ServerName::new("peer").unwrap();
         Announced { name, disk: ServerId::new(sender), document: Some(known) }
     }
 

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
-use chatty_core::id::Slot;
+use chatty_core::id::ServerName;
 use hyper::HeaderMap;
 use hyper::header::{AsHeaderName, HOST, ORIGIN};
 
@@ -16,14 +16,14 @@ const FORWARDED_FOR: &str = "x-forwarded-for";
 /// This server's host names and the web origins of its cluster.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Origins {
-    name: Slot,
+    name: ServerName,
     hosts: BTreeSet<String>,
     origins: BTreeSet<String>,
 }
 
 impl Origins {
     pub(super) fn new<'a>(
-        name: Slot,
+        name: ServerName,
         hosts: impl Iterator<Item = &'a str>,
         origins: impl Iterator<Item = &'a str>,
     ) -> Self {

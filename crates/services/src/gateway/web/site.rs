@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use chatty_core::id::{ServerId, Slot};
+use chatty_core::id::{ServerId, ServerName};
 use chatty_core::io::Input;
 use chatty_core::node::setting_table::PREVIOUS_NAME;
 use chatty_core::session::ServerAddr;
@@ -62,7 +62,7 @@ pub(super) struct Site {
     /// The cluster's URL for native clients.
     pub(super) cluster_url: Option<String>,
     /// The origins of the serving servers in the cluster's order, and always that of this one.
-    web_addresses: Vec<(Slot, Option<String>)>,
+    web_addresses: Vec<(ServerName, Option<String>)>,
     tcp_addresses: Vec<String>,
 }
 
@@ -161,7 +161,7 @@ fn own_address<'a>(config: &'a Config, cluster: &'a ClusterState) -> &'a str {
     own.map_or(config.address(), |server| &server.addr)
 }
 
-fn configured_origin(config: &Config, server: &Slot) -> Option<String> {
+fn configured_origin(config: &Config, server: &ServerName) -> Option<String> {
     config.web_addresses().find(|(name, _)| name == server)?.1
 }
 
@@ -347,7 +347,7 @@ pub(super) mod tests {
     /// Server `sN` is at 10.0.0.N.
     fn view(members: &[(u8, Stage)], public: Option<&str>) -> ClusterView {
         let member = |&(n, stage): &(u8, Stage)| Member {
-            name: Slot::new(format!("s{n}")).unwrap(),
+            name: ServerName::new(format!("s{n}")).unwrap(),
             generation: 0,
             disk: ServerId::new(n.into()),
             stage,

@@ -15,8 +15,8 @@ use crate::monitoring::tracker::Tracker;
 
 const GIB: u64 = 1 << 30;
 
-fn name(text: &str) -> Slot {
-    Slot::new(text).unwrap()
+fn name(text: &str) -> ServerName {
+    ServerName::new(text).unwrap()
 }
 
 /// The first of three linked servers.
@@ -82,8 +82,8 @@ const FAULTS: &[(Fault, &str, &str, u64)] = &[
     (|it, _| (it.is_disk_full, it.is_disk_failing) = (true, true), "disk_full", "s1", 0),
     (|it, _| it.is_disk_failing = true, "disk_failing", "s1", 0),
     (|it, _| it.write_pending = Duration::from_secs(31), "disk_failing", "s1", 0),
-    (|it, _| it.disk_health = Standing::RolledBack, "disk_rolled_back", "s1", 0),
-    (|it, _| it.disk_health = Standing::Lossy, "disk_damaged", "s1", 120),
+    (|it, _| it.disk_health = DiskHealth::RolledBack, "disk_rolled_back", "s1", 0),
+    (|it, _| it.disk_health = DiskHealth::Lossy, "disk_damaged", "s1", 120),
     (|it, _| it.fence = Fence::Skewed, "clock_wrong", "s1", 3),
     (|it, _| it.fence = Fence::Unverified, "clock_wrong", "s1", 3),
     (|it, _| (it.is_clock_behind, it.is_date_unconfirmed) = (true, true), "clock_wrong", "s1", 3),

@@ -3,7 +3,7 @@
 
 use chatty_core::event::{Body, Boot, CHAIN_START, Event as LogEvent, Msg};
 use chatty_core::id::{AccountId, Log, RoomId};
-use chatty_core::io::Standing;
+use chatty_core::io::DiskHealth;
 use chatty_core::store::{Query, Reader, Rows};
 use chatty_core::time::Hlc;
 use chatty_core::wire::frame::{
@@ -51,7 +51,7 @@ impl NewerPeer {
             origin,
             wall_ms: Clock::start().now().wall_ms,
             addr: "127.0.0.1:9".into(),
-            standing: Standing::Sound,
+            standing: DiskHealth::Sound,
             common: Some(SharedConfig {
                 voters: config.servers.iter().map(|server| server.name.clone()).collect(),
                 retention: config.retention,

@@ -15,8 +15,8 @@ fn administrator() -> TestFrontEnd {
     let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
     let deck = Place { room: RoomId::public("deck"), name: "deck".into(), members: 1, ops: 1 };
     front_end.cluster_rooms = vec![deck];
-    front_end.item(Item::Fact(AdministratorStatus::new(true).to_fact()));
-    front_end.item(Item::Fact(ChatInfo::default().to_fact()));
+    front_end.item(AdministratorStatus::new(true).to_item());
+    front_end.item(ChatInfo::default().to_item());
     front_end
 }
 
@@ -32,9 +32,9 @@ impl TestFrontEnd {
     }
 
     /// Answers the oldest pending request.
-    fn answer_list(&mut self, page: &impl chatty_protocol::features::Tell) {
+    fn answer_list(&mut self, page: &impl chatty_protocol::features::FeatureUpdate) {
         let request = self.reads.remove(0);
-        self.item(Item::Fact(page.to_fact()));
+        self.item(page.to_item());
         self.item(Item::Done(Plain { request }));
     }
 
@@ -61,7 +61,7 @@ fn administrator_is_not_the_owner_and_forgets_the_lists_when_dismissed() {
     assert!(state.chat.can_administer && !state.chat.is_owner && !state.is_owner);
     assert_eq!(front_end.listed_nicks(), ["ann"]);
 
-    front_end.item(Item::Fact(AdministratorStatus::new(false).to_fact()));
+    front_end.item(AdministratorStatus::new(false).to_item());
     assert!(!front_end.view.account().chat.can_administer);
     assert!(front_end.listed_nicks().is_empty());
 }
@@ -98,7 +98,7 @@ fn older_server_is_searched_through_its_census_and_has_no_audit_log() {
         rank: Rank::Member,
         suspended: None,
     });
-    front_end.item(Item::Fact(CensusPage { people: people.into(), rooms: vec![] }.to_fact()));
+    front_end.item(CensusPage { people: people.into(), rooms: vec![] }.to_item());
     front_end.search_accounts("@O");
     front_end.act(Action::Account(AccountAction::LoadAudit { category: None, user: None }));
     for request in std::mem::take(&mut front_end.reads) {

@@ -18,7 +18,7 @@ use chatty_core::io;
 use chatty_core::kit::{self, Disk, Servers};
 use chatty_protocol::client::Journal;
 use chatty_protocol::client::{self, Conn};
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::timeline::urgent::MissingSites;
 use chatty_protocol::id::SessionId;
 use chatty_protocol::session::{Direct, Item, ServerAddr};
@@ -185,11 +185,11 @@ impl Team {
             }
             for delivery in delivered {
                 let mut item = (*delivery.item).clone();
-                if let Item::Fact(fact) = &mut item
-                    && let Some(MissingSites { key, sites, .. }) = MissingSites::read(fact)
+                if let Item::Fact(update) = &mut item
+                    && let Some(MissingSites { key, sites, .. }) = MissingSites::read(update)
                 {
-                    *fact = MissingSites::new(key, self.missing_sites.clone().unwrap_or(sites))
-                        .to_fact();
+                    *update = MissingSites::new(key, self.missing_sites.clone().unwrap_or(sites))
+                        .to_raw();
                     self.site_requests += 1;
                 }
                 for User { view, connections, .. } in &mut self.users {

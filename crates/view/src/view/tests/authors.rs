@@ -18,7 +18,7 @@ fn tagged_author_is_not_treated_as_the_user_with_that_name() {
         assert_eq!(front_end.screen().active.unwrap().id, room("deck"));
 
         let settings = vec![Setting::Word("fire".into())];
-        front_end.item(Item::Fact(Settings { settings }.to_fact()));
+        front_end.item(Settings { settings }.to_item());
         front_end.view.handle(front_end.now(), Input::Visibility(Visibility::Hidden));
         front_end.receive_message(room("deck"), account, "fire", Mid::new(2));
         assert_eq!(front_end.notifications, [format!("cook ({tag}): fire")]);

@@ -94,7 +94,7 @@ fn device_is_revoked_by_partial_name() {
         whose,
     };
     let devices = vec![device(1, "Desk", Whose::This), device(2, "old Laptop", Whose::Other)];
-    front_end.item(Item::Fact(DeviceList { devices }.to_fact()));
+    front_end.item(DeviceList { devices }.to_item());
     let list = "You are logged in on:\n  Desk, this device\n  old Laptop, for 2 days\nUse /logout DEVICE to log one out.";
     for typed in ["/devices", "/logout", "/logout d", "/logout phone"] {
         front_end.types(typed);
@@ -203,7 +203,7 @@ fn response_about_other_room_appears_where_typed() {
 fn mute_lists_other_muted_rooms() {
     let mut front_end = connected();
     let settings = vec![Setting::Muted(RoomId::public("galley"))];
-    front_end.item(Item::Fact(Settings { settings }.to_fact()));
+    front_end.item(Settings { settings }.to_item());
     front_end.types("/mute");
     let muted = "Muted deck on all your devices. Only mentions of your name notify you.\nalso muted: galley";
     assert_eq!(answer(&front_end), muted);
@@ -220,7 +220,7 @@ fn ignored_users_are_listed_by_current_name() {
         "You haven't blocked anyone. Use /ignore NICK to block someone."
     );
     let settings = vec![Setting::Ignored(COOK), Setting::Ignored(MATE)];
-    front_end.item(Item::Fact(Settings { settings }.to_fact()));
+    front_end.item(Settings { settings }.to_item());
     front_end.names = vec![("chef", COOK)];
     front_end.types("/ignore");
     let list = format!("Blocked users: {MATE}, chef. Use /unignore NICK to unblock someone.");
@@ -231,7 +231,7 @@ fn ignored_users_are_listed_by_current_name() {
 fn ignored_users_message_is_not_pinned_but_can_be_unpinned() {
     let mut front_end = connected();
     let settings = vec![Setting::Ignored(COOK)];
-    front_end.item(Item::Fact(Settings { settings }.to_fact()));
+    front_end.item(Settings { settings }.to_item());
     let [seen, unseen] = [1, 2].map(|nth| Mid::at(MS, nth));
     front_end.receive_message(room("deck"), MATE, "soup", seen);
     front_end.receive_message(room("deck"), COOK, "spam", unseen);
@@ -385,7 +385,7 @@ fn user_list_arrives_in_chunks_and_replaces_previous() {
     for piece in [&[ME, COOK][..], &[MATE], &[ME], &[MATE]] {
         let people = piece.iter().map(user).collect();
         let rooms = vec![];
-        front_end.item(Item::Fact(CensusPage { people, rooms }.to_fact()));
+        front_end.item(CensusPage { people, rooms }.to_item());
     }
     let known: Vec<_> = front_end.view.account().users.iter().map(|one| one.account).collect();
     assert_eq!(known, [ME, MATE]);

@@ -20,11 +20,11 @@ fn no_server_is_shown_as_up_before_one_has_answered() {
 #[test]
 fn when_the_last_server_shuts_down_none_is_shown_as_up() {
     let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![], vec![]);
-    let seen = |name| ServerReachability { name: Slot::new(name).unwrap(), is_up: true };
+    let seen = |name| ServerReachability { name: ServerName::new(name).unwrap(), is_up: true };
     let conn = front_end.conn;
     let now = Time::from_micros(1000);
     let update = ServersUpdate { servers: vec![seen("s1"), seen("s2")] };
-    front_end.item(Item::Fact(update.to_fact()));
+    front_end.item(update.to_item());
     assert_eq!(servers_up(&front_end), [true, true]);
 
     let leaving = Item::Leaving(Moving { servers: vec![] });
@@ -40,7 +40,7 @@ fn when_the_last_server_shuts_down_none_is_shown_as_up() {
 }
 
 fn report_majority(front_end: &mut TestFrontEnd, has_majority: bool) {
-    front_end.view.on_update(&MajorityStatus::new(has_majority, vec![]).to_fact());
+    front_end.view.on_update(&MajorityStatus::new(has_majority, vec![]).to_raw());
 }
 
 #[test]

@@ -92,7 +92,7 @@ fn recount_does_not_notify() {
     let conversations = vec![listed("galley", 2, 1)];
     let later = vec![RoomId::public("galley")];
     front_end.item(Item::Fact(
-        ConversationsUpdate { conversations, later, ..ConversationsUpdate::default() }.to_fact(),
+        ConversationsUpdate { conversations, later, ..ConversationsUpdate::default() }.to_raw(),
     ));
     assert_eq!(front_end.list(), [("deck".into(), 0, 0), ("galley".into(), 2, 1)]);
     assert_eq!(front_end.notifications, [""; 0]);
@@ -108,7 +108,7 @@ fn highlight_word_notifies_and_name_not_marked_by_server_does_not() {
     front_end.types("/join galley");
     front_end.types("/join deck");
     let settings = vec![Setting::Word("soup".into())];
-    front_end.item(Item::Fact(Settings { settings }.to_fact()));
+    front_end.item(Settings { settings }.to_item());
     for (nth, text) in ["the bosun sleeps", "`soup`", "Soup!"].into_iter().enumerate() {
         front_end.receive_message(room("galley"), COOK, text, Mid::at(MS, nth as u128));
     }
@@ -123,8 +123,7 @@ fn gone_conversations_are_unlisted_and_active_one_has_no_unread() {
     let mut front_end = TestFrontEnd::new(ServerAge::Now, list, vec![]);
     front_end.view.handle(front_end.now(), Input::Visibility(Visibility::Hidden));
     let gone = vec![RoomId::public("deck"), RoomId::public("hold"), RoomId::direct(ME, COOK)];
-    front_end
-        .item(Item::Fact(ConversationsUpdate { gone, ..ConversationsUpdate::default() }.to_fact()));
+    front_end.item(ConversationsUpdate { gone, ..ConversationsUpdate::default() }.to_item());
     assert_eq!(front_end.list(), [("deck".into(), 0, 0), ("galley".into(), 1, 0)]);
 }
 
@@ -135,7 +134,7 @@ fn kicked_user_can_post_after_other_device_rejoins() {
     let reason = ClosedWhy::Kicked { by: "mate".into(), reason: String::new() };
     front_end.item(Item::RoomClosed(RoomClosed { room: deck, name: "deck".into(), why: reason }));
     front_end.item(Item::Fact(
-        ConversationsUpdate { gone: vec![deck], ..ConversationsUpdate::default() }.to_fact(),
+        ConversationsUpdate { gone: vec![deck], ..ConversationsUpdate::default() }.to_raw(),
     ));
     front_end.receive_listing(listed("deck", 0, 0));
     front_end.types("hello");

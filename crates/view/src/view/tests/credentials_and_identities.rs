@@ -25,8 +25,8 @@ fn token_is_created_listed_and_forgotten_when_revoked() {
     assert_eq!(front_end.requested::<CreateApiToken>(), [CreateApiToken::new("bot".into())]);
     assert_eq!(front_end.requested::<ListApiTokens>().len(), 1);
     let token = ApiToken::new("2a".parse().unwrap(), "bot".into(), MS);
-    front_end.item(Item::Fact(CreatedApiToken::new(token.clone(), Secret::new("horse")).to_fact()));
-    front_end.item(Item::Fact(ApiTokenList::new(vec![token.clone()]).to_fact()));
+    front_end.item(CreatedApiToken::new(token.clone(), Secret::new("horse")).to_item());
+    front_end.item(ApiTokenList::new(vec![token.clone()]).to_item());
     let state = front_end.view.account().clone();
     assert!(!format!("{state:?}").contains("horse"));
     assert_eq!(state.new_credential.unwrap().secrets, [Secret::new("horse")]);
@@ -43,7 +43,7 @@ fn token_is_created_listed_and_forgotten_when_revoked() {
 fn loading_a_list_forgets_the_last_secret() {
     let mut front_end = connected();
     let room = RoomId::public("deck");
-    front_end.item(Item::Fact(CreatedWebhook::default().to_fact()));
+    front_end.item(CreatedWebhook::default().to_item());
     assert!(front_end.view.account().new_credential.is_some());
     front_end.act(Action::Account(AccountAction::LoadCredentials(Some(room))));
     assert_eq!(front_end.requested::<ListWebhooks>(), [ListWebhooks::new(room)]);
@@ -60,7 +60,7 @@ fn identities_are_paged_and_updated_in_place() {
             identity.holder = holder.map(|nick| (COOK, nick.into()));
             list.identities.push(identity);
         }
-        Item::Fact(list.to_fact())
+        list.to_item()
     };
     let mut front_end = connected();
     let page = LIST_ENTRIES_MAX as u128;
@@ -88,7 +88,7 @@ fn offered_identity_is_claimed_only_after_a_confirmation() {
     let secret = Secret::of(&[7; 16]);
     let accept = |text| Action::Request(crate::model::Request::AcceptInvitation(text));
     front_end.act(accept(Secret::new("yes")));
-    front_end.item(Item::Fact(IdentityOffer::default().to_fact()));
+    front_end.item(IdentityOffer::default().to_item());
     front_end.act(accept(secret.clone()));
     assert!(front_end.view.account.claim.render().is_some());
     assert_eq!(front_end.requested::<ClaimIdentity>(), []);

@@ -31,7 +31,7 @@ fn receive_piece(front_end: &mut TestFrontEnd, id: &str, is_first: bool) {
     let mut piece = InvitationList::default();
     piece.invitations = vec![info];
     piece.is_first = is_first;
-    front_end.item(Item::Fact(piece.to_fact()));
+    front_end.item(piece.to_item());
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn the_chat_s_name_is_set_and_shown() {
     assert_eq!(front_end.requested::<SetChatName>(), [SetChatName { name: "The Ship".into() }]);
     let mut info = ChatInfo::default();
     info.name = Some("The Ship".into());
-    front_end.item(Item::Fact(info.to_fact()));
+    front_end.item(info.to_item());
     assert_eq!(front_end.view.snapshot(&Viewport::default()).chat.name, info.name);
     assert_eq!(output(&mut front_end, "/chatname"), "This chat is called The Ship.");
 }
@@ -91,11 +91,11 @@ fn server_problems_are_shown_until_the_user_stops_being_the_owner() {
     let mut front_end = started();
     let mut report = HealthReport::default();
     report.problems.push(Problem::new("disk_full", "s1", "It is full.", "Free some space."));
-    front_end.item(Item::Fact(report.to_fact()));
+    front_end.item(report.to_item());
     assert_eq!(
         front_end.view.snapshot(&Viewport::default()).problems[0].action,
         "Free some space."
     );
-    front_end.item(Item::Fact(ChatInfo::default().to_fact()));
+    front_end.item(ChatInfo::default().to_item());
     assert_eq!(front_end.view.snapshot(&Viewport::default()).problems, []);
 }

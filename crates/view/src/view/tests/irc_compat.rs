@@ -91,7 +91,7 @@ fn return_on_other_device_is_not_undone_after_failover() {
             let rank = Rank::Member;
             let people = vec![Person { account, nick, rank, state }];
             let room = RoomId::public("deck");
-            front_end.item(Item::Fact(MembersUpdate { room, count: 1, here: 1, people }.to_fact()));
+            front_end.item(MembersUpdate { room, count: 1, here: 1, people }.to_item());
         }
         front_end.fails_over();
         assert_eq!(front_end.requested::<SetAway>().len(), sent);

@@ -8,7 +8,7 @@ mod offline;
 mod rooms;
 mod thread_composer;
 
-use chatty_protocol::event::{Besides, Identity};
+use chatty_protocol::event::{Identity, TrailingFields};
 use chatty_protocol::session::ANNOTATIONS_SINCE;
 use chatty_protocol::types::message::{
     Annotations, MessageDetails, MessageUpdate, Reaction, Reply,
@@ -48,7 +48,7 @@ fn message(at: u64, author: AccountId, text: &str, parent: Option<&Sent>) -> Sen
         actor: author,
         mid: Mid::at(MS, at.into()),
         kind: body.kind(),
-        body: MessageDetails::new([0; 16], reply).encode_after(&body, &Besides::default()),
+        body: MessageDetails::new([0; 16], reply).encode_after(&body, &TrailingFields::default()),
     };
     Sent { origin: Origin::new(9), event: Arc::new(event) }
 }
@@ -97,7 +97,7 @@ impl TestFrontEnd {
     }
 
     fn updates(&mut self, entry: &Sent, annotations: Annotations) {
-        self.item(Item::Fact(MessageUpdate::new(id(entry), annotations).to_fact()));
+        self.item(MessageUpdate::new(id(entry), annotations).to_item());
     }
 
     /// Answers the first pending read of messages, and returns what it asked for.

@@ -288,7 +288,7 @@ fn closed_room_is_unlisted_on_switch_unless_it_has_draft() {
             why: reason,
         }));
         front_end.item(Item::Fact(
-            ConversationsUpdate { gone: vec![deck], ..ConversationsUpdate::default() }.to_fact(),
+            ConversationsUpdate { gone: vec![deck], ..ConversationsUpdate::default() }.to_raw(),
         ));
         assert_eq!(front_end.list().len(), 2);
         front_end.act(Action::Open(room("hold")));
@@ -325,7 +325,7 @@ fn muted_room_counts_only_mentions_and_muted_user_nothing() {
     front_end.view.handle(front_end.now(), Input::Visibility(Visibility::Hidden));
     assert_eq!(front_end.list(), [("deck".into(), 3, 1), ("cook".into(), 2, 2)]);
     let muted = [RoomId::public("deck"), RoomId::direct(ME, COOK)].map(Setting::Muted);
-    front_end.item(Item::Fact(Settings { settings: muted.to_vec() }.to_fact()));
+    front_end.item(Settings { settings: muted.to_vec() }.to_item());
     assert_eq!(front_end.list(), [("deck".into(), 0, 1), ("cook".into(), 0, 0)]);
 }
 

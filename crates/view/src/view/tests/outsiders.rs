@@ -20,7 +20,7 @@ fn email(action: EmailAction) -> Action {
 }
 
 pub(super) fn external_status(is_external: bool) -> Item {
-    Item::Fact(ExternalStatus::new(is_external.then(External::default)).to_fact())
+    ExternalStatus::new(is_external.then(External::default)).to_item()
 }
 
 #[test]
@@ -30,7 +30,7 @@ fn email_is_offered_only_while_the_server_has_it() {
     for is_enabled in [true, false] {
         let mut status = EmailStatus::default();
         status.is_enabled = is_enabled;
-        front_end.item(Item::Fact(status.to_fact()));
+        front_end.item(status.to_item());
         assert_eq!(front_end.screen().email.is_some(), is_enabled);
     }
 }
@@ -40,7 +40,7 @@ fn the_latest_invitation_is_mailed() {
     let mut front_end = connected();
     let secret = Secret::of(&[7; 16]);
     let created = InvitationIs { secret: secret.clone(), links: Vec::new() };
-    front_end.item(Item::Fact(created.to_fact()));
+    front_end.item(created.to_item());
     let addresses = vec!["bob@example.org".to_owned()];
     let language = "de".to_owned();
     let expected = EmailInvitation::new(secret, addresses.clone(), language.clone());
@@ -59,7 +59,7 @@ fn identities_are_invited_and_mailed_in_batches() {
     let mailed = front_end.requested::<EmailPersonalInvitations>().into_iter();
     assert_eq!(mailed.map(|it| it.identities).collect::<Vec<_>>(), batches);
     for batch in batches {
-        front_end.item(Item::Fact(InvitationsEmailed::new(batch).to_fact()));
+        front_end.item(InvitationsEmailed::new(batch).to_item());
     }
     let state = front_end.view.account();
     assert_eq!((&state.status, state.emailed_identities), (&RequestStatus::Done, INVITEES_MAX + 1));
@@ -72,9 +72,9 @@ fn external_accounts_apply_only_to_the_list_that_follows() {
     let mut identity = ImportedIdentity::default();
     identity.id = COOK;
     list.identities.push(identity);
-    front_end.item(Item::Fact(ExternalAccounts::new(vec![(COOK, External::default())]).to_fact()));
+    front_end.item(Item::Fact(ExternalAccounts::new(vec![(COOK, External::default())]).to_raw()));
     for is_external in [true, false] {
-        front_end.item(Item::Fact(list.to_fact()));
+        front_end.item(list.to_item());
         assert_eq!(front_end.view.account().identities[0].is_external, is_external);
     }
 }

@@ -51,7 +51,7 @@ impl TestFrontEnd {
         let update = if number == GetProfiles::NUMBER {
             let GetProfiles { accounts, nicks, .. } = postcard::from_bytes(request).unwrap();
             let found = all.filter(|it| accounts.contains(&it.account) || nicks.contains(&it.nick));
-            ProfileList::new(found.collect()).to_fact()
+            ProfileList::new(found.collect()).to_raw()
         } else if number == SearchPeople::NUMBER {
             let search: SearchPeople = postcard::from_bytes(request).unwrap();
             let after = search.after.as_ref().map(|it| it.account);
@@ -60,9 +60,9 @@ impl TestFrontEnd {
             let page: Vec<_> = found.by_ref().take(search.limit as usize).collect();
             let last = found.next().and(page.last());
             let next = last.map(|it| DirectoryPosition::new(String::new(), it.account));
-            PeoplePage::new(search, page, next).to_fact()
+            PeoplePage::new(search, page, next).to_raw()
         } else if number == GetImageTicket::NUMBER {
-            ImageTicket::new(format!("at {}", self.at), MS + self.at + 8000).to_fact()
+            ImageTicket::new(format!("at {}", self.at), MS + self.at + 8000).to_raw()
         } else {
             return None;
         };
@@ -76,13 +76,13 @@ impl TestFrontEnd {
     /// Advances time without losing the server.
     pub(super) fn stay_for(&mut self, ms: u64) {
         for _ in 0..ms / 200 {
-            self.item(Item::Fact(ConversationsUpdate::default().to_fact()));
+            self.item(ConversationsUpdate::default().to_item());
             self.pass(200);
         }
     }
 
     fn push_profile(&mut self, profile: UserProfile) {
-        self.item(Item::Fact(ProfileList::new(vec![profile]).to_fact()));
+        self.item(ProfileList::new(vec![profile]).to_item());
     }
 
     fn search_people(&mut self, query: &str) {
@@ -236,7 +236,7 @@ fn image_ticket_is_renewed_halfway_and_only_own_emoji_can_be_removed() {
     app.act(show(&[], &[]));
     let image = ImageId::new(ImageSubject::Emoji(1), 2);
     let emoji = [ME, COOK].map(|creator| CustomEmoji::new("ship".into(), image, creator));
-    app.item(Item::Fact(EmojiList::new(emoji.into()).to_fact()));
+    app.item(EmojiList::new(emoji.into()).to_item());
     app.stay_for(5000);
     let state = app.view.people();
     assert_eq!(state.image_ticket.as_deref(), Some("at 4000"));

@@ -37,7 +37,7 @@ fn key_is_requested_only_if_wanted_and_once_connected() {
     let mut front_end = TestFrontEnd::before_any_server(ServerAge::Now, vec![], vec![]);
     front_end.act(Action::LoadPushKey);
     front_end.pass(0);
-    front_end.item(Item::Fact(PushKey::new(vec![4, 255]).to_fact()));
+    front_end.item(PushKey::new(vec![4, 255]).to_item());
     front_end.fails_over();
     assert_eq!(requests::<GetPushKey>(&front_end).len(), 1);
     assert_eq!(snapshot(&front_end).push.key.as_deref(), Some("04ff"));
@@ -70,7 +70,7 @@ fn subscription_is_sent_again_after_a_failover_or_a_new_password() {
 fn another_account_inherits_neither_subscription_nor_rooms() {
     let mut front_end = started();
     subscribe(&mut front_end);
-    front_end.item(Item::Fact(NotifyAllRooms::new(vec![RoomId::public("deck")]).to_fact()));
+    front_end.item(NotifyAllRooms::new(vec![RoomId::public("deck")]).to_item());
     front_end.me = MATE;
     front_end
         .act(Action::Account(AccountAction::LogIn("mate".into(), Secret::new("correct horse"))));
@@ -86,7 +86,7 @@ fn every_message_notifies_in_a_chosen_room_unless_it_is_muted() {
     front_end.view.handle(front_end.now(), Input::Visibility(Visibility::Hidden));
     front_end.receive_message(room("deck"), COOK, "before", Mid::at(MS, 1));
     let rooms = ["deck", "galley"].map(RoomId::public).to_vec();
-    front_end.item(Item::Fact(NotifyAllRooms::new(rooms).to_fact()));
+    front_end.item(NotifyAllRooms::new(rooms).to_item());
     assert!(snapshot(&front_end).active.unwrap().notifies_all);
     front_end.receive_message(room("deck"), COOK, "open room", Mid::at(MS, 2));
     front_end.receive_message(room("deck"), ME, "my own", Mid::at(MS, 3));
@@ -94,7 +94,7 @@ fn every_message_notifies_in_a_chosen_room_unless_it_is_muted() {
     galley.newest.as_mut().unwrap().key.seq += 1;
     front_end.receive_listing(galley);
     let settings = vec![Setting::Muted(RoomId::public("deck"))];
-    front_end.item(Item::Fact(Settings { settings }.to_fact()));
+    front_end.item(Settings { settings }.to_item());
     front_end.receive_message(room("deck"), COOK, "muted", Mid::at(MS, 4));
     assert_eq!(front_end.notifications, ["cook: open room", "cook: soup"]);
     assert!(!snapshot(&front_end).active.unwrap().notifies_all);
@@ -104,7 +104,7 @@ fn every_message_notifies_in_a_chosen_room_unless_it_is_muted() {
 fn notify_command_changes_the_setting_and_unmutes() {
     let mut front_end = started();
     let [deck, galley] = ["deck", "galley"].map(RoomId::public);
-    front_end.item(Item::Fact(Settings { settings: vec![Setting::Muted(galley)] }.to_fact()));
+    front_end.item(Settings { settings: vec![Setting::Muted(galley)] }.to_item());
     for entry in [
         "/notify",
         "/notify galley",

@@ -37,8 +37,7 @@ fn long(name: &str, room: RoomId, with: ConversationKind) -> Item {
     let conversations =
         vec![Listing { room, with, first_unread: Some(last), ..listed(name, 100, 0) }];
     Item::Fact(
-        ConversationsUpdate { conversations, read_upto, ..ConversationsUpdate::default() }
-            .to_fact(),
+        ConversationsUpdate { conversations, read_upto, ..ConversationsUpdate::default() }.to_raw(),
     )
 }
 
@@ -77,7 +76,7 @@ fn saturated_unread_starts_after_last_read_entry() {
 fn saturated_unread_skips_ignored_users() {
     let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("galley", 0, 0)], vec![]);
     let settings = vec![Setting::Ignored(MATE)];
-    front_end.item(Item::Fact(Settings { settings }.to_fact()));
+    front_end.item(Settings { settings }.to_item());
     front_end.item(long("deck", RoomId::public("deck"), open_room("deck")));
     let sent = |seq, text| sent_in("deck", 9, seq, text);
     front_end.last =
@@ -232,7 +231,7 @@ fn ignored_user_causes_no_notification_or_unread() {
     let cook = Listing { room: RoomId::direct(ME, COOK), with, ..listed("cook", 1, 1) };
     let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![listed("deck", 0, 0)], vec![]);
     let settings = vec![Setting::Ignored(COOK)];
-    front_end.item(Item::Fact(Settings { settings }.to_fact()));
+    front_end.item(Settings { settings }.to_item());
     front_end.receive_listing(cook);
     assert_eq!(front_end.notifications, [""; 0]);
     assert_eq!(front_end.list(), [("deck".into(), 0, 0), ("cook".into(), 0, 0)]);

@@ -16,9 +16,9 @@ impl TestFrontEnd {
     /// The fake server wants a second factor of everyone, and its provider always logs in the cook.
     pub(super) fn answer_login(request: RequestId, number: u16) -> Option<Vec<Item>> {
         match number {
-            LoginWithCode::NUMBER => Some(refused_for(request, Why::SecondFactorRequired)),
+            LoginWithCode::NUMBER => Some(refused_for(request, ErrorReason::SecondFactorRequired)),
             ProviderLogin::NUMBER => {
-                Some(vec![Item::Fact(LoggedIn { account: COOK, token: vec![2] }.to_fact())])
+                Some(vec![LoggedIn { account: COOK, token: vec![2] }.to_item()])
             }
             _ => None,
         }
@@ -71,7 +71,7 @@ fn renewal_is_due_after_half_of_the_time_and_urgent_after_three_quarters() {
         status.provider = Some("Acme".into());
         status.renew_by_ms = Some(MS + days_left * DAY_MS);
         status.confirmation_ms = 8 * DAY_MS;
-        front_end.item(Item::Fact(status.to_fact()));
+        front_end.item(status.to_item());
         front_end.view.snapshot(&Viewport::default()).renewal.map(|renewal| renewal.is_urgent)
     });
     assert_eq!(urgency, [None, Some(false), Some(true)]);

@@ -371,7 +371,7 @@ fn joining_is_suggested_only_where_it_would_work() {
             vec![],
         );
         if let Some(rejoin) = rejoin {
-            front_end.item(Item::Fact(Removed::new(room, rejoin).to_fact()));
+            front_end.item(Removed::new(room, rejoin).to_item());
         }
         front_end.item(Item::RoomClosed(RoomClosed { room, name, why: reason.clone() }));
         assert_eq!(front_end.entries().last().unwrap().0, expected);

@@ -92,6 +92,6 @@ fn lost_topic_gives_way_to_the_earlier_one() {
     assert_eq!(topic(&mut front_end, lost), "soup");
 
     front_end.last = vec![sets("deck", 10, "bread")];
-    front_end.item(Item::Fact(update.to_fact()));
+    front_end.item(update.to_item());
     assert_eq!(front_end.screen().active.unwrap().topic, "bread");
 }

@@ -24,7 +24,7 @@ fn end_reason(translator: Translator, code: Option<TextCode>) -> ConnectionState
         set_translator(translator);
         let mut front_end = TestFrontEnd::new(ServerAge::Now, vec![], vec![]);
         if let Some(code) = code {
-            front_end.item(Item::Fact(code.to_fact()));
+            front_end.item(code.to_item());
         }
         front_end.item(refused(RequestId(0), Code::Forbidden));
         front_end.view.session.connection_state()

@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use chatty_client::{Cluster, Mode, Ticket};
-use chatty_protocol::client::{Answer, Ask, Client, ClientEvent, Command, Roam};
+use chatty_protocol::client::{Answer, Client, ClientEvent, ClientRequest, Command, Roam};
 use chatty_protocol::features::members::member_list::WatchMembers;
 use chatty_protocol::features::timeline::conversations::FollowAccount;
 use serde::Serialize;
@@ -81,7 +81,7 @@ async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
     let mut driver = way.drive(Client::new(config, seed));
     let room = format!("idle-{}", client / PER_ROOM);
     let mut attach_permit = Some(attach_permit);
-    let request = Ask::Open { room, last: 0, mode: Mode::Watch };
+    let request = ClientRequest::Open { room, last: 0, mode: Mode::Watch };
     driver.command(Command::Ask { ticket: Ticket(1), ask: request });
     let mut server = String::new();
     loop {

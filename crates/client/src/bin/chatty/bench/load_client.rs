@@ -8,7 +8,9 @@ use std::time::{Duration, Instant};
 use chatty_client::driver::Driver;
 use chatty_client::identity::{Found, IdentityFile, Kept, Minting};
 use chatty_client::{Cluster, Level, Target, Ticket};
-use chatty_protocol::client::{Answer, Ask, Client, ClientEvent, Command, Config, Failure, Roam};
+use chatty_protocol::client::{
+    Answer, Client, ClientEvent, ClientRequest, Command, Config, Failure, Roam,
+};
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::{Line, Mode};
 
@@ -198,7 +200,7 @@ impl LoadClient {
             let name = Shared::room(room);
             self.open.insert(RoomId::public(&name), room);
             let ticket = self.ticket();
-            let request = Ask::Open { room: name, last: 0, mode: Mode::Watch };
+            let request = ClientRequest::Open { room: name, last: 0, mode: Mode::Watch };
             self.driver.command(Command::Ask { ticket, ask: request });
         }
         let mut left = self.rooms.len();

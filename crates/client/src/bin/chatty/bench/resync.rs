@@ -10,12 +10,14 @@ use std::time::{Duration, Instant};
 
 use chatty_client::driver::{Driver, Machine, Step};
 use chatty_client::{Cluster, Level, Mode, Target, Ticket};
-use chatty_protocol::client::{Answer, Ask, Client, ClientEvent, Command, Input, Output, Roam};
-use chatty_protocol::features::Tell as _;
+use chatty_protocol::client::{
+    Answer, Client, ClientEvent, ClientRequest, Command, Input, Output, Roam,
+};
+use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::members::member_list::{MembersUpdate, WatchMembers};
 use chatty_protocol::features::timeline::conversations::{ConversationsUpdate, FollowAccount};
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::Fact;
+use chatty_protocol::session::RawUpdate;
 use chatty_protocol::time::Time;
 
 use super::processes::ServerProcess;
@@ -78,13 +80,13 @@ fn rooms_of(client: usize, groups: usize) -> [usize; ROOMS] {
 /// The client state machine, wrapped to also yield the updates that it leaves to their subscriber.
 struct UpdateClient(Client);
 
-enum Told {
+enum Received {
     Event(ClientEvent),
-    Fact(Fact),
+    Update(RawUpdate),
 }
 
 impl Machine for UpdateClient {
-    type Told = Told;
+    type Told = Received;
 
     fn handle(&mut self, now: Time, input: Input) {
         self.0.handle(now, input);
@@ -98,10 +100,10 @@ impl Machine for UpdateClient {
         self.0.next_deadline()
     }
 
-    fn poll(&mut self) -> Option<Step<Told>> {
+    fn poll(&mut self) -> Option<Step<Received>> {
         Some(match self.0.poll_output()? {
-            Output::Emit(event) => Step::Tell(Told::Event(event)),
-            Output::Tell(update) => Step::Tell(Told::Fact(update)),
+            Output::Emit(event) => Step::Tell(Received::Event(event)),
+            Output::Tell(update) => Step::Tell(Received::Update(update)),
             output => Step::Do(output),
         })
     }
@@ -138,7 +140,7 @@ async fn run_client(run: u64, groups: usize, setup: ClientSetup, arrived: Arriva
     };
     for room in names.clone() {
         home.command(|ticket| {
-            let request = Ask::Open { room, last: 0, mode: Mode::Join };
+            let request = ClientRequest::Open { room, last: 0, mode: Mode::Join };
             Command::Ask { ticket, ask: request }
         });
     }
@@ -195,13 +197,13 @@ impl ResyncClient {
         self.list.is_none() && self.rooms.values().all(|room| room.is_listed && room.is_full)
     }
 
-    fn handle_output(&mut self, output: Told) -> Result<(), String> {
+    fn handle_output(&mut self, output: Received) -> Result<(), String> {
         match output {
-            Told::Event(ClientEvent::Attached(attached)) => {
+            Received::Event(ClientEvent::Attached(attached)) => {
                 self.server = attached.server.to_string();
                 self.resubscribe();
             }
-            Told::Event(ClientEvent::Answered { ticket, answer }) => {
+            Received::Event(ClientEvent::Answered { ticket, answer }) => {
                 self.list.take_if(|list| *list == ticket);
                 if let Answer::Opened(opened) = answer {
                     let id = opened.room.id;
@@ -211,14 +213,14 @@ impl ResyncClient {
                     }
                 }
             }
-            Told::Event(ClientEvent::Failed { failure, .. }) => return Err(failure.to_string()),
-            Told::Event(ClientEvent::Ended(reason)) => {
+            Received::Event(ClientEvent::Failed { failure, .. }) => return Err(failure.to_string()),
+            Received::Event(ClientEvent::Ended(reason)) => {
                 return Err(
                     reason.map_or_else(|| "it ended".to_owned(), |reason| reason.to_string())
                 );
             }
-            Told::Event(_) => {}
-            Told::Fact(update) => self.apply_update(&update),
+            Received::Event(_) => {}
+            Received::Update(update) => self.apply_update(&update),
         }
         Ok(())
     }
@@ -238,7 +240,7 @@ impl ResyncClient {
         open.into_iter().for_each(|room| self.watch(room));
     }
 
-    fn apply_update(&mut self, update: &Fact) {
+    fn apply_update(&mut self, update: &RawUpdate) {
         if let Some(mine) = ConversationsUpdate::read(update) {
             for conversation in mine.conversations {
                 if let Some(room) = self.rooms.get_mut(&conversation.room) {

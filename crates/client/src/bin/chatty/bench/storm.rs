@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use chatty_client::driver::Sockets;
 use chatty_client::{Cluster, Mode, Ticket};
 use chatty_net::{Endpoint, Trust};
-use chatty_protocol::client::{Ask, Client, ClientEvent, Command, Config, Roam};
+use chatty_protocol::client::{Client, ClientEvent, ClientRequest, Command, Config, Roam};
 use serde::Serialize;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::time::timeout_at;
@@ -275,7 +275,7 @@ async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
     let mut driver = way.drive(Client::new(config, seed));
     let mut attach_permit = Some(attach_permit);
     let room = format!("storm-{}", client / PER_ROOM);
-    let request = Ask::Open { room, last: 0, mode: Mode::Watch };
+    let request = ClientRequest::Open { room, last: 0, mode: Mode::Watch };
     driver.command(Command::Ask { ticket: Ticket(1), ask: request });
     let mut opened = false;
     let mut location = String::new();

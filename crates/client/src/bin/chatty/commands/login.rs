@@ -4,7 +4,9 @@ use std::io::{self, IsTerminal as _};
 
 use chatty_client::chat::accounts::Secret;
 use chatty_client::chat::logins::Credentials;
-use chatty_client::{Chat, ConnectError, Events, Options, OutboxAt, Why, identity, sanitize};
+use chatty_client::{
+    Chat, ConnectError, ErrorReason, Events, Options, OutboxAt, identity, sanitize,
+};
 use serde::Serialize;
 
 use crate::Trouble;
@@ -60,7 +62,7 @@ struct ApprovalObject<'a> {
 /// A failed login.
 pub struct LoginError {
     /// Why a server refused it, if one did.
-    pub reason: Option<Why>,
+    pub reason: Option<ErrorReason>,
     error: Trouble,
 }
 
@@ -81,7 +83,7 @@ impl LoginError {
     pub fn allow_retry(self) -> Result<(), Trouble> {
         match self.error {
             Trouble::Say(text)
-                if self.reason == Some(Why::WrongCode) && io::stdin().is_terminal() =>
+                if self.reason == Some(ErrorReason::WrongCode) && io::stdin().is_terminal() =>
             {
                 printer::print_error(&text);
                 Ok(())
@@ -129,13 +131,13 @@ pub async fn with_password(
             Err(failed) => failed,
         };
         match failed.reason {
-            Some(Why::SecondFactorRequired)
+            Some(ErrorReason::SecondFactorRequired)
                 if credentials.change.is_none() && io::stdin().is_terminal() =>
             {
                 printer::note("This chat requires a second factor.");
                 return second_factor::enrol(context, nick, credentials, false).await;
             }
-            Some(Why::CodeRequired) => {}
+            Some(ErrorReason::CodeRequired) => {}
             _ => failed.allow_retry()?,
         }
         credentials.code =

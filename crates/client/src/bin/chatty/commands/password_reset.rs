@@ -4,7 +4,7 @@ use std::path::Path;
 
 use chatty_client::{Chat, sanitize};
 use chatty_protocol::features::account::reset::{ResetTarget, link_to};
-use chatty_protocol::session::Why;
+use chatty_protocol::session::ErrorReason;
 use chatty_protocol::types::secret::Secret;
 use serde::Serialize;
 
@@ -111,7 +111,7 @@ pub async fn accept(
     let key = without_suffix(&name);
     // The password is already changed when the server asks for a second factor.
     let (nick, next) = match sign_in(context, key, start).await {
-        Err(failed) if failed.reason == Some(Why::SecondFactorRequired) => (
+        Err(failed) if failed.reason == Some(ErrorReason::SecondFactorRequired) => (
             name.clone(),
             format!("This chat requires a second factor. To set it up: chatty login {key}"),
         ),

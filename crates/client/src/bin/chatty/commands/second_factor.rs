@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead as _, IsTerminal as _, Read as _, Write as _};
 
-use chatty_client::Why;
+use chatty_client::ErrorReason;
 use chatty_client::chat::accounts::Secret;
 use chatty_client::chat::logins::{
     Credentials, FactorSetup, LoginChange, LoginStatus, new_second_factor,
@@ -91,7 +91,7 @@ async fn load_status(context: &CommandContext) -> Result<Option<LoginStatus>, Tr
     let (chat, events) = waiting::start(&context.cluster, options).await?;
     tokio::spawn(log_events(events));
     match chat.attached().await {
-        Err(_) if chat.end_reason() == Some(Why::SecondFactorRequired) => return Ok(None),
+        Err(_) if chat.end_reason() == Some(ErrorReason::SecondFactorRequired) => return Ok(None),
         attached => attached?,
     }
     let status = chat.login_status().await?;
@@ -106,8 +106,8 @@ async fn enable(context: &CommandContext, from: &CredentialsFrom) -> Result<(), 
     // Check the password before the user adds a key to their app.
     let password_only = Credentials::new(&name, credentials.password.clone());
     let is_replacing = match login::attempt(context, &nick, &password_only).await {
-        Err(failed) if failed.reason == Some(Why::CodeRequired) => true,
-        Err(failed) if failed.reason != Some(Why::SecondFactorRequired) => {
+        Err(failed) if failed.reason == Some(ErrorReason::CodeRequired) => true,
+        Err(failed) if failed.reason != Some(ErrorReason::SecondFactorRequired) => {
             return Err(failed.into());
         }
         _ => false,

@@ -6,7 +6,8 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use chatty_client::{
-    Chat, Event, Events, Extras, Failure, Left, Level, MessageState, Reply, Target, Ticket, Why,
+    Chat, ErrorReason, Event, Events, Extras, Failure, Left, Level, MessageState, Reply, Target,
+    Ticket,
 };
 use chatty_protocol::client::DRAFTS_MAX;
 use chatty_protocol::event::TEXT_BYTES_MAX;
@@ -452,7 +453,7 @@ pub async fn stdin(
                     lines.read += 1;
                     match line.and_then(|text| check_text(&text).map(|()| text)) {
                         Err(reason) => {
-                            let code = Some(Why::Invalid);
+                            let code = Some(ErrorReason::Invalid);
                             lines.refuse(out, &RefusedObject::new(lines.read, &reason, false, code))?;
                         }
                         Ok(text) => {

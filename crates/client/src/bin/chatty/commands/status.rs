@@ -7,7 +7,7 @@ use chatty_client::{Cluster, sanitize};
 use chatty_protocol::features::admin::file_status::FileStatus;
 use chatty_protocol::features::admin::sites::{LinkDetails, NetworkStatus};
 use chatty_protocol::session::{LinkReport, ServerReport};
-use chatty_protocol::types::disk_health::Standing;
+use chatty_protocol::types::disk_health::DiskHealth;
 use chatty_protocol::types::file::format_size;
 use chatty_protocol::types::site::MAIN_SITE;
 use chatty_protocol::types::strings::calendar::utc_minute;
@@ -248,7 +248,7 @@ fn format_server(paint: Paint, object: &ServerReport) -> String {
     if let Some(days) = report.certificate_days_left {
         text += &format!("\n  {}", certificate(paint, days));
     }
-    if report.standing != Standing::Sound.to_string() {
+    if report.standing != DiskHealth::Sound.to_string() {
         let what = match report.standing.as_str() {
             "lossy" => "it lost some data and is refetching it from the others",
             _ => {
@@ -325,7 +325,7 @@ mod tests {
         let room = |room: &str| RoomReport { room: room.into(), messages: 1, digest: "8f".into() };
         let report = Report {
             disk: String::new(),
-            standing: Standing::Sound.to_string(),
+            standing: DiskHealth::Sound.to_string(),
             origin: String::new(),
             uptime_s: 5,
             sessions: 2,

@@ -283,9 +283,9 @@ fn first_difference(all: &[Status]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use chatty_protocol::id::{Origin, RequestId, ServerId, Slot};
+    use chatty_protocol::id::{Origin, RequestId, ServerId, ServerName};
     use chatty_protocol::session::{RoomDigest, ServerState};
-    use chatty_protocol::types::disk_health::Standing;
+    use chatty_protocol::types::disk_health::DiskHealth;
     use chatty_protocol::vector::Vector;
 
     use super::*;
@@ -306,11 +306,11 @@ mod tests {
         };
         Status {
             request: RequestId(1),
-            server: Slot::new(server).unwrap(),
+            server: ServerName::new(server).unwrap(),
             disk: ServerId::new(1),
             origin: Origin::new(1),
             state: ServerState::Ready,
-            standing: Standing::Sound,
+            standing: DiskHealth::Sound,
             links: Vec::new(),
             vector: Vector::new(),
             rooms: rooms.iter().map(room).collect(),

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use chatty_client::sanitize::rfc3339;
 use chatty_client::{
-    Attachment, DetailedMessage, Failure, Happening, Left, Level, MessageState, RoomMention,
-    Target, What, Why,
+    Attachment, DetailedMessage, ErrorReason, Failure, Happening, Left, Level, MessageState,
+    RoomMention, Target, What,
 };
 use chatty_protocol::event::Retention;
 use chatty_protocol::session::{ClosedWhy, Participant, RoomClosed, RoomInfo};
@@ -323,8 +323,8 @@ pub struct RefusedObject<'a> {
 }
 
 impl<'a> RefusedObject<'a> {
-    pub fn new(line: u64, reason: &'a str, unsure: bool, code: Option<Why>) -> Self {
-        Self { kind: "refused", line, reason, unsure, why: code.map(Why::word) }
+    pub fn new(line: u64, reason: &'a str, unsure: bool, code: Option<ErrorReason>) -> Self {
+        Self { kind: "refused", line, reason, unsure, why: code.map(ErrorReason::word) }
     }
 }
 
@@ -368,12 +368,12 @@ impl<'a> RestoredObject<'a> {
         Self { kind: "resent", room, text, state, reason: None, unsure: false, why: None }
     }
 
-    pub fn refused(left: &'a Left, failure: &Failure, code: Option<Why>) -> Self {
+    pub fn refused(left: &'a Left, failure: &Failure, code: Option<ErrorReason>) -> Self {
         let reason = Some(failure.to_string());
         let unsure = !failure.is_certain();
         let room = target_name(&left.to);
         let text = &left.text;
-        let code = code.map(Why::word);
+        let code = code.map(ErrorReason::word);
         Self { kind: "refused", room, text, state: None, reason, unsure, why: code }
     }
 }
@@ -495,7 +495,7 @@ mod tests {
             chatty_client::sanitize::json(&RefusedObject::new(8, "out", unsure, code)).unwrap()
         };
         let banned = r#"{"type":"refused","line":8,"reason":"out","why":"banned"}"#;
-        assert_eq!(written(false, Some(Why::Banned)), banned);
+        assert_eq!(written(false, Some(ErrorReason::Banned)), banned);
         let unsure = r#"{"type":"refused","line":8,"reason":"out","unsure":true}"#;
         assert_eq!(written(true, None), unsure);
     }

@@ -8,7 +8,7 @@ use chatty_client::sanitize;
 use chatty_client::{Attached, DetailedMessage, Event, Happening, LostWhy, Message, Rejoin, What};
 use chatty_protocol::event::Retention;
 use chatty_protocol::features::cause::Cause;
-use chatty_protocol::id::{AccountId, Slot};
+use chatty_protocol::id::{AccountId, ServerName};
 use chatty_protocol::session::{ClosedWhy, RoomClosed};
 use chatty_protocol::types::call::Ending;
 use chatty_protocol::types::content::Content;
@@ -310,7 +310,7 @@ pub fn note_event(event: &Event) {
 }
 
 /// Explains why messages can't be sent right now.
-pub fn held_line(server: &Slot, reason: &LostWhy) -> String {
+pub fn held_line(server: &ServerName, reason: &LostWhy) -> String {
     chatty_view::connection::held(server.as_str(), reason)
 }
 
@@ -329,16 +329,16 @@ pub fn stale_line(attached: &Attached) -> Option<String> {
 }
 
 /// Explains why an answer may be incomplete.
-pub fn incomplete_line(complete: bool, unreachable: &[Slot]) -> Option<String> {
+pub fn incomplete_line(complete: bool, unreachable: &[ServerName]) -> Option<String> {
     if !unreachable.is_empty() {
-        let names: Vec<_> = unreachable.iter().map(|slot| slot.as_str()).collect();
+        let names: Vec<_> = unreachable.iter().map(|server_name| server_name.as_str()).collect();
         return Some(format!("unreachable: {}; there may be more", names.join(", ")));
     }
     (!complete).then(|| "incomplete: this server may be missing data that the others have".into())
 }
 
 /// Warns on standard error if an answer may be incomplete.
-pub fn note_complete(complete: bool, unreachable: &[Slot]) {
+pub fn note_complete(complete: bool, unreachable: &[ServerName]) {
     if let Some(reason) = incomplete_line(complete, unreachable) {
         note(&reason);
     }

@@ -53,7 +53,7 @@ impl Outage {
 mod tests {
     use super::*;
     use chatty_client::LostWhy;
-    use chatty_protocol::id::Slot;
+    use chatty_protocol::id::ServerName;
 
     fn failing(servers: &[&str]) -> State {
         let error = |server: &&str| ((*server).to_owned(), LostWhy::Dead);
@@ -78,7 +78,7 @@ mod tests {
         assert_eq!(poll(3, &failing(&["a:1"])), None);
         assert_eq!(poll(4, &failing(&["b:1", "a:1"])), reported("b:1: its process has exited"));
 
-        let attached = State { server: Slot::new("s1").ok(), ..State::default() };
+        let attached = State { server: ServerName::new("s1").ok(), ..State::default() };
         assert_eq!(poll(5, &attached), None);
         assert_eq!(poll(6, &failing(&["a:1"])), None);
         assert_eq!(

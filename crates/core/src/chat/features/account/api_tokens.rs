@@ -13,7 +13,9 @@ pub use chatty_protocol::features::account::api_tokens::{
 
 use crate::bugs::bug;
 use crate::chat::features::apps::{APP_TOKEN_PREFIX, BOT_TOKEN_PREFIX};
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::API_TOKEN;
@@ -24,7 +26,7 @@ use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::token::{LoginClaims, TokenKey};
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 impl StoredApiToken {
     fn info(self, id: ApiTokenId) -> ApiToken {
@@ -55,7 +57,7 @@ pub(crate) fn check(
 ) -> Result<Option<LoginClaims>, Refusal> {
     let Some(stored) = register(rooms, account, id) else {
         let reason = "this server has not received that API token yet; try another server";
-        return Err((Why::NotReady, reason.into()));
+        return Err((ErrorReason::NotReady, reason.into()));
     };
     let reason = match stored {
         None if !bug!(RevokedApiTokenWorks) => {
@@ -73,7 +75,7 @@ pub(crate) fn check(
         }
         stored => return Ok(stored.and_then(|stored| stored.login)),
     };
-    Err((Why::BadToken, reason))
+    Err((ErrorReason::BadToken, reason))
 }
 
 /// What the tokens of users and of apps start with.
@@ -125,17 +127,20 @@ impl FeatureHandler for CreateApiToken {
                 "token-name-invalid",
                 "a token's name can't be empty or contain control characters"
             );
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         }
         let account = context.account();
         let id = new_id(context);
         if let Some(stored) = register(context.rooms(), account, id) {
             let revoked = || {
-                (Why::Conflict, text!("token-already-revoked", "that token was already revoked"))
+                (
+                    ErrorReason::Conflict,
+                    text!("token-already-revoked", "that token was already revoked"),
+                )
             };
             let info = stored.ok_or_else(revoked)?.info(id);
             let secret = seal(context.token_key(), API_TOKEN_PREFIX, account, id);
-            context.answer(Item::Fact(CreatedApiToken::new(info, secret).to_fact()));
+            context.answer(CreatedApiToken::new(info, secret).to_item());
             context.done();
             return Ok(());
         }
@@ -168,7 +173,7 @@ impl FeatureHandler for ListApiTokens {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let mut tokens: Vec<ApiToken> = active(context.rooms(), context.account()).collect();
         tokens.sort_by_key(|token| (std::cmp::Reverse(token.created_ms), token.id));
-        context.answer(Item::Fact(ApiTokenList::new(tokens).to_fact()));
+        context.answer(ApiTokenList::new(tokens).to_item());
         context.done();
         Ok(())
     }
@@ -187,7 +192,7 @@ impl FeatureHandler for RevokeApiToken {
         let reason =
             text!("no-such-token", "your account has no such API token; check the list of tokens");
         let stored = register(context.rooms(), account, self.id);
-        if stored.ok_or((Why::Unknown, reason))?.is_none() {
+        if stored.ok_or((ErrorReason::Unknown, reason))?.is_none() {
             context.done();
             return Ok(());
         }

@@ -9,7 +9,9 @@ pub use chatty_protocol::features::account::app_passwords::{
 
 use super::register::{check_device, device_text};
 use crate::chat::accounts::DeviceOrigin;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::text;
 use crate::types::audit::AuditAction;
@@ -17,7 +19,7 @@ use crate::types::id::DeviceId;
 use crate::types::secret::Secret;
 use crate::types::token::LoginClaims;
 use crate::types::{first_sixteen, to_bytes};
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// The device that a password would be. It has 128 random bits, so a fast hash is enough.
 pub(crate) fn device_of(password: &Secret) -> DeviceId {
@@ -54,7 +56,7 @@ impl FeatureHandler for CreateAppPassword {
                 "app-password-exists",
                 "you already have an app password with that name; revoke it, or choose another name"
             );
-            return Err((Why::Conflict, reason));
+            return Err((ErrorReason::Conflict, reason));
         }
         let mut origin = DeviceOrigin::inherited(context.rooms(), account, login.device);
         origin.sources.insert(login.device);
@@ -64,7 +66,7 @@ impl FeatureHandler for CreateAppPassword {
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let password = new_password(context, context.require_login()?);
-        context.answer(Item::Fact(AppPassword::new(self.name.trim().into(), password).to_fact()));
+        context.answer(AppPassword::new(self.name.trim().into(), password).to_item());
         context.done();
         Ok(())
     }

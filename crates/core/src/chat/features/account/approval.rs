@@ -12,7 +12,9 @@ pub use chatty_protocol::features::account::approval::{
 
 use super::register::{check_device, device_text};
 use crate::chat::accounts::{DeviceOrigin, GUEST_DEVICE};
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::CONVERSATION;
 use crate::chat::rooms::logins::Generation;
@@ -22,7 +24,7 @@ use crate::types::id::{AccountId, DeviceId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::to_bytes;
 use crate::wire::frame::RawEphemeral;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// The number of the ephemeral event that announces a waiting device.
 pub(crate) const WAITING_EVENT: u16 = 9;
@@ -79,7 +81,7 @@ fn waiting_device(context: &RequestContext<'_>, code: &str) -> Result<(DeviceId,
             "approval-unknown",
             "no device is waiting with that code; check it, and keep the new device connected"
         );
-        (Why::Unknown, reason)
+        (ErrorReason::Unknown, reason)
     })
 }
 
@@ -114,7 +116,7 @@ impl FeatureHandler for AwaitApproval {
             what: to_bytes(&(device, &self.device)),
         });
         Err((
-            Why::ApprovalPending,
+            ErrorReason::ApprovalPending,
             text!("approval-pending", "this device has not been approved yet"),
         ))
     }
@@ -129,7 +131,7 @@ impl FeatureHandler for FindApproval {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (_, name) = waiting_device(context, &self.code)?;
-        context.answer(Item::Fact(WaitingDevice::new(name).to_fact()));
+        context.answer(WaitingDevice::new(name).to_item());
         context.done();
         Ok(())
     }
@@ -152,7 +154,10 @@ impl FeatureHandler for ApproveDevice {
         context.require_login_features()?;
         if context.rooms().generation(context.account()).is_none() {
             // Servers before 0.4.0 would ignore that a guest's device is revoked.
-            context.node.check_feature(CONVERSATION).map_err(|error| (Why::Forbidden, error))?;
+            context
+                .node
+                .check_feature(CONVERSATION)
+                .map_err(|error| (ErrorReason::Forbidden, error))?;
         }
         context.add_device(login, device, name, origin)?;
         context.done();

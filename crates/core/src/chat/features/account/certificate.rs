@@ -18,7 +18,7 @@ use crate::node::Node;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::token::DeviceScope;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The longest chain of certificates that were each added with the previous one.
 const SOURCES_MAX: usize = 16;
@@ -41,7 +41,7 @@ impl FeatureHandler for AddCertificate {
         let before = context.rooms().device(account, id);
         if before.is_some_and(|(_, device)| device.access == DeviceAccess::TakenBack) {
             return Err((
-                Why::Conflict,
+                ErrorReason::Conflict,
                 text!("certificate-revoked", "that certificate was revoked; create a new one"),
             ));
         }
@@ -49,7 +49,7 @@ impl FeatureHandler for AddCertificate {
         origin.sources.insert(login.device);
         if origin.sources.len() > SOURCES_MAX {
             return Err((
-                Why::Forbidden,
+                ErrorReason::Forbidden,
                 text!(
                     "certificate-needs-login",
                     "log in with your password to add another certificate"

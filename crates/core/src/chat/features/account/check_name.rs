@@ -7,7 +7,7 @@ use chatty_protocol::features::cause::Cause;
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for CheckName {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Nothing, Audit::None);
@@ -22,7 +22,7 @@ impl FeatureHandler for CheckName {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.admits_newcomer() && context.rooms().account(&self.name).is_some() {
-            return Err((Why::NameTaken, Cause::NameInUse.text()));
+            return Err((ErrorReason::NameTaken, Cause::NameInUse.text()));
         }
         context.done();
         Ok(())

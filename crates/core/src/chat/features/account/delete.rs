@@ -25,7 +25,7 @@ use crate::chat::sessions::request::write::Author;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The maximum number of deleted accounts. Each one leaves a small record permanently.
 const DELETED_MAX: usize = 1_000_000;
@@ -88,12 +88,15 @@ fn check_deletable(
 ) -> Result<bool, Refusal> {
     let rooms = context.rooms();
     if !rooms.may_be_author(request.account) {
-        return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
+        return Err((
+            ErrorReason::NoSuchPerson,
+            text!("no-such-account", "there is no such account"),
+        ));
     }
     if owner(rooms) == Some(request.account) {
         let reason =
             text!("delete-owner", "the owner's account can't be deleted; transfer ownership first");
-        return Err((Why::Forbidden, reason));
+        return Err((ErrorReason::Forbidden, reason));
     }
     if rooms.deleted_accounts() >= DELETED_MAX {
         let reason = text!(
@@ -101,7 +104,7 @@ fn check_deletable(
             "this cluster has reached the limit of {max} deleted accounts",
             max = DELETED_MAX
         );
-        return Err((Why::Full, reason));
+        return Err((ErrorReason::Full, reason));
     }
     // A server that has not heard of the current owner could still delete their account, and
     // ownership would then return to a former owner.
@@ -115,7 +118,10 @@ fn check_deletable(
         "a former owner's account can only be deleted once every server knows the new \
                owner; try again when all servers are connected"
     );
-    Err((if context.is_linked_to_all() { Why::Busy } else { Why::Forbidden }, reason))
+    Err((
+        if context.is_linked_to_all() { ErrorReason::Busy } else { ErrorReason::Forbidden },
+        reason,
+    ))
 }
 
 /// Ends the account's sessions, and removes it from everyone's lists.

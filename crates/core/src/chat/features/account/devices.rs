@@ -10,7 +10,9 @@ use super::certificate::DEVICE_PREFIX;
 use super::second_factor::wrong_codes;
 use crate::chat::accounts::DeviceAccess;
 use crate::chat::features::account::reset::password_resets;
-use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{
+    CommitContext, FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::Trailing;
 use crate::chat::{accounts, registers};
@@ -19,7 +21,7 @@ use crate::types::audit::AuditAction;
 use crate::types::id::DeviceId;
 use crate::types::strings::hex;
 use crate::types::token::DeviceScope;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 impl FeatureHandler for ListDevices {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
@@ -45,12 +47,12 @@ impl FeatureHandler for ListDevices {
             .collect();
         hide_needless_tags(&mut devices);
         devices.sort_by_key(|device| (std::cmp::Reverse(device.since_ms), device.id));
-        context.answer(Item::Fact(DeviceList { devices }.to_fact()));
+        context.answer(DeviceList { devices }.to_item());
         if let Some(resets) = password_resets(context.rooms(), context.account()) {
-            context.answer(Item::Fact(resets.to_fact()));
+            context.answer(resets.to_item());
         }
         if let Some(warning) = wrong_codes(context.rooms(), context.clock_ms(), context.account()) {
-            context.answer(Item::Fact(warning.to_fact()));
+            context.answer(warning.to_item());
         }
         context.done();
         Ok(())
@@ -107,12 +109,12 @@ impl FeatureHandler for RevokeDevice {
         if context.device() == Some(self.device) {
             let reason =
                 text!("device-in-use", "you are using that device; log it out from another one");
-            return Err((Why::Forbidden, reason));
+            return Err((ErrorReason::Forbidden, reason));
         }
         let Some((_, device)) = context.rooms().device(context.account(), self.device) else {
             let reason =
                 text!("no-such-device", "your account has no such device; check the device list");
-            return Err((Why::Unknown, reason));
+            return Err((ErrorReason::Unknown, reason));
         };
         if device.access != DeviceAccess::TakenBack || !context.is_caught_up() {
             let device = accounts::StoredDevice { access: DeviceAccess::TakenBack, ..device };

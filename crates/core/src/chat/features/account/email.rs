@@ -16,7 +16,7 @@ use chatty_protocol::features::admin::account_list::ACCOUNTS_PER_PAGE;
 use super::register::password_text;
 use crate::chat::access::{Scope, check_active};
 use crate::chat::features::{
-    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+    CommitContext, FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::notifications::email::letters::Letter;
@@ -35,7 +35,7 @@ use crate::types::secret_link::SECRET_BYTES_MAX;
 use crate::types::setting_kind::public_name;
 use crate::types::to_bytes;
 use crate::types::token::TokenKey;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// How long a link in an email works.
 const VALID_MS: u64 = 86_400_000;
@@ -80,7 +80,7 @@ pub(crate) fn require_email(context: &RequestContext<'_>) -> Result<(), Refusal>
     if is_enabled(context.rooms()) && context.chat.listeners.main_web_address().is_some() {
         return Ok(());
     }
-    Err((Why::Forbidden, text!("mail-not-set-up", "this chat doesn't send email")))
+    Err((ErrorReason::Forbidden, text!("mail-not-set-up", "this chat doesn't send email")))
 }
 
 /// Accepts only plain ASCII addresses, which can't extend a header or an SMTP command, or name a route.
@@ -97,7 +97,7 @@ pub(crate) fn parse_address(text: &str) -> Result<String, Refusal> {
     address.filter(|address| address.len() <= ADDRESS_BYTES_MAX).ok_or_else(|| {
         let reason =
             text!("mail-address-invalid", "{address:?} is not an email address", address = text);
-        (Why::Invalid, reason)
+        (ErrorReason::Invalid, reason)
     })
 }
 
@@ -182,7 +182,7 @@ pub(crate) fn link_text(secret: &Secret) -> TextField<'_> {
 }
 
 fn link_ended() -> Refusal {
-    (Why::BadLink, text!("mail-link-ended", "This link is incomplete, or no longer works."))
+    (ErrorReason::BadLink, text!("mail-link-ended", "This link is incomplete, or no longer works."))
 }
 
 impl FeatureHandler for SetEmail {
@@ -325,7 +325,7 @@ impl FeatureHandler for GetEmailAddresses {
         let addresses = accounts.filter_map(|account| {
             Some((*account, confirmed_address(context.rooms(), *account)?.address))
         });
-        context.answer(Item::Fact(EmailAddresses::new(addresses.collect()).to_fact()));
+        context.answer(EmailAddresses::new(addresses.collect()).to_item());
         context.done();
         Ok(())
     }

@@ -13,7 +13,7 @@ use crate::chat::registers::FAVOURITE;
 use crate::chat::rooms::Rooms;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// How many are sent. A partition or an import can exceed the limit, but the update has to fit in a frame.
 const SENT_MAX: usize = 4 * FAVOURITES_MAX;
@@ -36,7 +36,7 @@ impl FeatureHandler for SetFavourite {
             max = FAVOURITES_MAX
         );
         if is_favourite && is_change && current.len() >= FAVOURITES_MAX {
-            return Err((Why::Full, full));
+            return Err((ErrorReason::Full, full));
         }
         if is_change || !context.is_caught_up() {
             context.require_capacity(registers::favourite(account, room), FAVOURITES_MAX, full)?;

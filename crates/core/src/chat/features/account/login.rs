@@ -9,7 +9,7 @@ pub use chatty_protocol::features::account::login::{LoggedIn, Login};
 use super::register::{device_text, password_text};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 pub(crate) use status::setting_changed;
 pub use status::{GetLoginStatus, LoginStatus};
@@ -27,6 +27,6 @@ impl FeatureHandler for Login {
     }
 
     fn execute(&self, _context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        Err((Why::Invalid, "log in before attaching, on a new connection".into()))
+        Err((ErrorReason::Invalid, "log in before attaching, on a new connection".into()))
     }
 }

@@ -10,7 +10,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::auth::nick_claims::ClaimStatus;
 use crate::chat::sessions::gateway::Progress;
 use crate::types::event;
-use crate::wire::session::{Why, validate_nick};
+use crate::wire::session::{ErrorReason, validate_nick};
 
 impl FeatureHandler for Nick {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
@@ -24,7 +24,7 @@ impl FeatureHandler for Nick {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        validate_nick(&self.nick).map_err(|error| (Why::Invalid, error))?;
+        validate_nick(&self.nick).map_err(|error| (ErrorReason::Invalid, error))?;
         if context.rooms().is_visitor(context.account()) {
             let id = context.id;
             match context.gateway().name_visitor(id, &self.nick)? {

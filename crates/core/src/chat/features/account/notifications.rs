@@ -10,7 +10,7 @@ use crate::chat::registers;
 use crate::chat::rooms::Rooms;
 use crate::text;
 use crate::types::id::AccountId;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// How far a time zone can be from UTC, in minutes.
 const OFFSET_MINUTES_MAX: u16 = 18 * 60;
@@ -55,7 +55,7 @@ fn check_preferences(preferences: &NotificationPreferences) -> Result<(), Refusa
     } else {
         return Ok(());
     };
-    Err((Why::Invalid, reason))
+    Err((ErrorReason::Invalid, reason))
 }
 
 impl FeatureHandler for SetNotificationPreferences {

@@ -14,7 +14,7 @@ use crate::chat::{Chat, registers};
 use crate::text;
 use crate::types::id::AccountId;
 use crate::types::push::{Authority, ENDPOINT_BYTES_MAX, Endpoint, Subscription};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// Its subkey among the account's subscriptions. The others are hashes. It is only written once every server has format 7.
 pub(super) const SUBKEY: u8 = 0;
@@ -64,7 +64,7 @@ fn check(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
             "ntfy-url-invalid",
             "give a topic's HTTPS address, such as https://ntfy.example.org/my-topic; a topic has up to 64 letters, digits, - and _"
         );
-        return Err((Why::Invalid, reason));
+        return Err((ErrorReason::Invalid, reason));
     };
     if !Endpoint::parse(ntfy.url.reveal(), &settings.extra_hosts).is_ok_and(|to| to.is_listed) {
         let reason = text!(
@@ -72,14 +72,14 @@ fn check(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
             "the ntfy server {host} is not allowed; ask the operator to add it to the setting push.extra_hosts",
             host = host.to_string()
         );
-        return Err((Why::Invalid, reason));
+        return Err((ErrorReason::Invalid, reason));
     }
     if !ntfy.token.reveal().bytes().all(|byte| byte.is_ascii_graphic()) {
         let reason = text!(
             "ntfy-token-invalid",
             "that is not an access token; those of ntfy start with tk_"
         );
-        return Err((Why::Invalid, reason));
+        return Err((ErrorReason::Invalid, reason));
     }
     Ok(())
 }
@@ -125,7 +125,7 @@ impl FeatureHandler for TestPage {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let missing = text!("ntfy-not-set-up", "you have no working ntfy topic; set one up first");
         let subscription =
-            active(context.chat, context.account()).ok_or((Why::Unknown, missing))?;
+            active(context.chat, context.account()).ok_or((ErrorReason::Unknown, missing))?;
         super::push::send_test(context, subscription)
     }
 }

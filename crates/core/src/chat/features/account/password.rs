@@ -10,7 +10,7 @@ use crate::chat::sessions::auth::credentials::PasswordCheck;
 use crate::io::PasswordWork;
 use crate::text;
 use crate::types::audit::AuditAction;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for ChangePassword {
     const ACCESS: Access<Self> = Access::new(
@@ -32,7 +32,7 @@ impl FeatureHandler for ChangePassword {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         self.new
             .check_new_with(context.node.config.limits.password_chars)
-            .map_err(|error| (Why::Invalid, error))?;
+            .map_err(|error| (ErrorReason::Invalid, error))?;
         let hash =
             context.rooms().password(context.account()).map(|password| password.hash.to_string());
         let Some(hash) = hash else {
@@ -40,7 +40,7 @@ impl FeatureHandler for ChangePassword {
                 "no-password-yet",
                 "you are a guest and have no password; register to set one"
             );
-            return Err((Why::Forbidden, reason));
+            return Err((ErrorReason::Forbidden, reason));
         };
         let given = self.old.clone();
         let new = self.new.clone();

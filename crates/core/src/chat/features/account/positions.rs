@@ -8,7 +8,9 @@ pub use chatty_protocol::features::account::positions::{
 };
 
 use crate::chat::Chat;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::history::positions;
 use crate::chat::history::positions::PositionKey;
@@ -20,7 +22,7 @@ use crate::text;
 use crate::types::id::RoomId;
 use crate::types::time::{Key, Now};
 use crate::wire::frame::RawEphemeral;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 impl FeatureHandler for GetCursor {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
@@ -31,9 +33,9 @@ impl FeatureHandler for GetCursor {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_gateway()?;
-        let busy = || (Why::Busy, "read the pending messages first".into());
+        let busy = || (ErrorReason::Busy, "read the pending messages first".into());
         let cursor = replay::delivered(context.chat, context.node, context.id).ok_or_else(busy)?;
-        context.answer(Item::Fact(Cursor(cursor).to_fact()));
+        context.answer(Cursor(cursor).to_item());
         context.done();
         Ok(())
     }
@@ -55,7 +57,7 @@ impl FeatureHandler for SaveCursor {
         let key = PositionKey::cursor(context.account(), &self.device);
         if !replay::save_cursor(context.chat, context.node, context.now, key, &self.cursor) {
             return Err((
-                Why::Full,
+                ErrorReason::Full,
                 text!("limit-device-names", "you have too many device names; use an earlier one"),
             ));
         }
@@ -81,7 +83,7 @@ impl FeatureHandler for ReadTime {
         if let Self::Advance(room, time_ms) = *self {
             if !context.advance_read_time(room, time_ms) {
                 return Err((
-                    Why::Full,
+                    ErrorReason::Full,
                     text!("limit-read-markers", "you have read markers in too many conversations"),
                 ));
             }
@@ -92,7 +94,7 @@ impl FeatureHandler for ReadTime {
             };
             let read: BTreeSet<_> = positions.rooms_read(rooms, account).collect();
             let times = ReadTimes(read.into_iter().filter_map(time).collect());
-            context.answer(Item::Fact(times.to_fact()));
+            context.answer(times.to_item());
         }
         context.done();
         Ok(())

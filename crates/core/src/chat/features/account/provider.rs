@@ -28,7 +28,7 @@ use crate::types::id::{AccountId, Mid};
 use crate::types::secret::Secret;
 use crate::types::token::{Token, TokenKey};
 use crate::types::{first_sixteen, to_bytes};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// How long a proof works, which is the time to choose or link an account.
 const PROOF_VALID_MS: u64 = 600_000;
@@ -121,7 +121,10 @@ impl Proof {
 }
 
 fn proof_ended() -> Refusal {
-    (Why::BadLink, text!("provider-proof-ended", "that login is no longer valid; start again"))
+    (
+        ErrorReason::BadLink,
+        text!("provider-proof-ended", "that login is no longer valid; start again"),
+    )
 }
 
 fn chosen_account(
@@ -134,7 +137,7 @@ fn chosen_account(
         AccountChoice::Existing if rooms.wanted_nick(found.account).is_none() => {
             let reason =
                 text!("provider-no-account", "you have no account here yet; create or link one");
-            return Err((Why::NoAccountYet, reason));
+            return Err((ErrorReason::NoAccountYet, reason));
         }
 
         AccountChoice::LinkGuest { token } => token,
@@ -146,7 +149,7 @@ fn chosen_account(
         let admitted =
             context.chat.admit_credential(context.node, context.clock_ms(), account, credential);
         // Signing on is how an account with an expired sign-on resumes.
-        !matches!(admitted, Err((code, _)) if code != Why::LoginExpired)
+        !matches!(admitted, Err((code, _)) if code != ErrorReason::LoginExpired)
             && credential.scope(rooms, account).is_full()
             && rooms.wanted_nick(account).is_some()
             && rooms.password(account).is_none()
@@ -154,7 +157,7 @@ fn chosen_account(
     let token = Token::open(token, context.token_key(), context.node.config.me.cluster);
     let token = token.filter(|token| token.account == found.account || can_link(token));
     let reason = text!("link-needs-password", "log in with that account's password to link it");
-    token.map(|token| token.account).ok_or((Why::Forbidden, reason))
+    token.map(|token| token.account).ok_or((ErrorReason::Forbidden, reason))
 }
 
 impl FeatureHandler for ProviderLogin {
@@ -221,12 +224,12 @@ impl FeatureHandler for UnlinkProvider {
         let account = self.account;
         if context.rooms().link(account).flatten().is_none() {
             let reason = text!("provider-not-linked", "that account doesn't use single sign-on");
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         }
         if account == context.account() && context.rooms().password(account).is_none() {
             let reason =
                 text!("unlink-needs-password", "set a password first, or you would be locked out");
-            return Err((Why::Forbidden, reason));
+            return Err((ErrorReason::Forbidden, reason));
         }
         let value = (
             Mid::at(context.clock_ms(), context.node.rng.bits128()),
@@ -252,5 +255,5 @@ pub(crate) fn password_refused() -> Refusal {
         "provider-has-no-password",
         "this account uses single sign-on instead of a password; log in with the web app, which can also approve other devices and create app passwords"
     );
-    (Why::Forbidden, reason)
+    (ErrorReason::Forbidden, reason)
 }

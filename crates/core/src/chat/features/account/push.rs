@@ -9,7 +9,9 @@ pub use chatty_protocol::features::account::push::{
 
 use crate::bugs::bug;
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::push::Test;
 use crate::chat::registers::values::StoredSubscription;
@@ -24,7 +26,7 @@ use crate::types::first_sixteen;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::push::{ENDPOINT_BYTES_MAX, Endpoint, Subscription, SubscriptionId};
 use crate::types::time::{Hlc, Now};
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// The maximum number of rooms for which an account has turned on [`SetNotifyAll`].
 const NOTIFY_ALL_MAX: usize = 10_000;
@@ -107,7 +109,7 @@ fn free_subkey(rooms: &Rooms, account: AccountId, endpoint: &str) -> u128 {
 
 pub(super) fn turned_off() -> Refusal {
     (
-        Why::Forbidden,
+        ErrorReason::Forbidden,
         text!("push-turned-off", "the server operator has turned off push notifications"),
     )
 }
@@ -121,7 +123,7 @@ impl FeatureHandler for GetPushKey {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let key = context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?.public_key.clone();
-        context.answer(Item::Fact(PushKey::new(key).to_fact()));
+        context.answer(PushKey::new(key).to_item());
         context.done();
         Ok(())
     }
@@ -146,11 +148,11 @@ impl FeatureHandler for SubscribePush {
         let settings = context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
         let endpoint = &self.subscription.endpoint;
         Endpoint::parse(endpoint, &settings.extra_hosts).map_err(|details| {
-            (Why::Invalid, text!("push-service-refused", "{details}", details))
+            (ErrorReason::Invalid, text!("push-service-refused", "{details}", details))
         })?;
         if !self.subscription.has_valid_keys() {
             let reason = "p256dh must be an uncompressed P-256 point, and auth must have 16 bytes";
-            return Err((Why::Invalid, reason.into()));
+            return Err((ErrorReason::Invalid, reason.into()));
         }
         let rooms = context.rooms();
         let account = context.account();
@@ -220,7 +222,7 @@ impl FeatureHandler for TestPush {
             "push-not-subscribed",
             "this browser is not subscribed; turn notifications off and on"
         );
-        let (_, subscription) = found.ok_or((Why::Unknown, reason))?;
+        let (_, subscription) = found.ok_or((ErrorReason::Unknown, reason))?;
         send_test(context, subscription)
     }
 }
@@ -241,7 +243,7 @@ pub(super) fn send_test(
     if context.chat.pushes.send_test(test, now_ms, web_address) {
         return Ok(());
     }
-    Err((Why::Full, text!("push-test-running", "another test is in progress; try again")))
+    Err((ErrorReason::Full, text!("push-test-running", "another test is in progress; try again")))
 }
 
 fn authorize_notify_all(

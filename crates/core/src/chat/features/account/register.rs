@@ -14,7 +14,7 @@ use crate::io::PasswordWork;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::secret::{PASSWORD_BYTES_MAX, Secret};
-use crate::wire::session::{Why, validate_nick};
+use crate::wire::session::{ErrorReason, validate_nick};
 
 impl FeatureHandler for RegisterAccount {
     const ACCESS: Access<Self> = Access::new(
@@ -34,7 +34,7 @@ impl FeatureHandler for RegisterAccount {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        validate_nick(&self.name).map_err(|error| (Why::Invalid, error))?;
+        validate_nick(&self.name).map_err(|error| (ErrorReason::Invalid, error))?;
         check_device(&self.device)?;
         context.require_free_nick(&self.name)?;
         let hash =
@@ -44,7 +44,7 @@ impl FeatureHandler for RegisterAccount {
             None => {
                 self.password
                     .check_new_with(context.node.config.limits.password_chars)
-                    .map_err(|error| (Why::Invalid, error))?;
+                    .map_err(|error| (ErrorReason::Invalid, error))?;
                 PasswordWork::Hash(self.password.clone())
             }
         };
@@ -79,7 +79,7 @@ pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
             "device-name-invalid",
             "the device name can't be empty or contain control characters"
         );
-        return Err((Why::Invalid, reason));
+        return Err((ErrorReason::Invalid, reason));
     }
     Ok(())
 }

@@ -28,7 +28,9 @@ use super::register::{check_device, device_text, password_text};
 use crate::bugs::bug;
 use crate::chat::access::suspension;
 use crate::chat::accounts::{DeviceAccess, StoredDevice, device_name_exhausted};
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::values::StoredLink;
@@ -46,7 +48,7 @@ use crate::types::secret::Secret;
 use crate::types::time::Hlc;
 use crate::types::token::{DeviceScope, LoginClaims, TokenKey};
 use crate::types::translatable::Text;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 pub use list::{ListResetLinks, ResetLinkInfo, RevokeResetLink};
 
@@ -76,7 +78,7 @@ impl StoredLink {
     ) -> Result<Self, Refusal> {
         let Some(nick) = rooms.nick(account) else {
             return Err((
-                Why::NoSuchPerson,
+                ErrorReason::NoSuchPerson,
                 text!("reset-no-such-account", "There is no such account."),
             ));
         };
@@ -90,11 +92,11 @@ impl StoredLink {
                 "{nick} uses single sign-on. To give them a password, unlink their account first.",
                 nick
             );
-            return Err((Why::Forbidden, reason));
+            return Err((ErrorReason::Forbidden, reason));
         }
         if suspension(rooms, now_ms, account).is_some() {
             return Err((
-                Why::Forbidden,
+                ErrorReason::Forbidden,
                 text!(
                     "reset-user-suspended",
                     "{nick} is suspended. End the suspension first.",
@@ -109,7 +111,7 @@ impl StoredLink {
                 nick,
                 max = RESETS_MAX
             );
-            return Err((Why::Full, reason));
+            return Err((ErrorReason::Full, reason));
         }
         let name = rooms.registered_name(account).map_or(nick, str::to_owned);
         let target = ResetTarget { name, account };
@@ -150,7 +152,7 @@ impl StoredLink {
                 "reset-account-deleted",
                 "This password reset link is for an account that was deleted."
             );
-            return Err((Why::BadLink, reason));
+            return Err((ErrorReason::BadLink, reason));
         }
         if rooms.is_provider_managed(account) {
             return Err(provider::password_refused());
@@ -190,7 +192,8 @@ impl StoredLink {
                 "This password reset link was made on a device that has been logged out."
             )));
         }
-        suspension(rooms, now_ms, account).map_or(Ok(()), |reason| Err((Why::Forbidden, reason)))
+        suspension(rooms, now_ms, account)
+            .map_or(Ok(()), |reason| Err((ErrorReason::Forbidden, reason)))
     }
 }
 
@@ -209,7 +212,10 @@ fn digest(key: &TokenKey, secret: &Secret) -> u128 {
 }
 
 fn ended(problem: Text) -> Refusal {
-    (Why::BadLink, text!("reset-link-ended", "{problem} Ask the owner for a new one.", problem))
+    (
+        ErrorReason::BadLink,
+        text!("reset-link-ended", "{problem} Ask the owner for a new one.", problem),
+    )
 }
 
 /// The random part of the requester's link. A retry gets the same bytes at any server.
@@ -226,11 +232,11 @@ fn answer_with_link(
     let link = link.reveal(request.account, &random_part(context), &context.link_bases());
     if digest(context.token_key(), &link.secret) != stored {
         return Err((
-            Why::Conflict,
+            ErrorReason::Conflict,
             text!("reset-link-replaced", "A newer reset link has replaced this one."),
         ));
     }
-    context.answer(Item::Fact(link.to_fact()));
+    context.answer(link.to_item());
     context.done();
     Ok(())
 }
@@ -253,7 +259,7 @@ impl FeatureHandler for MakeResetLink {
                 "reset-own-password",
                 "To reset your own password, run `chatty-server reset-password NICK` on a server."
             );
-            return Err((Why::Forbidden, reason));
+            return Err((ErrorReason::Forbidden, reason));
         }
         let key = context.token_key();
         let by = Some(context.account());
@@ -290,7 +296,7 @@ fn valid_link(
             "reset-needs-majority",
             "a password reset needs a majority of the servers; try again later"
         );
-        return Err((Why::NotReady, reason));
+        return Err((ErrorReason::NotReady, reason));
     }
     let digest = digest(context.token_key(), &request.secret);
     let link = StoredLink::of(context.rooms(), account).filter(|link| link.digest == digest);
@@ -299,7 +305,7 @@ fn valid_link(
             "mail-reset-ended",
             "This password reset link was already used, or no longer works. Ask for a new one."
         );
-        return emailed_link(context, &request.secret).ok_or((Why::BadLink, reason));
+        return emailed_link(context, &request.secret).ok_or((ErrorReason::BadLink, reason));
     }
     let link = link.ok_or_else(|| {
         ended(text!(
@@ -338,7 +344,7 @@ fn write_reset(
     let rooms = context.rooms();
     let password = attempt_id(request, context);
     let id = rooms.device_named(account, &request.device);
-    let id = id.ok_or_else(|| (Why::Forbidden, device_name_exhausted()))?;
+    let id = id.ok_or_else(|| (ErrorReason::Forbidden, device_name_exhausted()))?;
     // A guest's name is registered too, or it would be freed after a month away.
     let name = rooms.wanted_nick(account).filter(|_| !rooms.has_registered(account));
     let name = name.filter(|name| rooms.is_free_for(account, name)).map(str::to_owned);
@@ -388,7 +394,7 @@ fn completed_login(
             "Your password was changed. Log in with it and a code from your authenticator app."
         );
         return if maker.flatten() == Some(account) {
-            Err((Why::CodeRequired, reason))
+            Err((ErrorReason::CodeRequired, reason))
         } else {
             Ok(None)
         };
@@ -418,11 +424,11 @@ impl FeatureHandler for ResetPassword {
                 "reset-link-incomplete",
                 "This password reset link is incomplete. Copy all of it."
             );
-            return Err((Why::BadLink, reason));
+            return Err((ErrorReason::BadLink, reason));
         };
         self.password
             .check_new_with(context.node.config.limits.password_chars)
-            .map_err(|reason| (Why::Invalid, reason))?;
+            .map_err(|reason| (ErrorReason::Invalid, reason))?;
         check_device(&self.device)?;
         if let Some(given) = completed_login(self, context, account)? {
             context.answer_logged_in(account, given, DeviceScope::Full);
@@ -460,7 +466,7 @@ impl FeatureHandler for ResetPassword {
         // A server that was cut off a moment ago still counts its links.
         if !context.is_replicated(claim) && !bug!(ResetWithoutQuorum) {
             return Err((
-                Why::Busy,
+                ErrorReason::Busy,
                 text!("reset-pending", "the reset has not reached a majority of servers yet"),
             ));
         }

@@ -16,7 +16,7 @@ use crate::text;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, Mid};
 use crate::types::secret::Secret;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 const DIGITS: usize = 6;
 /// The wrong codes that each server allows an account in a day.
@@ -93,7 +93,7 @@ impl Attempt {
                     "code-required",
                     "this account also needs a code from its authenticator app; if your client can't ask for one, use an app password"
                 );
-                Err((Why::CodeRequired, reason))
+                Err((ErrorReason::CodeRequired, reason))
             }
             DIGITS => {
                 let step = self.step_of(context, &factor, &typed);
@@ -134,7 +134,7 @@ impl Attempt {
                 "code-unreadable",
                 "your authenticator app stopped working when the chat's keys were replaced; use a recovery code and set it up again, or ask the owner for a reset link"
             );
-            return Err((Why::WrongCode, reason));
+            return Err((ErrorReason::WrongCode, reason));
         };
         let now_ms = context.clock_ms();
         let failures = context.chat.logins.codes.failures.entry(self.account).or_default();
@@ -144,7 +144,7 @@ impl Attempt {
                 "codes-throttled",
                 "too many wrong codes; use a recovery code, or try again tomorrow. If they weren't yours, change your password"
             );
-            return Err((Why::WrongCode, reason));
+            return Err((ErrorReason::WrongCode, reason));
         }
         totp(key).check(code.reveal(), now_ms / 1000).ok_or_else(|| {
             failures.push(now_ms);
@@ -170,7 +170,7 @@ impl Attempt {
             let is_retry =
                 earlier.attempt == self.id && at_ms.saturating_sub(earlier.at_ms) < RETRY_MS;
             let reason = text!("code-used", "that code was already used; use the next one");
-            return if is_retry { Ok(()) } else { Err((Why::WrongCode, reason)) };
+            return if is_retry { Ok(()) } else { Err((ErrorReason::WrongCode, reason)) };
         }
         let record = CodeUse { enrolment, step, attempt: self.id, at_ms };
         context.write_own_of(account, registers::code_use(account, subkey), &record)?;
@@ -193,7 +193,7 @@ impl Attempt {
                 "setup-code-wrong",
                 "that code doesn't match the new key; check the app and your device's clock"
             );
-            (Why::WrongCode, reason)
+            (ErrorReason::WrongCode, reason)
         })?;
         self.check_code(context, current_code)?;
         self.use_up(context, CURRENT, self.id, step)?;
@@ -207,7 +207,7 @@ impl Attempt {
 }
 
 fn wrong_code() -> Refusal {
-    (Why::WrongCode, text!("code-wrong", "wrong code; check it and your device's clock"))
+    (ErrorReason::WrongCode, text!("code-wrong", "wrong code; check it and your device's clock"))
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use crate::chat::registers::SETTINGS;
 use crate::chat::rooms::Rooms;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// Reads an account's settings.
 pub(crate) fn settings_of(rooms: &Rooms, account: AccountId) -> Settings {
@@ -41,7 +41,7 @@ fn check_setting(setting: &Setting) -> Result<(), Refusal> {
                 "highlight-invalid",
                 "a highlight word can't be empty or contain control characters"
             );
-            Err((Why::Invalid, reason))
+            Err((ErrorReason::Invalid, reason))
         }
         _ => Ok(()),
     }
@@ -72,7 +72,7 @@ impl FeatureHandler for ChangeSetting {
             max = SETTINGS_MAX
         );
         if self.to == Switch::On && !is_made && settings.len() >= SETTINGS_MAX {
-            return Err((Why::Full, full));
+            return Err((ErrorReason::Full, full));
         }
         if is_made != (self.to == Switch::On) || !context.is_caught_up() {
             context.require_capacity(register, SETTINGS_MAX, full)?;

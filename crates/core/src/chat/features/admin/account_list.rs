@@ -8,7 +8,9 @@ use chatty_protocol::features::admin::account_list::{AccountInfoFields, AccountP
 use super::suspend::active_term;
 use crate::chat::features::admin::census::last_seen;
 use crate::chat::features::profiles::{DirectoryPosition, SCANNED_PER_ENTRY};
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::profiles::{ProfileField, searchable};
@@ -68,7 +70,7 @@ impl FeatureHandler for ListAccounts {
                 Some((entry.account, context.rooms().external(entry.account)?))
             });
             super::external::announce(context, terms.collect());
-            context.answer(Item::Fact(page.to_fact()));
+            context.answer(page.to_item());
             context.done();
         }
         Ok(())

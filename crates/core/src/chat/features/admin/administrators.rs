@@ -10,7 +10,7 @@ use crate::chat::rooms::Rooms;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 pub(crate) fn administrator_status(
     rooms: &Rooms,
@@ -36,7 +36,10 @@ impl FeatureHandler for SetAdministrator {
         let Self { account, is_administrator, .. } = *self;
         let rooms = context.rooms();
         let Some(nick) = rooms.nick(account) else {
-            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
+            return Err((
+                ErrorReason::NoSuchPerson,
+                text!("no-such-account", "there is no such account"),
+            ));
         };
         rooms.require_account(account)?;
         let is_change = rooms.is_appointed_administrator(account) != is_administrator;
@@ -48,7 +51,7 @@ impl FeatureHandler for SetAdministrator {
                 "{nick} is an administrator through single sign-on; remove them from the group at the provider",
                 nick
             );
-            return Err((Why::Conflict, reason));
+            return Err((ErrorReason::Conflict, reason));
         }
         if is_change || !context.is_caught_up() {
             context.change(registers::administrator(account), &is_administrator)?;

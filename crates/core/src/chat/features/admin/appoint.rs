@@ -14,7 +14,7 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for Appoint {
     const ACCESS: Access<Self> = Access::new(
@@ -34,7 +34,10 @@ impl FeatureHandler for Appoint {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.rooms().nick(self.account).is_none() {
-            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
+            return Err((
+                ErrorReason::NoSuchPerson,
+                text!("no-such-account", "there is no such account"),
+            ));
         }
         if self.room == RoomId::cluster() {
             context.rooms().require_account(self.account)?;
@@ -57,7 +60,7 @@ impl FeatureHandler for Appoint {
                     "appoint-moderator-only",
                     "in a room without moderators you can only appoint a moderator"
                 );
-                return Err((Why::Invalid, reason));
+                return Err((ErrorReason::Invalid, reason));
             }
         }
         context.done();
@@ -79,7 +82,7 @@ pub(super) fn require_can_administer(
         "this chat requires a second factor, so {nick} has to register first",
         nick = context.nick_of(account)
     );
-    Err((Why::Forbidden, reason))
+    Err((ErrorReason::Forbidden, reason))
 }
 
 /// Checks that the room has no active moderators. The appointee must already be a member, so
@@ -97,7 +100,7 @@ fn check_unmoderated(request: &Appoint, context: &RequestContext<'_>) -> Result<
             "{name} still has a moderator, who can appoint others; if they lost their account, suspend it first",
             name
         );
-        return Err((Why::Forbidden, reason));
+        return Err((ErrorReason::Forbidden, reason));
     }
     if !rooms.is_member(request.room, request.account) {
         let nick = context.nick_of(request.account);
@@ -107,7 +110,7 @@ fn check_unmoderated(request: &Appoint, context: &RequestContext<'_>) -> Result<
             nick,
             name
         );
-        return Err((Why::PersonNotIn, reason));
+        return Err((ErrorReason::PersonNotIn, reason));
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ pub use chatty_protocol::features::admin::census::{
 use super::owner::cluster_role;
 use crate::chat::access::{DirectoryVisibility, directory_visibility, suspension};
 use crate::chat::features::room::group::generated_name;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::presence::Presence;
 use crate::chat::rooms::Rooms;
@@ -138,5 +138,5 @@ impl FeatureHandler for GetCensus {
 }
 
 fn page_item(users: Vec<Resident>, rooms: Vec<Place>) -> Item {
-    Item::Fact(CensusPage { people: users, rooms }.to_fact())
+    CensusPage { people: users, rooms }.to_item()
 }

@@ -6,7 +6,9 @@ pub use chatty_protocol::features::admin::chat_name::{
 };
 
 use super::owner::cluster_role;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::rooms::Rooms;
@@ -16,7 +18,7 @@ use crate::types::event::Rank;
 use crate::types::id::AccountId;
 use crate::types::strings::invisible::visible_label;
 use crate::types::translatable::Text;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 pub(crate) fn chat_info(rooms: &Rooms, user: AccountId) -> ChatInfo {
     let role = cluster_role(rooms, user);
@@ -67,7 +69,7 @@ impl FeatureHandler for SetChatName {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let name = normalize(&self.name).map_err(|error| (Why::Invalid, error))?;
+        let name = normalize(&self.name).map_err(|error| (ErrorReason::Invalid, error))?;
         context.change(registers::chat_name(), &name.as_str())?;
         context.done();
         Ok(())
@@ -82,7 +84,7 @@ impl FeatureHandler for GetChatInfo {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.answer(Item::Fact(chat_info(context.rooms(), context.account()).to_fact()));
+        context.answer(chat_info(context.rooms(), context.account()).to_item());
         context.done();
         Ok(())
     }

@@ -8,7 +8,7 @@ pub use chatty_protocol::features::admin::cluster_settings::{
 use crate::bugs::bug;
 use crate::chat::features::account::{email, login};
 use crate::chat::features::{
-    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, TextField, cost,
+    CommitContext, FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
@@ -21,7 +21,7 @@ use crate::store::Query;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::setting_kind::Kind;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.apply_settings();
@@ -98,7 +98,7 @@ impl FeatureHandler for ListClusterSettings {
             )
         };
         let list = ClusterSettingList::new(ALL.iter().filter_map(describe).collect());
-        context.answer(Item::Fact(list.to_fact()));
+        context.answer(list.to_item());
         context.done();
         Ok(())
     }
@@ -132,10 +132,11 @@ impl FeatureHandler for SetClusterSetting {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let setting = Setting::named(&self.key).map_err(|reason| (Why::Invalid, reason.into()))?;
+        let setting =
+            Setting::named(&self.key).map_err(|reason| (ErrorReason::Invalid, reason.into()))?;
         let Some(label) = setting.label else {
             return Err((
-                Why::Forbidden,
+                ErrorReason::Forbidden,
                 text!(
                     "setting-operator-only",
                     "only an operator can set {key}, with `chatty-server config`",
@@ -148,7 +149,7 @@ impl FeatureHandler for SetClusterSetting {
             let label = Setting::label_text(setting.key, label);
             let expected = setting.kind.expected();
             (
-                Why::Invalid,
+                ErrorReason::Invalid,
                 text!(
                     "setting-invalid",
                     "{label}: {value:?} is not valid; use {expected}",
@@ -170,7 +171,7 @@ impl FeatureHandler for SetClusterSetting {
             && !context.rooms().has_second_factor(context.account())
         {
             let reason = text!("own-second-factor-first", "set up your own second factor first");
-            return Err((Why::Forbidden, reason));
+            return Err((ErrorReason::Forbidden, reason));
         }
         if !self.is_confirmed
             && setting == AUDIT_DAYS
@@ -179,7 +180,7 @@ impl FeatureHandler for SetClusterSetting {
             if let Some(code) = context.chat.text_code(context.id, &warning) {
                 context.answer(code);
             }
-            context.answer(Item::Fact(ErasureWarning::new(warning.into()).to_fact()));
+            context.answer(ErasureWarning::new(warning.into()).to_item());
             context.done();
             return Ok(());
         }

@@ -9,7 +9,7 @@ use crate::types::id::RoomId;
 
 use crate::chat::features::invite::{self, InvitationId, Invite};
 use crate::chat::features::{
-    CommitContext, FeatureHandler, Refusal, RequestContext, Tell as _, cost,
+    CommitContext, FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, EXTERNAL};
@@ -19,7 +19,7 @@ use crate::node::setting_table::{GUESTS, Setting};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 pub(crate) fn status(rooms: &Rooms, account: AccountId) -> Option<ExternalStatus> {
     let external = rooms.external(account);
@@ -30,7 +30,7 @@ pub(crate) fn status(rooms: &Rooms, account: AccountId) -> Option<ExternalStatus
 /// Sends the external members of a list that follows.
 pub(super) fn announce(context: &mut RequestContext<'_>, accounts: Vec<(AccountId, External)>) {
     if !accounts.is_empty() {
-        context.answer(Item::Fact(ExternalAccounts::new(accounts).to_fact()));
+        context.answer(ExternalAccounts::new(accounts).to_item());
     }
 }
 
@@ -47,11 +47,11 @@ pub(crate) fn check_setting(
         "external-members-exist",
         "this chat has external members, so people can only join by invitation; make them full members or delete their accounts first"
     );
-    Err((Why::Conflict, reason))
+    Err((ErrorReason::Conflict, reason))
 }
 
 fn check_possible(context: &RequestContext<'_>) -> Result<(), Refusal> {
-    context.node.check_feature(EXTERNAL).map_err(|error| (Why::Forbidden, error))?;
+    context.node.check_feature(EXTERNAL).map_err(|error| (ErrorReason::Forbidden, error))?;
     if !context.chat.admits_strangers(context.node) {
         return Ok(());
     }
@@ -59,7 +59,7 @@ fn check_possible(context: &RequestContext<'_>) -> Result<(), Refusal> {
         "external-needs-closed-chat",
         "external members need a chat that strangers can't join; turn off \"Anyone can join\" first"
     );
-    Err((Why::Conflict, reason))
+    Err((ErrorReason::Conflict, reason))
 }
 
 /// Marks an invitation that is about to be written. The mark comes first in the log, so no server has only the invitation.
@@ -92,7 +92,7 @@ impl FeatureHandler for InviteExternal {
         Needs::Rule("An inviter who moderates the room", |request, context| {
             if context.chat_rank() == ChatRank::Member {
                 return Err((
-                    Why::Forbidden,
+                    ErrorReason::Forbidden,
                     text!(
                         "external-inviters-only",
                         "only administrators and inviters can invite external members"
@@ -145,7 +145,10 @@ impl FeatureHandler for SetExternal {
         let rooms = context.rooms();
         context.require_authority_over(account, None)?;
         if rooms.wanted_nick(account).is_none() {
-            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
+            return Err((
+                ErrorReason::NoSuchPerson,
+                text!("no-such-account", "there is no such account"),
+            ));
         }
         rooms.require_account(account)?;
         // A write would end a full member's roles.
@@ -159,7 +162,7 @@ impl FeatureHandler for SetExternal {
                 || !context.rooms().account_kind(account).can(Ability::LogIn)
             {
                 return Err((
-                    Why::Forbidden,
+                    ErrorReason::Forbidden,
                     text!(
                         "external-not-possible",
                         "you can't make yourself or an app an external member"

@@ -15,7 +15,7 @@ use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for FreeName {
     const ACCESS: Access<Self> = Access::new(
@@ -35,7 +35,10 @@ impl FeatureHandler for FreeName {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let rooms = context.rooms();
         let Some(nick) = rooms.nick(self.account) else {
-            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
+            return Err((
+                ErrorReason::NoSuchPerson,
+                text!("no-such-account", "there is no such account"),
+            ));
         };
         if rooms.has_registered(self.account) {
             let reason = text!(
@@ -43,11 +46,11 @@ impl FeatureHandler for FreeName {
                 "{nick} is a registered name and can't be released",
                 nick
             );
-            return Err((Why::Forbidden, reason));
+            return Err((ErrorReason::Forbidden, reason));
         }
         if context.presence().is_attached(self.account) {
             return Err((
-                Why::Forbidden,
+                ErrorReason::Forbidden,
                 text!(
                     "release-online-name",
                     "{nick} is online, so the name can't be released",
@@ -61,7 +64,7 @@ impl FeatureHandler for FreeName {
                 "presence-unknown",
                 "this server can't reach enough other servers to tell who is online"
             );
-            return Err((Why::NotReady, reason));
+            return Err((ErrorReason::NotReady, reason));
         }
         if !rooms.is_freed(self.account) || !context.is_caught_up() {
             // Stored in the guest's own room, as if they had given up the name. It overrides their

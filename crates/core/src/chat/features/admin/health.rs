@@ -4,7 +4,7 @@ pub use chatty_protocol::features::admin::health::{GetHealth, HealthReport, Heal
 
 use crate::chat::Chat;
 use crate::chat::access::Scope;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::Item;
 
@@ -27,9 +27,9 @@ impl FeatureHandler for GetHealth {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let warnings = context.chat.problems.warnings();
         if !warnings.is_empty() {
-            context.answer(Item::Fact(HealthWarnings::new(warnings).to_fact()));
+            context.answer(HealthWarnings::new(warnings).to_item());
         }
-        context.answer(Item::Fact(HealthReport::new(context.problems()).to_fact()));
+        context.answer(HealthReport::new(context.problems()).to_item());
         context.done();
         Ok(())
     }

@@ -12,7 +12,7 @@ use super::external::{self, External};
 use super::owner::owner;
 use crate::chat::features::invite::Validator;
 use crate::chat::features::{
-    CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost, fixed_texts,
+    CommitContext, FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost, fixed_texts,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
@@ -25,7 +25,7 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::to_bytes;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// The size of a list entry in bytes, excluding its strings.
 const ENTRY_BYTES: usize = 64;
@@ -91,8 +91,7 @@ impl FeatureHandler for ListIdentities {
             .filter(|identity| rooms.has(registers::admits_external(identity.id.bits())));
         let guests = guests.map(|identity| (identity.id, External::default())).collect();
         external::announce(context, guests);
-        context
-            .answer_list(page, |identities, _| Item::Fact(IdentityList::new(identities).to_fact()));
+        context.answer_list(page, |identities, _| IdentityList::new(identities).to_item());
         context.done();
         Ok(())
     }
@@ -113,7 +112,7 @@ impl FeatureHandler for AssignIdentity {
         let rooms = context.rooms();
         if rooms.identity(self.identity).is_none() {
             return Err((
-                Why::NoSuchPerson,
+                ErrorReason::NoSuchPerson,
                 text!("no-such-identity", "there is no such imported identity"),
             ));
         }
@@ -125,7 +124,7 @@ impl FeatureHandler for AssignIdentity {
         if let Some(account) = self.account {
             if rooms.nick(account).is_none() {
                 return Err((
-                    Why::NoSuchPerson,
+                    ErrorReason::NoSuchPerson,
                     text!("no-such-account", "there is no such account"),
                 ));
             }
@@ -152,7 +151,7 @@ pub(crate) fn check_held_limit(rooms: &Rooms, account: AccountId) -> Result<(), 
         nick = rooms.display_name(account),
         max = HELD_MAX
     );
-    Err((Why::Full, reason))
+    Err((ErrorReason::Full, reason))
 }
 
 /// Shows an identity's rooms to its new holder, and closes the private ones for the previous one.

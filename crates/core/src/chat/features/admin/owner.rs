@@ -23,7 +23,7 @@ use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret_link::{OwnerPass, SECRET_BYTES_MAX};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 pub use crate::chat::rooms::ownership::owner;
 
@@ -64,7 +64,7 @@ impl RequestContext<'_> {
         }
         let reason =
             text!("limit-owners", "this cluster has reached the limit of {max} owners", max);
-        Err((Why::Full, reason))
+        Err((ErrorReason::Full, reason))
     }
 }
 
@@ -91,7 +91,7 @@ impl FeatureHandler for ClaimOwnership {
                 "link-foreign",
                 "this link is incomplete or belongs to another cluster; copy all of it"
             );
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         };
         if is_redeemed(context.rooms(), pass) {
             return answer_claim(context);
@@ -102,7 +102,7 @@ impl FeatureHandler for ClaimOwnership {
                 "owner-link-needs-majority",
                 "this server can't reach enough other servers to tell who opened the link first"
             );
-            return Err((Why::NotReady, reason));
+            return Err((ErrorReason::NotReady, reason));
         }
         context.check_owner_limit(OWNERS_STORED_MAX)?;
         let about = context.token_key().sign(REDEEMED_HASH_CONTEXT, &bytes);
@@ -130,7 +130,7 @@ fn check_unexpired(pass: OwnerPass, now_ms: u64) -> Result<(), Refusal> {
         "owner-link-expired",
         "this link expired after a day; run `chatty-server owner` on a server to get a new one"
     );
-    Err((Why::BadLink, reason))
+    Err((ErrorReason::BadLink, reason))
 }
 
 /// Checks that a user without an account can be admitted to redeem this link.
@@ -140,7 +140,7 @@ pub(crate) fn check_unredeemed(rooms: &Rooms, pass: OwnerPass, now_ms: u64) -> R
             "owner-link-beaten",
             "someone else opened a link first and owns this cluster; ask for an invitation"
         );
-        return Err((Why::BadLink, reason));
+        return Err((ErrorReason::BadLink, reason));
     }
     check_unexpired(pass, now_ms)
 }
@@ -155,7 +155,7 @@ fn answer_claim(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
             "{owner} opened a link first and owns this cluster; ask {owner} or the server operator",
             owner
         );
-        return Err((Why::Forbidden, reason));
+        return Err((ErrorReason::Forbidden, reason));
     }
     if !context.is_settled(&registers::ownership(about).raw()) {
         return Err(not_replicated_yet());
@@ -166,7 +166,10 @@ fn answer_claim(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
 
 /// The client retries with the same change ID until the grant is settled.
 fn not_replicated_yet() -> Refusal {
-    (Why::Busy, text!("change-pending", "the change has not reached a majority of servers yet"))
+    (
+        ErrorReason::Busy,
+        text!("change-pending", "the change has not reached a majority of servers yet"),
+    )
 }
 
 /// Updates the permissions of the new and former owners in all their rooms, and closes rooms that a

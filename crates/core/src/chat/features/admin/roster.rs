@@ -4,7 +4,7 @@ use chatty_protocol::features::admin::roster::ServerRosterFields;
 pub use chatty_protocol::features::admin::roster::{GetRoster, ServerRoster};
 
 use crate::chat::access::Scope;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::Item;
 
@@ -31,7 +31,7 @@ impl FeatureHandler for GetRoster {
             serving: node.members().serving().cloned().collect(),
         }
         .build();
-        context.answer(Item::Fact(roster.to_fact()));
+        context.answer(roster.to_item());
         context.done();
         Ok(())
     }

@@ -3,10 +3,10 @@
 pub use chatty_protocol::features::admin::server_list::{ServerReachability, ServersUpdate};
 
 use crate::config::Members;
-use crate::types::id::Slot;
+use crate::types::id::ServerName;
 
 /// Builds the list, given the unreachable servers.
-pub(crate) fn servers_update(members: &Members, away: &[Slot]) -> ServersUpdate {
+pub(crate) fn servers_update(members: &Members, away: &[ServerName]) -> ServersUpdate {
     let names = members.serving().map(|server| server.name.clone());
     let mut servers: Vec<ServerReachability> =
         names.map(|name| ServerReachability { is_up: !away.contains(&name), name }).collect();

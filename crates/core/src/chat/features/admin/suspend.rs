@@ -15,7 +15,7 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::translatable::Text;
-use crate::wire::session::{TOPIC_BYTES_MAX, Why};
+use crate::wire::session::{ErrorReason, TOPIC_BYTES_MAX};
 
 /// The maximum number of suspensions.
 const SUSPENDED_STORED_MAX: usize = 100_000;
@@ -74,10 +74,13 @@ impl FeatureHandler for Suspend {
                 }
                 _ => text!("suspend-yourself", "you can't suspend yourself"),
             };
-            return Err((Why::Forbidden, reason));
+            return Err((ErrorReason::Forbidden, reason));
         }
         if context.rooms().nick(self.account).is_none() && !self.account.is_of_visitor() {
-            return Err((Why::NoSuchPerson, text!("no-such-account", "there is no such account")));
+            return Err((
+                ErrorReason::NoSuchPerson,
+                text!("no-such-account", "there is no such account"),
+            ));
         }
         let ends_ms = context.rooms().external(self.account).and_then(|external| external.ends_ms);
         if self.term == Term::Over && ends_ms.is_some_and(|ends_ms| ends_ms <= context.clock_ms()) {
@@ -86,7 +89,7 @@ impl FeatureHandler for Suspend {
                 "the end date of {nick} has passed; first change it under People, in the web app's administration",
                 nick = context.nick_of(self.account)
             );
-            return Err((Why::Conflict, reason));
+            return Err((ErrorReason::Conflict, reason));
         }
         let is_suspended = suspension(context.rooms(), context.clock_ms(), self.account).is_some();
         if self.term == Term::Over && !is_suspended && context.is_caught_up() {

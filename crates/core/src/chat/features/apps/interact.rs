@@ -100,8 +100,9 @@ pub(super) fn require_can_post(
         return Ok(());
     }
     // `CannotWrite` tells a client to give up on a message, which this is not.
-    let plain =
-        |(code, reason)| (if code == Why::CannotWrite { Why::Forbidden } else { code }, reason);
+    let plain = |(code, reason)| {
+        (if code == ErrorReason::CannotWrite { ErrorReason::Forbidden } else { code }, reason)
+    };
     context.authorize_conversation(room, Permission::Say).map_err(plain)
 }
 
@@ -117,14 +118,14 @@ pub(super) fn start(
     let (_, setup) = require(rooms, app)?;
     check_active(rooms, now_ms, app, Scope::Bot).map_err(|_| not_connected(context, app))?;
     if rooms.can_only_post(app) {
-        return Err((Why::Conflict, posting_only()));
+        return Err((ErrorReason::Conflict, posting_only()));
     }
     if trigger.server != context.node.config.me.slot || now_ms > trigger.deadline_ms {
         let reason = text!(
             "app-interrupted",
             "the connection was interrupted; check whether it has run before you try again"
         );
-        return Err((Why::Expired, reason));
+        return Err((ErrorReason::Expired, reason));
     }
     if context.chat.interactions.is_used(context.account(), trigger.id) {
         context.done();
@@ -164,7 +165,7 @@ pub(super) fn start(
 
 fn not_connected(context: &RequestContext<'_>, app: AccountId) -> Refusal {
     (
-        Why::Conflict,
+        ErrorReason::Conflict,
         text!(
             "app-not-connected",
             "{name} is not connected, so nothing was sent to it",
@@ -194,7 +195,7 @@ impl FeatureHandler for UseCommand {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !require(context.rooms(), self.app)?.1.commands.contains(&self.command) {
             return Err((
-                Why::Unknown,
+                ErrorReason::Unknown,
                 text!("no-such-app-command", "that app has no such command"),
             ));
         }
@@ -214,12 +215,12 @@ pub(super) fn require_app_reads(
     if can_read || room == RoomId::direct(app, context.account()) {
         return Ok(());
     }
-    Err((Why::Forbidden, text!("app-not-in-room", "that app is no longer in this room")))
+    Err((ErrorReason::Forbidden, text!("app-not-in-room", "that app is no longer in this room")))
 }
 
 pub(super) fn changed() -> Refusal {
     (
-        Why::Conflict,
+        ErrorReason::Conflict,
         text!("button-changed", "that message has changed; read it again before you click"),
     )
 }

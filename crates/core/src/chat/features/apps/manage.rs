@@ -4,7 +4,7 @@ use super::*;
 use crate::chat::access::{Scope, check_active};
 use crate::chat::features::account::api_tokens;
 use crate::chat::features::admin::audit::Draft;
-use crate::chat::features::{FeatureHandler, RequestContext, Tell as _, TextField, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate as _, RequestContext, TextField, cost};
 use crate::chat::gate::posting_only;
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::values::StoredApiToken;
@@ -52,7 +52,7 @@ fn check_setup(setup: &AppSetup) -> Result<(), Refusal> {
     } else {
         return Ok(());
     };
-    Err((Why::Invalid, reason))
+    Err((ErrorReason::Invalid, reason))
 }
 
 fn require_responsible(app: AccountId, context: &RequestContext<'_>) -> Result<(), Refusal> {
@@ -66,7 +66,7 @@ fn require_responsible(app: AccountId, context: &RequestContext<'_>) -> Result<(
         "only {nick} can do that; to take the app over, remove it and create it again",
         nick = context.nick_of(user)
     );
-    Err((Why::Forbidden, reason))
+    Err((ErrorReason::Forbidden, reason))
 }
 
 fn api_url(context: &RequestContext<'_>) -> Result<String, Refusal> {
@@ -75,7 +75,7 @@ fn api_url(context: &RequestContext<'_>) -> Result<String, Refusal> {
         "app-needs-address",
         "apps need a web address, and no server has one; the operator can set one in the [web] section of server.toml"
     );
-    origins.first().map(|origin| format!("{origin}/api/")).ok_or((Why::Forbidden, reason))
+    origins.first().map(|origin| format!("{origin}/api/")).ok_or((ErrorReason::Forbidden, reason))
 }
 
 fn new_token(context: &RequestContext<'_>) -> Option<StoredApiToken> {
@@ -86,7 +86,8 @@ fn new_token(context: &RequestContext<'_>) -> Option<StoredApiToken> {
 fn answer_credentials(context: &mut RequestContext<'_>, app: AccountId) -> Result<(), Refusal> {
     let key = context.token_key();
     let id = api_tokens::new_id(context);
-    api_tokens::check(context.rooms(), app, id).map_err(|(_, reason)| (Why::Conflict, reason))?;
+    api_tokens::check(context.rooms(), app, id)
+        .map_err(|(_, reason)| (ErrorReason::Conflict, reason))?;
     let [bot_token, app_token] =
         [BOT_TOKEN_PREFIX, APP_TOKEN_PREFIX].map(|prefix| api_tokens::seal(key, prefix, app, id));
     let credentials = AppCredentials::new(
@@ -96,7 +97,7 @@ fn answer_credentials(context: &mut RequestContext<'_>, app: AccountId) -> Resul
         app_token,
         signing_secret(key, app, id),
     );
-    context.answer(Item::Fact(credentials.to_fact()));
+    context.answer(credentials.to_item());
     context.done();
     Ok(())
 }
@@ -128,13 +129,13 @@ impl FeatureHandler for CreateApp {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        validate_nick(&self.name).map_err(|error| (Why::Invalid, error))?;
+        validate_nick(&self.name).map_err(|error| (ErrorReason::Invalid, error))?;
         check_setup(&self.setup)?;
         api_url(context)?;
-        context.node.check_feature(APP).map_err(|error| (Why::Forbidden, error))?;
+        context.node.check_feature(APP).map_err(|error| (ErrorReason::Forbidden, error))?;
         if all(context.rooms()).count() >= APPS_MAX {
             return Err((
-                Why::Full,
+                ErrorReason::Full,
                 text!(
                     "limit-apps",
                     "this chat has reached the limit of {max} apps; remove one",
@@ -283,7 +284,7 @@ impl FeatureHandler for ListApps {
         let surfaces =
             |info: &AppInfo| Some((info.app, context.rooms().app(info.app)?.1.surfaces?));
         list.surfaces = list.apps.iter().filter_map(surfaces).collect();
-        context.answer(Item::Fact(list.to_fact()));
+        context.answer(list.to_item());
         context.done();
         Ok(())
     }

@@ -21,7 +21,7 @@ const REFUSAL_PAUSES_MS: (u64, u64) = (600_000, 1000);
 pub(super) fn check_buttons(buttons: &[Button]) -> Result<(), Refusal> {
     let reason =
         format!("a message can have {BUTTONS_MAX} buttons, of {BUTTONS_BYTES_MAX} bytes together");
-    if button::fit(buttons) { Ok(()) } else { Err((Why::Invalid, reason.into())) }
+    if button::fit(buttons) { Ok(()) } else { Err((ErrorReason::Invalid, reason.into())) }
 }
 
 impl FeatureHandler for SendAsApp {

@@ -35,7 +35,7 @@ impl FeatureHandler for CreateAppRoom {
                 "{name} can't be created; choose another name",
                 name
             );
-            return Err((Why::NameTaken, reason));
+            return Err((ErrorReason::NameTaken, reason));
         }
         context.require_changes_enabled()?;
         // A private room must never merge with another of its name.
@@ -70,7 +70,7 @@ fn require_creator(
         return Ok(());
     }
     let reason = "an app can only do that in a room that it has created, while its responsible user moderates it";
-    Err((Why::Forbidden, reason.into()))
+    Err((ErrorReason::Forbidden, reason.into()))
 }
 
 fn check_user(
@@ -129,7 +129,7 @@ impl FeatureHandler for ChangeAppRoom {
             }
             AppRoomChange::Pin(message) => pin(message, Place::Up).execute(context),
             AppRoomChange::Unpin(message) => pin(message, Place::Down).execute(context),
-            _ => Err((Why::Invalid, "this server can't do that".into())),
+            _ => Err((ErrorReason::Invalid, "this server can't do that".into())),
         }
     }
 }

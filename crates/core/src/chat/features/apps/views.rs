@@ -24,7 +24,10 @@ fn require_size(value: &impl serde::Serialize, max: usize) -> Result<(), Refusal
     if to_bytes(value).len() <= max {
         return Ok(());
     }
-    Err((Why::Invalid, text!("app-input-too-long", "that is too much text for an app; shorten it")))
+    Err((
+        ErrorReason::Invalid,
+        text!("app-input-too-long", "that is too much text for an app; shorten it"),
+    ))
 }
 
 impl FeatureHandler for ShowView {
@@ -95,7 +98,7 @@ fn check_input(
         return Ok(());
     }
     Err((
-        Why::Invalid,
+        ErrorReason::Invalid,
         text!("app-input-invalid", "a value is missing or not allowed; check each field"),
     ))
 }
@@ -186,7 +189,7 @@ impl FeatureHandler for UseShortcut {
             }
             _ => {
                 return Err((
-                    Why::Unknown,
+                    ErrorReason::Unknown,
                     text!("no-such-shortcut", "that app no longer offers this"),
                 ));
             }

@@ -16,7 +16,9 @@ use crate::chat::features::admin::external::keep_guest_external;
 use crate::chat::features::admin::identities::{
     ImportedIdentity, check_held_limit, imported_identity,
 };
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::values::InvitationAudience;
@@ -29,7 +31,7 @@ use crate::types::image::digest;
 use crate::types::secret::Secret;
 use crate::types::secret_link::SECRET_BYTES_MAX;
 use crate::types::to_bytes;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 pub(super) fn identity_offer(rooms: &Rooms, identity: AccountId) -> Option<IdentityOffer> {
     let ImportedIdentity { profile, details, public_rooms, private_rooms, .. } =
@@ -74,7 +76,7 @@ impl PersonalLink {
         if !self.is_held(context) {
             self.check(context)?;
             if let Some(offer) = identity_offer(context.rooms(), self.invitee.identity) {
-                context.answer(Item::Fact(offer.to_fact()));
+                context.answer(offer.to_item());
             }
         }
         context.done();
@@ -138,18 +140,18 @@ impl FeatureHandler for ClaimIdentity {
                 "claim-needs-majority",
                 "accepting a personal invitation needs a majority of the servers; try again later"
             );
-            return Err((Why::NotReady, reason));
+            return Err((ErrorReason::NotReady, reason));
         }
         let Invitee { identity, round, .. } = link.invitee;
         let claim = registers::identity_claim(digest(&to_bytes(&(identity, round))));
         match context.rooms().author(claim) {
             None => context.change(claim, &())?,
-            Some(winner) if winner != account => return Err((Why::BadLink, used_up())),
+            Some(winner) if winner != account => return Err((ErrorReason::BadLink, used_up())),
             // A server that was cut off a moment ago still counts its links.
             Some(_) if !context.is_settled(&claim.raw()) => {
                 let reason =
                     text!("claim-pending", "the other servers have not confirmed this yet");
-                return Err((Why::Busy, reason));
+                return Err((ErrorReason::Busy, reason));
             }
             Some(_) => {
                 // Single sign-on has created the account without the link.

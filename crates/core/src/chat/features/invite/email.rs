@@ -9,7 +9,9 @@ use crate::chat::features::account::email::{
     EmailInvitation, EmailPersonalInvitations, InvitationsEmailed, RECIPIENTS_MAX, address_text,
     language_text, link_text, parse_address, require_email,
 };
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::notifications::email::letters::Letter;
 use crate::chat::notifications::email::limits::Limit;
@@ -19,7 +21,7 @@ use crate::text;
 use crate::types::id::AccountId;
 use crate::types::secret::Secret;
 use crate::types::token::TokenKey;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// The creator of an invitation, if it can still be used.
 pub(crate) fn inviter(
@@ -38,7 +40,7 @@ pub(crate) fn inviter(
 
 fn check_count(count: usize, max: usize) -> Result<(), Refusal> {
     let reason = text!("invitees-too-many", "invite at most {max} people at once", max);
-    if count <= max { Ok(()) } else { Err((Why::Invalid, reason)) }
+    if count <= max { Ok(()) } else { Err((ErrorReason::Invalid, reason)) }
 }
 
 fn queue(context: &mut RequestContext<'_>, to: String, secret: Secret, language: &str) {
@@ -72,7 +74,7 @@ impl FeatureHandler for EmailInvitation {
             }
             let reason =
                 text!("mail-not-your-invitation", "you can only email your own invitations");
-            Err((Why::Forbidden, reason))
+            Err((ErrorReason::Forbidden, reason))
         }),
         Audit::None,
     );
@@ -142,7 +144,7 @@ impl FeatureHandler for EmailPersonalInvitations {
             queue(context, to, secret, &self.language);
             emailed.identities.push(identity);
         }
-        context.answer(Item::Fact(emailed.to_fact()));
+        context.answer(emailed.to_item());
         context.done();
         Ok(())
     }

@@ -11,7 +11,7 @@ pub use chatty_protocol::features::invite::list::{
 use super::validity::{StoredInvitation, Validator};
 use crate::chat::access;
 use crate::chat::access::Permission;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::INVITATION;
 use crate::chat::registers::values::InvitationAudience;
@@ -108,7 +108,7 @@ impl FeatureHandler for ListInvitations {
         let list = active.iter().take(LISTED_MAX).map(describe).collect();
         let is_first = Cell::new(true);
         context.answer_list(list, |invitations, _| {
-            Item::Fact(InvitationList::new(invitations, is_first.take()).to_fact())
+            InvitationList::new(invitations, is_first.take()).to_item()
         });
         context.done();
         Ok(())

@@ -11,7 +11,7 @@ pub use chatty_protocol::features::invite::personal::{
 use super::validity::{StoredInvitation, Validator};
 use super::{InvitationId, Invite, id};
 use crate::chat::features::admin::external::mark_invitation;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
@@ -24,7 +24,7 @@ use crate::types::id::AccountId;
 use crate::types::secret::Secret;
 use crate::types::to_bytes;
 use crate::types::token::TokenKey;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// The maximum number of invitations for one identity. They are stored permanently.
 const PER_IDENTITY_MAX: usize = 100;
@@ -114,7 +114,7 @@ impl FeatureHandler for InviteIdentities {
                 "invite at most {max} people at once",
                 max = INVITEES_MAX
             );
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         }
         super::check_terms(
             &Invite { room: None, until_ms: self.until_ms, people: 1 },
@@ -148,7 +148,7 @@ impl FeatureHandler for InviteIdentities {
             context.rerun_when_settled();
         } else {
             let response = PersonalInvitations::new(context.link_bases(), invitations);
-            context.answer(Item::Fact(response.to_fact()));
+            context.answer(response.to_item());
             context.done();
         }
         Ok(())

@@ -19,7 +19,7 @@ use crate::types::event::Rank;
 use crate::types::id::RoomId;
 use crate::types::secret::Secret;
 use crate::types::secret_link::SECRET_BYTES_MAX;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for RevokeInvitations {
     const ACCESS: Access<Self> = Access::new(
@@ -53,7 +53,7 @@ impl FeatureHandler for RevokeInvitations {
             }
             _ => {
                 return Err((
-                    Why::Invalid,
+                    ErrorReason::Invalid,
                     "this server does not know that kind of revocation".into(),
                 ));
             }
@@ -104,7 +104,7 @@ fn revoke_by_id(context: &mut RequestContext<'_>, id: InvitationId) -> Result<()
             "There is no invitation {id} that you can revoke. Check the list.",
             id = id.to_string()
         );
-        return Err((Why::Unknown, reason));
+        return Err((ErrorReason::Unknown, reason));
     }
     meant.iter().try_for_each(|stored| revoke(context, stored))
 }
@@ -117,7 +117,7 @@ fn revoke_link(context: &mut RequestContext<'_>, secret: &Secret) -> Result<(), 
             "revoke-not-allowed",
             "Only the invitation's creator, a moderator of its room or the owner can revoke it."
         );
-        return Err((Why::Forbidden, reason));
+        return Err((ErrorReason::Forbidden, reason));
     }
     revoke(context, &stored)
 }

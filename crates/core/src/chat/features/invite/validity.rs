@@ -15,7 +15,7 @@ use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::types::token::LoginClaims;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// An invitation and what its register says about it.
 #[derive(Clone, Copy, Debug)]
@@ -118,7 +118,7 @@ impl<'a> Validator<'a> {
                 text!("invitation-invalid", "this invitation is no longer valid; ask for a new one")
             }
         };
-        Err((Why::BadLink, reason))
+        Err((ErrorReason::BadLink, reason))
     }
 
     /// Whether a valid invitation admits people without an account where guests are not allowed.

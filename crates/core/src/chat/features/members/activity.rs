@@ -6,7 +6,7 @@ pub use chatty_protocol::features::members::activity::{
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for WatchNicks {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
@@ -22,7 +22,7 @@ impl FeatureHandler for WatchNicks {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.0.len() > WATCHED_NICKS_MAX {
             return Err((
-                Why::Full,
+                ErrorReason::Full,
                 format!("you can watch at most {WATCHED_NICKS_MAX} names").into(),
             ));
         }

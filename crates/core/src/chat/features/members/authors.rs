@@ -20,7 +20,7 @@ use crate::types::id::AccountId;
 use crate::types::pattern::Pattern;
 use crate::types::strings::name::fold;
 use crate::types::time::Key;
-use crate::wire::session::{Item, NICK_CHARS_MAX, Participant, Participants, Why};
+use crate::wire::session::{ErrorReason, Item, NICK_CHARS_MAX, Participant, Participants};
 
 /// The maximum number of authors that one name stands for.
 const AUTHORS_MAX: usize = 1000;
@@ -125,7 +125,7 @@ impl FeatureHandler for FindAuthors {
                 // What can't be undone must not reach a user through a name that is no longer theirs.
                 Some(nick) if self.must_be_unique => {
                     return Err((
-                        Why::NoSuchPerson,
+                        ErrorReason::NoSuchPerson,
                         text!(
                             "author-renamed",
                             "no user is named {name:?}; its last author is now {nick}",
@@ -145,7 +145,7 @@ impl FeatureHandler for FindAuthors {
                 .collect::<Vec<_>>()
                 .join(", ");
             return Err((
-                Why::Conflict,
+                ErrorReason::Conflict,
                 text!(
                     "author-ambiguous",
                     "several authors have that name; use an account ID instead: {ids}",

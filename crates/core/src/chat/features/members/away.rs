@@ -5,7 +5,7 @@ pub use chatty_protocol::features::members::away::{AWAY_BYTES_MAX, SetAway};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::text;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for SetAway {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
@@ -26,7 +26,7 @@ impl FeatureHandler for SetAway {
                 "away-reason-invalid",
                 "the reason can't contain line breaks or control characters"
             );
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         }
         context.set_away(self.why.clone());
         context.done();

@@ -6,7 +6,9 @@ pub use chatty_protocol::features::members::lookup::{
 
 use crate::chat::access::{Permission, is_public};
 use crate::chat::features::profiles::Viewer;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::Readable;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::modes::privileges;
@@ -15,7 +17,7 @@ use crate::chat::sessions::gateway::users::user;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::mask;
 use crate::types::strings::name::fold;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// The encoded size of a [`User`] without their texts, in bytes.
 const USER_BYTES: usize = 48;
@@ -70,7 +72,7 @@ impl FeatureHandler for FindUsers {
             found.retain(|account| {
                 !context.rooms().hides_user(context.account(), account.user.account)
             });
-            context.answer_list(found, |users, _| Item::Fact(UserList { users }.to_fact()));
+            context.answer_list(found, |users, _| UserList { users }.to_item());
             context.done();
         }
         Ok(())
@@ -111,7 +113,10 @@ fn in_room(context: &mut RequestContext<'_>, room: Readable) -> Found {
 
 fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Refusal> {
     if nicks.len() > NAMES_MAX {
-        return Err((Why::Invalid, format!("look up at most {NAMES_MAX} names at a time").into()));
+        return Err((
+            ErrorReason::Invalid,
+            format!("look up at most {NAMES_MAX} names at a time").into(),
+        ));
     }
     let rooms = context.rooms();
     // A name can also be held by someone who has only reserved or registered it.
@@ -172,7 +177,7 @@ impl FeatureHandler for CountUsers {
         if context.rooms().is_external(context.account()) {
             counts = UserCounts { online: 1, invisible: 0, online_peak: 1, rooms: 0, ..counts };
         }
-        context.answer(Item::Fact(counts.to_fact()));
+        context.answer(counts.to_item());
         context.done();
         Ok(())
     }

@@ -15,7 +15,7 @@ use crate::chat::presence::away::AwayStatuses;
 use crate::chat::rooms::Rooms;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for WatchMembers {
     const ACCESS: Access<Self> =
@@ -31,7 +31,10 @@ impl FeatureHandler for WatchMembers {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(room) = context.open_in_session(self.room) else {
-            return Err((Why::Forbidden, "open the room before watching its member list".into()));
+            return Err((
+                ErrorReason::Forbidden,
+                "open the room before watching its member list".into(),
+            ));
         };
         context.watch(room)
     }

@@ -6,7 +6,7 @@ pub use chatty_protocol::features::members::profile::{
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The real name as a text field, for the length check.
 pub(crate) fn real_name_text(profile: &Profile) -> TextField<'_> {
@@ -15,13 +15,13 @@ pub(crate) fn real_name_text(profile: &Profile) -> TextField<'_> {
 
 pub(crate) fn check_profile(profile: &Profile) -> Result<(), Refusal> {
     if profile.real_name.contains(['\r', '\n', '\0']) {
-        return Err((Why::Invalid, "a real name can't contain line breaks or NUL".into()));
+        return Err((ErrorReason::Invalid, "a real name can't contain line breaks or NUL".into()));
     }
     let is_word = profile.user_name.bytes().all(|byte| byte.is_ascii_alphanumeric());
     if !is_word || profile.user_name.len() > USER_NAME_BYTES_MAX {
         let reason =
             format!("a user name can have up to {USER_NAME_BYTES_MAX} letters and digits").into();
-        return Err((Why::Invalid, reason));
+        return Err((ErrorReason::Invalid, reason));
     }
     Ok(())
 }

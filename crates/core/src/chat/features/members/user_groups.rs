@@ -5,7 +5,9 @@ pub use chatty_protocol::features::members::user_groups::*;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::room::paging;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, USER_GROUP};
 use crate::chat::rooms::Rooms;
@@ -13,7 +15,7 @@ use crate::chat::rooms::account_kinds::Ability;
 use crate::chat::sessions::request::write::Author;
 use crate::text;
 use crate::types::id::AccountId;
-use crate::wire::session::{Item, Why, validate_nick};
+use crate::wire::session::{ErrorReason, Item, validate_nick};
 
 pub(crate) fn names(rooms: &Rooms) -> Option<UserGroupNames> {
     let count = |name: &str| u8::try_from(rooms.user_group_members(name).len()).unwrap_or(u8::MAX);
@@ -36,7 +38,7 @@ fn authorize_change(
         "user-group-forbidden",
         "only administrators can create a group or choose its editors; an app or an API token must be an editor's"
     );
-    Err((Why::Forbidden, reason))
+    Err((ErrorReason::Forbidden, reason))
 }
 
 fn resolve(
@@ -45,7 +47,10 @@ fn resolve(
     max: usize,
 ) -> Result<Vec<AccountId>, Refusal> {
     if users.len() > max {
-        return Err((Why::Full, text!("limit-user-group", "choose at most {max} people", max)));
+        return Err((
+            ErrorReason::Full,
+            text!("limit-user-group", "choose at most {max} people", max),
+        ));
     }
     let mut accounts = Vec::new();
     for user in users {
@@ -56,7 +61,7 @@ fn resolve(
                 "{nick} must register before they can be in a group",
                 nick = context.nick_of(account)
             );
-            return Err((Why::Forbidden, reason));
+            return Err((ErrorReason::Forbidden, reason));
         }
         accounts.extend(Some(account).filter(|account| !accounts.contains(account)));
     }
@@ -82,9 +87,9 @@ impl FeatureHandler for SetUserGroup {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let name = self.name.as_str();
         let is_new = context.rooms().user_group(&self.name).is_none();
-        context.node.check_feature(USER_GROUP).map_err(|error| (Why::Forbidden, error))?;
+        context.node.check_feature(USER_GROUP).map_err(|error| (ErrorReason::Forbidden, error))?;
         if is_new {
-            validate_nick(name).map_err(|error| (Why::Invalid, error))?;
+            validate_nick(name).map_err(|error| (ErrorReason::Invalid, error))?;
             context.chat.require_free_nick(context.node, AccountId::new(0), name).map_err(
                 |(code, _)| {
                     (
@@ -155,7 +160,7 @@ impl FeatureHandler for RemoveUserGroup {
         let account = context.account();
         if context.rooms().user_group(name).is_none() {
             return Err((
-                Why::Unknown,
+                ErrorReason::Unknown,
                 text!("no-such-user-group", "no group is named {name:?}", name),
             ));
         }
@@ -203,7 +208,7 @@ impl FeatureHandler for ListUserGroups {
             UserGroup::new(name.into(), named(rooms.user_group_members(name)), named(editors))
         });
         let groups = UserGroups::new(groups.collect());
-        context.answer(Item::Fact(groups.to_fact()));
+        context.answer(groups.to_item());
         context.done();
         Ok(())
     }

@@ -13,7 +13,7 @@ use crate::chat::registers;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 pub(crate) use crate::chat::access::is_admitted;
 pub(crate) use crate::chat::rooms::members::was_admitted;
@@ -55,13 +55,13 @@ pub(crate) fn check_admissible(
     })?;
     if context.is_banned(room, account) {
         return Err((
-            Why::Conflict,
+            ErrorReason::Conflict,
             text!("user-is-banned", "{nick} is banned; lift the ban first", nick),
         ));
     }
     if context.rooms().is_member(room, account) && context.is_caught_up() {
         return Err((
-            Why::PersonIn,
+            ErrorReason::PersonIn,
             text!(
                 "user-already-in-room",
                 "{nick} is already in {name}",
@@ -87,7 +87,7 @@ pub(crate) fn require_addable(
 
 pub(crate) fn not_addable(context: &RequestContext<'_>, account: AccountId) -> Refusal {
     let nick = context.nick_of(account);
-    (Why::Forbidden, text!("rooms-add-refused", "{nick} can't be added to this room", nick))
+    (ErrorReason::Forbidden, text!("rooms-add-refused", "{nick} can't be added to this room", nick))
 }
 
 /// Admits a user on behalf of a moderator, directly or through a link. Idempotent.

@@ -20,7 +20,7 @@ use crate::store::register::{Membership, RegisterKey};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
+use crate::wire::session::{ClosedWhy, ErrorReason, TOPIC_BYTES_MAX};
 
 pub(crate) use crate::chat::rooms::bans::StoredBan;
 
@@ -145,11 +145,14 @@ fn lift(
         // The requester may have seen the ban on another server.
         let reason =
             text!("syncing-changes", "this server is still syncing recent changes; try again");
-        return Err((Why::Busy, reason));
+        return Err((ErrorReason::Busy, reason));
     }
     let nick = context.nick_of(account);
     let name = context.name_of(request.room)?;
-    Err((Why::Unknown, text!("user-not-banned", "{nick} is not banned from {name}", nick, name)))
+    Err((
+        ErrorReason::Unknown,
+        text!("user-not-banned", "{nick} is not banned from {name}", nick, name),
+    ))
 }
 
 /// Ends a user's ban.

@@ -16,7 +16,7 @@ use crate::types::audit::AuditAction;
 use crate::types::event;
 use crate::types::event::{Body, Rank};
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
+use crate::wire::session::{ClosedWhy, ErrorReason, TOPIC_BYTES_MAX};
 
 impl FeatureHandler for Kick {
     const ACCESS: Access<Self> = Access::new(
@@ -61,7 +61,7 @@ impl FeatureHandler for Kick {
             let nick = context.nick_of(account);
             let name = context.name_of(room)?;
             return Err((
-                Why::PersonNotIn,
+                ErrorReason::PersonNotIn,
                 text!("user-not-in-room", "{nick} is not in {name}", nick, name),
             ));
         }
@@ -158,13 +158,13 @@ pub(crate) fn check_kickable(
 ) -> Result<(), Refusal> {
     if account == context.account() {
         return Err((
-            Why::Invalid,
+            ErrorReason::Invalid,
             text!("kick-yourself", "you can't kick yourself; leave the room instead"),
         ));
     }
     if is_founder(context.rooms(), room, account) {
         let reason = text!("kick-founder", "the founder of a room can't be removed from it");
-        return Err((Why::Forbidden, reason));
+        return Err((ErrorReason::Forbidden, reason));
     }
     context.require_authority_over(account, Some(room))
 }

@@ -7,14 +7,16 @@ pub use chatty_protocol::features::moderation::quiet::{
 use crate::chat::access::is_silenced;
 use crate::chat::access::{Permission, is_founder};
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
 use crate::chat::rooms::members::read_only_predecessors;
 use crate::text;
 use crate::types::audit::AuditAction;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 pub(crate) use crate::chat::rooms::members::is_quiet;
 
@@ -32,7 +34,7 @@ impl FeatureHandler for GetReadOnly {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { room, account } = *self;
         let is_read_only = is_quiet(context.rooms(), room, account);
-        context.answer(Item::Fact(ReadOnlyStatus { room, account, is_read_only }.to_fact()));
+        context.answer(ReadOnlyStatus { room, account, is_read_only }.to_item());
         context.done();
         Ok(())
     }
@@ -57,14 +59,14 @@ impl FeatureHandler for SetReadOnly {
         let account = context.resolve_user(&self.whom)?;
         if is_founder(context.rooms(), self.room, account) {
             let reason = text!("quiet-founder", "the founder of a room can't be made read-only");
-            return Err((Why::Forbidden, reason));
+            return Err((ErrorReason::Forbidden, reason));
         }
         if self.to == Switch::Off
             && account == context.account()
             && is_quiet(context.rooms(), self.room, account)
         {
             return Err((
-                Why::Forbidden,
+                ErrorReason::Forbidden,
                 text!("unquiet-yourself", "only another moderator can let you post again"),
             ));
         }

@@ -7,7 +7,7 @@ use crate::chat::access::reports::{choices, is_returned, receives};
 use crate::chat::access::{Permission, is_removed};
 use crate::chat::features::timeline::annotations::{authorize_deletion, find};
 use crate::chat::features::{
-    CommitContext, FeatureHandler, Refusal, RequestContext, Tell as _, TextField, cost,
+    CommitContext, FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::rooms::reports::{Evidence, OpenReport, Route};
@@ -21,7 +21,7 @@ use crate::types::event::{BODY_BYTES_MAX, Identity};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Now;
 use crate::types::to_bytes;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// The most that a report's event holds besides its evidence: the reporter's name, the route and some IDs.
 const HEADER_BYTES_MAX: usize = 300;
@@ -33,7 +33,7 @@ fn find_choices(
 ) -> Result<Option<Vec<Recipients>>, Refusal> {
     if context.rooms().is_author(context.account(), message.account) {
         return Err((
-            Why::Invalid,
+            ErrorReason::Invalid,
             text!("report-own-message", "you can't report your own message"),
         ));
     }
@@ -54,7 +54,7 @@ impl FeatureHandler for GetReportRecipients {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(choices) = find_choices(context, self.message)? else { return Ok(()) };
-        context.answer(Item::Fact(ReportRecipients::new(self.message, choices).to_fact()));
+        context.answer(ReportRecipients::new(self.message, choices).to_item());
         context.done();
         Ok(())
     }
@@ -66,7 +66,7 @@ fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
     let reporter = context.account();
     if rooms.open_reports().count() >= REPORTS_MAX {
         return Err((
-            Why::Full,
+            ErrorReason::Full,
             text!("limit-reports", "this chat has too many open reports; tell an administrator"),
         ));
     }
@@ -78,7 +78,7 @@ fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
             "you have {max} open reports; wait until one has been handled",
             max = OWN_REPORTS_MAX
         );
-        (Why::Full, reason)
+        (ErrorReason::Full, reason)
     })
 }
 
@@ -87,7 +87,7 @@ fn recipients_changed() -> Refusal {
         "report-recipients-changed",
         "the report can't go to those people; check who will receive it"
     );
-    (Why::Conflict, reason)
+    (ErrorReason::Conflict, reason)
 }
 
 impl FeatureHandler for ReportMessage {
@@ -110,7 +110,7 @@ impl FeatureHandler for ReportMessage {
         let reason = self.reason.trim();
         if reason.is_empty() {
             return Err((
-                Why::Invalid,
+                ErrorReason::Invalid,
                 text!("report-needs-reason", "give a reason for the report"),
             ));
         }
@@ -239,9 +239,9 @@ impl FeatureHandler for ListReports {
         {
             let message = message_of(report);
             let returned = ReportReturned::new(message, can_pass_on(context, message));
-            context.answer(Item::Fact(returned.to_fact()));
+            context.answer(returned.to_item());
         }
-        context.answer(Item::Fact(reports.to_fact()));
+        context.answer(reports.to_item());
         context.done();
         Ok(())
     }
@@ -259,7 +259,7 @@ impl FeatureHandler for CloseReports {
         if !context.is_caught_up() {
             // The requester may have seen a report on another server.
             return Err((
-                Why::Busy,
+                ErrorReason::Busy,
                 text!(
                     "syncing-messages",
                     "this server is still syncing recent messages; try again"

@@ -16,7 +16,7 @@ use crate::types::audit::AuditAction;
 use crate::types::event;
 use crate::types::event::{Body, Rank};
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::{ClosedWhy, Why};
+use crate::wire::session::{ClosedWhy, ErrorReason};
 
 impl FeatureHandler for Role {
     const ACCESS: Access<Self> = Access::new(
@@ -41,7 +41,7 @@ impl FeatureHandler for Role {
             resume_moderating(context, room)?;
         } else if self.rank == Rank::Founder || rank == Rank::Founder {
             return Err((
-                Why::Invalid,
+                ErrorReason::Invalid,
                 text!("founder-role-fixed", "the founder's role can't be changed"),
             ));
         } else if rank != self.rank || !context.is_caught_up() {

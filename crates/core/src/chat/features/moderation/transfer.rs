@@ -14,7 +14,7 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::AccountId;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The register that holds the room's founder.
 fn founder_register(request: &TransferRoom) -> RegisterKey {
@@ -49,7 +49,7 @@ impl FeatureHandler for TransferRoom {
                     nick,
                     name
                 );
-                return Err((Why::PersonNotIn, reason));
+                return Err((ErrorReason::PersonNotIn, reason));
             }
             // Both are written, or neither.
             context.require_changes_enabled()?;

@@ -8,7 +8,9 @@ use super::PROFILES_MAX;
 use super::visibility::Viewer;
 use crate::chat::access::is_removed;
 use crate::chat::features::profiles::profile::user_profile;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::profiles::searchable;
 use crate::wire::session::Item;
@@ -44,7 +46,7 @@ impl FeatureHandler for SearchPeople {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.pay_list(context.rooms().accounts() / SCANNED_PER_ENTRY) {
             let page = people_page(self, context);
-            context.answer(Item::Fact(page.to_fact()));
+            context.answer(page.to_item());
             context.done();
         }
         Ok(())

@@ -7,7 +7,9 @@ pub use chatty_protocol::features::profiles::emoji::{
 
 use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::admin::owner::owner;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::CUSTOM_EMOJI;
@@ -20,7 +22,7 @@ use crate::types::id::AccountId;
 use crate::types::id::RoomId;
 use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
 use crate::types::to_bytes;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// The maximum number of custom emoji.
 pub(crate) const EMOJI_MAX: usize = 2000;
@@ -41,7 +43,7 @@ pub(super) fn stored_emoji(rooms: &Rooms, subkey: u128) -> Option<CustomEmoji> {
 pub(crate) fn emoji_named(rooms: &Rooms, name: &str) -> Result<CustomEmoji, Refusal> {
     stored_emoji(rooms, subkey(name)).ok_or_else(|| {
         let reason = text!("custom-emoji-unknown", "no emoji is named :{name}:", name = name);
-        (Why::Invalid, reason)
+        (ErrorReason::Invalid, reason)
     })
 }
 
@@ -75,7 +77,7 @@ impl FeatureHandler for WatchEmoji {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.pay_list(context.rooms().features(CUSTOM_EMOJI, RoomId::cluster()).count()) {
             context.chat.sessions.subscriptions.people.watch_emoji(context.id);
-            context.answer(Item::Fact(emoji_for(context.rooms(), context.account()).to_fact()));
+            context.answer(emoji_for(context.rooms(), context.account()).to_item());
             context.done();
         }
         Ok(())
@@ -89,7 +91,7 @@ fn check_name(request: &AddEmoji, rooms: &Rooms) -> Result<(), Refusal> {
             "an emoji's name has up to {limit} lowercase letters, digits, - and _, with at least one letter",
             limit = EMOJI_NAME_BYTES_MAX
         );
-        return Err((Why::Invalid, reason));
+        return Err((ErrorReason::Invalid, reason));
     }
     if emoji_named(rooms, &request.name).is_ok() {
         let reason = text!(
@@ -97,7 +99,7 @@ fn check_name(request: &AddEmoji, rooms: &Rooms) -> Result<(), Refusal> {
             ":{name}: already exists; choose another name",
             name = request.name.as_str()
         );
-        return Err((Why::Conflict, reason));
+        return Err((ErrorReason::Conflict, reason));
     }
     Ok(())
 }
@@ -114,11 +116,11 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
     let all = emoji_list(context.rooms()).emoji;
     let own = all.iter().filter(|emoji| emoji.creator == account).count();
     if own >= EMOJI_PER_USER_MAX && owner(context.rooms()) != Some(account) {
-        return Err((Why::Full, full(EMOJI_PER_USER_MAX)));
+        return Err((ErrorReason::Full, full(EMOJI_PER_USER_MAX)));
     }
     // The list must fit in a frame, so a name that was removed before is no exception.
     if all.len() >= EMOJI_MAX {
-        return Err((Why::Full, full(EMOJI_MAX)));
+        return Err((ErrorReason::Full, full(EMOJI_MAX)));
     }
     context.require_capacity(registers::emoji(subkey), EMOJI_MAX, full(EMOJI_MAX))
 }
@@ -141,7 +143,7 @@ impl FeatureHandler for AddEmoji {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_name(self, context.rooms())?;
-        check_image(&self.image).map_err(|error| (Why::Invalid, error))?;
+        check_image(&self.image).map_err(|error| (ErrorReason::Invalid, error))?;
         check_limits(context, subkey(&self.name))?;
         let header = to_bytes(&(&self.name, digest(&self.image)));
         let value = ImageChange { header: &header, image: &self.image };
@@ -163,7 +165,7 @@ fn authorize_removal(
         "custom-emoji-not-yours",
         "only administrators and the person who added an emoji can remove it"
     );
-    Err((Why::Forbidden, reason))
+    Err((ErrorReason::Forbidden, reason))
 }
 
 impl FeatureHandler for RemoveEmoji {

@@ -6,7 +6,7 @@ use super::visibility::Viewer;
 use crate::chat::access::Scope;
 use crate::chat::features::profiles::emoji::stored_emoji;
 use crate::chat::features::timeline::files::authorize_transfer;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::Rooms;
 use crate::chat::{Chat, registers};
@@ -16,7 +16,7 @@ use crate::types::file_ticket::{Bearer, FileTicket};
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
 use crate::types::to_bytes;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 use crate::wire::transfer::{RefusalCode, TransferRefusal};
 
 /// What an image ticket has in place of a message, so that a file's ticket can't serve as one.
@@ -46,7 +46,7 @@ impl FeatureHandler for SetPhoto {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let image = self.image.as_deref();
-        image.map_or(Ok(()), check_image).map_err(|error| (Why::Invalid, error))?;
+        image.map_or(Ok(()), check_image).map_err(|error| (ErrorReason::Invalid, error))?;
         let header = image.map(|image| to_bytes(&digest(image))).unwrap_or_default();
         let value = ImageChange { header: &header, image: image.unwrap_or_default() };
         context.change(registers::photo(context.account()), &value)?;
@@ -65,7 +65,7 @@ impl FeatureHandler for GetImageTicket {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let ticket = FileTicket::new(context.bearer(), ALL_IMAGES, context.clock_ms());
         let sealed = ticket.seal(&context.node.config.token_key);
-        context.answer(Item::Fact(ImageTicket::new(sealed, ticket.expires_ms).to_fact()));
+        context.answer(ImageTicket::new(sealed, ticket.expires_ms).to_item());
         context.done();
         Ok(())
     }

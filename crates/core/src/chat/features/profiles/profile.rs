@@ -9,7 +9,9 @@ use super::update::resembles_label;
 use super::visibility::Viewer;
 use crate::chat::access::suspension;
 use crate::chat::features::account::notifications::preferences_of;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::presence::Presence;
 use crate::chat::registers;
@@ -17,7 +19,7 @@ use crate::chat::rooms::Rooms;
 use crate::chat::rooms::profiles::ProfileField;
 use crate::text;
 use crate::types::id::AccountId;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// What every user can know about an account.
 pub(super) fn bare_profile(rooms: &Rooms, account: AccountId) -> UserProfile {
@@ -91,7 +93,7 @@ impl FeatureHandler for GetProfiles {
                 "request at most {limit} profiles at once",
                 limit = PROFILES_MAX
             );
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         }
         let named = self.nicks.iter().filter_map(|nick| context.account_named(nick).ok());
         let mut viewer = Viewer::of(context);
@@ -106,7 +108,7 @@ impl FeatureHandler for GetProfiles {
                 || (profile.account.is_imported()
                     && *profile != bare_profile(&context.chat.rooms, profile.account))
         });
-        context.answer(Item::Fact(ProfileList::new(profiles).to_fact()));
+        context.answer(ProfileList::new(profiles).to_item());
         context.done();
         Ok(())
     }

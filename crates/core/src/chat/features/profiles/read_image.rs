@@ -4,7 +4,7 @@ pub use chatty_protocol::features::profiles::read_image::{ImageData, ReadImage};
 
 use super::images::locate_for;
 use crate::chat::Chat;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::node::Node;
@@ -23,7 +23,7 @@ pub(crate) fn finish_read(
     entries: &[Entry],
 ) {
     if let Some(bytes) = entries.first().and_then(|entry| entry.event.image(image)) {
-        chat.answer(node, session, Item::Fact(ImageData::new(image, bytes).to_fact()));
+        chat.answer(node, session, ImageData::new(image, bytes).to_item());
     }
     chat.answer(node, session, Item::Done(Plain { request }));
 }

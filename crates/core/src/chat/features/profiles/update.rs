@@ -19,7 +19,7 @@ use crate::types::id::AccountId;
 use crate::types::strings::invisible::is_invisible;
 use crate::types::strings::name::{composed, fold};
 use crate::types::translatable::Text;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 const TIME_ZONE_BYTES_MAX: usize = 64;
 
@@ -151,7 +151,7 @@ impl FeatureHandler for UpdateProfile {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let update = normalize(self).map_err(|error| (Why::Invalid, error))?;
+        let update = normalize(self).map_err(|error| (ErrorReason::Invalid, error))?;
         let text = |field| move |user| registers::profile_text(user, field);
         write_field(context, text(ProfileField::Name), update.name)?;
         write_field(context, text(ProfileField::Title), update.title)?;

@@ -8,7 +8,7 @@ use chatty_protocol::features::profiles::WATCHED_MAX;
 use super::visibility::Viewer;
 use super::{PROFILES_MAX, ProfileList, UserProfile};
 use crate::chat::Chat;
-use crate::chat::features::Tell as _;
+use crate::chat::features::FeatureUpdate as _;
 use crate::chat::features::profiles::emoji::emoji_for;
 use crate::node::Node;
 use crate::types::id::{AccountId, SessionId};
@@ -166,7 +166,7 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
     for (id, profiles) in updates {
         for chunk in profiles.chunks(PROFILES_MAX) {
             // As an answer, so that it can't overtake an older profile that waits for the disk.
-            chat.answer(node, id, Item::Fact(ProfileList::new(chunk.to_vec()).to_fact()));
+            chat.answer(node, id, ProfileList::new(chunk.to_vec()).to_item());
         }
     }
     let (external, others): (Vec<_>, Vec<_>) =

@@ -12,7 +12,9 @@ pub use chatty_protocol::features::room::add::{
 use crate::bugs::bug;
 use crate::chat::access::{Denied, Permission};
 use crate::chat::features::moderation::admit::{check_admissible, not_addable};
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::ADDED;
 use crate::chat::rooms::Rooms;
@@ -27,7 +29,7 @@ use crate::types::event::GROUP_MENTIONS_MAX;
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 impl FeatureHandler for AddMember {
     const ACCESS: Access<Self> = Access::new(
@@ -94,7 +96,7 @@ fn check_addable(
         // The requester may have seen them leave. Another join could undo a kick that is on its way here.
         let reason =
             text!("rooms-add-syncing", "this server is still syncing recent changes; try again");
-        return Err((Why::Busy, reason));
+        return Err((ErrorReason::Busy, reason));
     }
     if rooms.is_visitor(account) || context.node.check_feature(ADDED).is_err() {
         let reason = text!(
@@ -102,16 +104,16 @@ fn check_addable(
             "{nick} has to join by themselves; invite them instead",
             nick
         );
-        return Err((Why::JoinFirst, reason));
+        return Err((ErrorReason::JoinFirst, reason));
     }
     if !is_moderator && let Err(denied) = access::check_entry(rooms, account, room, "") {
         return Err(match denied {
             Denied::Full => (
-                Why::RoomFull,
+                ErrorReason::RoomFull,
                 text!("rooms-add-full", "the room is full; ask a moderator to add {nick}", nick),
             ),
             _ => (
-                Why::OpsOnly,
+                ErrorReason::OpsOnly,
                 text!("rooms-add-key", "the room has a key; ask a moderator to add {nick}", nick),
             ),
         });
@@ -160,7 +162,7 @@ impl FeatureHandler for FindMentionedOutsiders {
             .filter(|account| !rooms.is_member(self.room, *account) && !rooms.is_visitor(*account))
             .map(|account| (account, context.nick_of(account)));
         let outsiders = MentionedOutsiders::new(self.room, users.collect());
-        context.answer(Item::Fact(outsiders.to_fact()));
+        context.answer(outsiders.to_item());
         context.done();
         Ok(())
     }

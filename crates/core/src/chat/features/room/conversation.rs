@@ -18,7 +18,7 @@ use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
 use crate::types::token::TokenKey;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// How much of its members' nicknames its name has, in characters.
 const NICKS_CHARS_MAX: usize = 40;
@@ -49,7 +49,7 @@ impl FeatureHandler for OpenGroupConversation {
                 "a group conversation needs you and 2 to {max} other users",
                 max = GROUP_MAX
             );
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         }
         let room = RoomId::conversation(&members);
         let rooms = context.rooms();
@@ -116,5 +116,5 @@ pub(crate) fn check_not_of_conversation(key: &TokenKey, name: &str) -> Result<()
         "conversation-unknown",
         "this server doesn't have that group conversation; start it again by choosing its members"
     );
-    Err((Why::NameTaken, reason))
+    Err((ErrorReason::NameTaken, reason))
 }

@@ -17,7 +17,7 @@ use crate::chat::{Chat, access, registers};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::RoomId;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for SetDefaultRoom {
     const ACCESS: Access<Self> = Access::new(
@@ -38,7 +38,7 @@ impl FeatureHandler for SetDefaultRoom {
                 "rooms-default-not-public",
                 "a default room must be public and listed, without a key, and not archived"
             );
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         }
         let is_change = is_chosen(rooms, room) != is_default;
         if is_default && is_change && in_effect(rooms).len() >= DEFAULT_ROOMS_MAX {
@@ -47,7 +47,7 @@ impl FeatureHandler for SetDefaultRoom {
                 "there are {max} default rooms, which is the limit; remove one first",
                 max = DEFAULT_ROOMS_MAX
             );
-            return Err((Why::Full, reason));
+            return Err((ErrorReason::Full, reason));
         }
         if is_change || !context.is_caught_up() {
             context.change(registers::default_room(room), &is_default)?;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 pub use chatty_protocol::features::room::directory::{DirectoryMarks, ListAllRooms, ListRooms};
 
 use crate::chat::access::{Permission, directory_visibility, is_public};
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::imported_direct::is_group_direct;
 use crate::chat::rooms::rules::is_archived;
@@ -56,7 +56,7 @@ impl FeatureHandler for ListAllRooms {
                 ids.clone().filter(|room| is_archived(rooms, *room)).collect(),
                 ids.filter(|room| !is_public(rooms, *room)).collect(),
             );
-            context.answer(Item::Fact(marks.to_fact()));
+            context.answer(marks.to_item());
         }
         answer(context, list);
         Ok(())

@@ -12,7 +12,9 @@ use crate::chat::features::account::settings::ignores;
 use crate::chat::features::moderation::admit;
 use crate::chat::features::room::open::open_with_key;
 use crate::chat::features::room::policy::room_details;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::modes::privileges;
 use crate::chat::sessions::gateway::activity::own_sessions;
@@ -23,7 +25,7 @@ use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Now;
 use crate::wire::frame::RawEphemeral;
-use crate::wire::session::{Item, Mode, Why, id_and_name};
+use crate::wire::session::{ErrorReason, Item, Mode, id_and_name};
 
 /// The number of the ephemeral event for an invitation that admits nobody. Its payload is the
 /// invited account.
@@ -143,13 +145,16 @@ pub(super) fn find_as_member(
     room_ref: &str,
 ) -> Result<RoomId, Refusal> {
     context.room(room_ref).map_err(|refusal| match refusal {
-        (Why::ByInvitation, _) => not_in(room_ref),
+        (ErrorReason::ByInvitation, _) => not_in(room_ref),
         refusal => refusal,
     })
 }
 
 fn not_in(room_ref: &str) -> Refusal {
-    (Why::NotIn, text!("not-in-room", "you are not in {name}", name = id_and_name(room_ref).1))
+    (
+        ErrorReason::NotIn,
+        text!("not-in-room", "you are not in {name}", name = id_and_name(room_ref).1),
+    )
 }
 
 /// Announces an invitation that a member made on another server.
@@ -213,7 +218,7 @@ impl FeatureHandler for ListInvitedRooms {
                 && context.authorize(*room, Permission::Join).is_ok()
         });
         let names = invited.take(INVITED_ROOMS_MAX).map(|(_, name)| name.to_owned()).collect();
-        context.answer(Item::Fact(InvitedRooms(names).to_fact()));
+        context.answer(InvitedRooms(names).to_item());
         context.done();
         Ok(())
     }

@@ -6,7 +6,7 @@ use chatty_protocol::features::room::export::{ExportStepFields, RoomOutlineField
 use crate::chat::access;
 use crate::chat::access::{DirectoryVisibility, Permission};
 use crate::chat::features::admin::audit::{AuditAction, Draft};
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::delivery::lists::ListEntry;
@@ -75,7 +75,7 @@ impl FeatureHandler for NextExportStep {
             }
             context.answer_list(members, |members, _| {
                 Item::Fact(
-                    ExportStepFields { cluster, room: room.clone(), members }.build().to_fact(),
+                    ExportStepFields { cluster, room: room.clone(), members }.build().to_raw(),
                 )
             });
             context.done();

@@ -13,7 +13,7 @@ use crate::chat::features::profiles::profile::user_profile;
 use crate::chat::features::room::defaults::default_rooms;
 use crate::chat::features::room::group::group_members;
 use crate::chat::features::timeline::pins::pinned;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::{BANS, PINS, QUIET};
 use crate::chat::rooms::Rooms;
@@ -71,7 +71,7 @@ impl FeatureHandler for GetExportDetails {
             let account = context.account();
             let member = rooms.is_member(self.room, account).then_some(account);
             let details = export_details(rooms, self.room, member.into_iter());
-            context.answer(Item::Fact(details.to_fact()));
+            context.answer(details.to_item());
             context.done();
         }
         Ok(())

@@ -7,14 +7,14 @@ pub use chatty_protocol::features::room::flags::{
 
 use super::section::RoomSection;
 use crate::chat::access::Permission;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::{self, TypedKey};
 use crate::chat::rooms::Rooms;
 use crate::types::audit::AuditAction;
 use crate::types::event::Change;
 use crate::types::id::RoomId;
-use crate::wire::session::Fact;
+use crate::wire::session::RawUpdate;
 
 impl FeatureHandler for SetArchived {
     const ACCESS: Access<Self> = Access::new(
@@ -63,21 +63,20 @@ fn set(context: &mut RequestContext<'_>, flag: TypedKey<bool>, is_on: bool) -> R
 }
 
 /// The flags that a room's subscribers receive, if they were ever set.
-pub(crate) fn subscriber_updates(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Fact> {
+pub(crate) fn subscriber_updates(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = RawUpdate> {
     let mentions = rooms.get(registers::room_mentions_restricted(room));
-    let mentions =
-        mentions.map(|is_restricted| RoomMentionRule::new(room, is_restricted).to_fact());
+    let mentions = mentions.map(|is_restricted| RoomMentionRule::new(room, is_restricted).to_raw());
     mentions.into_iter().chain(member_updates(rooms, room))
 }
 
 /// The flags and the section, which its members also receive with their conversation lists.
-pub(crate) fn member_updates(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Fact> {
+pub(crate) fn member_updates(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = RawUpdate> {
     let archived = rooms.get_or(registers::archived(room), true);
     let section = rooms
         .get(registers::section(room))
-        .map(|name| RoomSection::new(room, name.to_owned()).to_fact());
+        .map(|name| RoomSection::new(room, name.to_owned()).to_raw());
     archived
-        .map(|is_archived| ArchiveStatus::new(room, is_archived).to_fact())
+        .map(|is_archived| ArchiveStatus::new(room, is_archived).to_raw())
         .into_iter()
         .chain(section)
 }

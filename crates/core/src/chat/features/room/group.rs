@@ -29,7 +29,7 @@ use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
-use crate::wire::session::{ROOM_CHARS_MAX, Why};
+use crate::wire::session::{ErrorReason, ROOM_CHARS_MAX};
 
 /// The maximum number of generated names tried for an unnamed group.
 const NAMES_MAX: usize = 100;
@@ -79,7 +79,7 @@ impl FeatureHandler for CreateGroup {
                 "a group needs you and 1 to {max} other users",
                 max = GROUP_MAX
             );
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         }
         users.insert(0, me);
         if let Some(name) = begun {
@@ -99,7 +99,7 @@ impl FeatureHandler for CreateGroup {
         if !context.is_free(room) {
             // The requester may not be allowed to know of that room, so reveal nothing more.
             return Err((
-                Why::NameTaken,
+                ErrorReason::NameTaken,
                 text!(
                     "group-name-unavailable",
                     "{name} can't be created; choose another name",
@@ -129,7 +129,7 @@ pub(super) fn unavailable(context: &RequestContext<'_>, account: AccountId) -> R
         "{nick} can't be added to a new group; ask them first, then invite them",
         nick = context.nick_of(account)
     );
-    (Why::Forbidden, reason)
+    (ErrorReason::Forbidden, reason)
 }
 
 /// The first name derived from the members that is unused or already belongs to this group.
@@ -148,7 +148,7 @@ fn free_name(
         }
     }
     Err((
-        Why::Conflict,
+        ErrorReason::Conflict,
         text!(
             "group-needs-name",
             "you already have many groups with these users; give this one a name"

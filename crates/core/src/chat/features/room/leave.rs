@@ -7,7 +7,7 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, 
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::text;
 use crate::types::audit::AuditAction;
-use crate::wire::session::{TOPIC_BYTES_MAX, Why, id_and_name};
+use crate::wire::session::{ErrorReason, TOPIC_BYTES_MAX, id_and_name};
 
 impl FeatureHandler for LeaveRoom {
     const ACCESS: Access<Self> = Access::new(
@@ -31,7 +31,7 @@ impl FeatureHandler for LeaveRoom {
         let can_post = context.authorize(room, Permission::Say).is_ok();
         if !context.leave(room, if can_post { &self.reason } else { "" })? {
             return Err((
-                Why::NotIn,
+                ErrorReason::NotIn,
                 text!("not-in-room", "you are not in {name}", name = id_and_name(&self.room).1),
             ));
         }

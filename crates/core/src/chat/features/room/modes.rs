@@ -10,7 +10,9 @@ pub use chatty_protocol::features::room::modes::{
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules};
 
 use crate::chat::access::Permission;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::BANS;
@@ -75,7 +77,7 @@ impl FeatureHandler for GetRoomModes {
                 }
             }
         }
-        context.answer(Item::Fact(response.to_fact()));
+        context.answer(response.to_item());
         context.done();
         Ok(())
     }

@@ -29,7 +29,7 @@ use crate::types::audit::AuditAction;
 use crate::types::event::{Rank, RoomCreate};
 use crate::types::id::RoomId;
 use crate::types::strings::name::{composed, fold};
-use crate::wire::session::{Why, validate_room};
+use crate::wire::session::{ErrorReason, validate_room};
 
 pub(crate) use crate::chat::rooms::rules::{is_name, name_subkey};
 
@@ -51,7 +51,7 @@ fn check_new(context: &RequestContext<'_>, name: &str) -> Result<(), Refusal> {
 
 fn name_taken(name: &str) -> Refusal {
     (
-        Why::NameTaken,
+        ErrorReason::NameTaken,
         text!("room-exists", "a room named {name} already exists; choose another name", name),
     )
 }
@@ -73,7 +73,7 @@ impl FeatureHandler for RenameRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let before = context.name_of(self.room)?;
-        validate_room(&self.name).map_err(|error| (Why::Invalid, error))?;
+        validate_room(&self.name).map_err(|error| (ErrorReason::Invalid, error))?;
         let name = composed(&self.name);
         if room_named(context, &name) != Some(self.room) {
             check_new(context, &name)?;
@@ -90,7 +90,7 @@ impl FeatureHandler for RenameRoom {
                     name = before,
                     max = NAMES_MAX
                 );
-                return Err((Why::Full, reason));
+                return Err((ErrorReason::Full, reason));
             }
             context.change(registers::room_name(self.room, about), &name.as_str())?;
         }
@@ -143,7 +143,7 @@ fn check_all_linked(context: &RequestContext<'_>) -> Result<(), Refusal> {
         "deleting a room needs all servers, and {servers} cannot be reached; try again when it is back",
         servers = away
     );
-    Err((Why::Forbidden, reason))
+    Err((ErrorReason::Forbidden, reason))
 }
 
 /// The refusal for the cluster's owner about a room that they see in their list but otherwise
@@ -157,7 +157,7 @@ fn refusal_for_owner(request: &DeleteRoom, context: &RequestContext<'_>) -> Opti
         "{name} still has members; you can delete it once they have left",
         name
     );
-    Some((Why::Forbidden, reason))
+    Some((ErrorReason::Forbidden, reason))
 }
 
 impl FeatureHandler for MakeRoom {
@@ -173,7 +173,7 @@ impl FeatureHandler for MakeRoom {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        validate_room(&self.name).map_err(|error| (Why::Invalid, error))?;
+        validate_room(&self.name).map_err(|error| (ErrorReason::Invalid, error))?;
         // This may be a retry after a failover.
         let there = room_named(context, &self.name);
         let is_mine = there

@@ -27,7 +27,7 @@ use crate::types::attention::ACKNOWLEDGEMENT;
 use crate::types::event::Identity;
 use crate::types::id::{Mid, RoomId};
 use crate::types::strings::name::fold;
-use crate::wire::session::{Line, Why};
+use crate::wire::session::{ErrorReason, Line};
 
 /// The most paging webhooks that are not revoked. Every server checks each of them all the time.
 const WEBHOOKS_MAX: usize = 200;
@@ -38,7 +38,7 @@ const ACKNOWLEDGED_PER_STEP: usize = 128;
 fn group_named(rooms: &Rooms, name: &str) -> Result<String, Refusal> {
     let found = rooms.mentioned_group(name).map(str::to_owned);
     found.ok_or_else(|| {
-        (Why::Unknown, text!("no-such-user-group", "no group is named {name:?}", name))
+        (ErrorReason::Unknown, text!("no-such-user-group", "no group is named {name:?}", name))
     })
 }
 
@@ -56,7 +56,7 @@ fn refuse_if_used(
         "that would stop the pages of the webhook {id}; revoke it first",
         id = webhook.id()
     );
-    Err((Why::Conflict, reason))
+    Err((ErrorReason::Conflict, reason))
 }
 
 /// Checks that a room can be deleted or archived.
@@ -77,7 +77,7 @@ pub(crate) fn check_group_unused(chat: &crate::chat::Chat, name: &str) -> Result
             "paging-alerts-open",
             "open alerts still page that group; acknowledge them first"
         );
-        return Err((Why::Conflict, reason));
+        return Err((ErrorReason::Conflict, reason));
     }
     Ok(())
 }
@@ -105,7 +105,7 @@ pub(crate) fn authorize_acknowledgement(
         "alert-not-yours",
         "only someone who is paged, or a full member who can post here, can acknowledge an alert"
     );
-    Err((Why::Forbidden, reason))
+    Err((ErrorReason::Forbidden, reason))
 }
 
 fn authorize_creation(
@@ -122,7 +122,7 @@ fn authorize_creation(
         "paging-forbidden",
         "only an administrator or one of a group's editors can make a webhook page it"
     );
-    Err((Why::Forbidden, reason))
+    Err((ErrorReason::Forbidden, reason))
 }
 
 impl FeatureHandler for CreatePagingWebhook {
@@ -151,7 +151,7 @@ impl FeatureHandler for CreatePagingWebhook {
                 "this chat has reached the limit of {max} paging webhooks; revoke one",
                 max = WEBHOOKS_MAX
             );
-            return Err((Why::Full, reason));
+            return Err((ErrorReason::Full, reason));
         }
         require_format_7(context)?;
         super::webhooks::create(&self.webhook, context, Some(&group))
@@ -185,7 +185,7 @@ impl FeatureHandler for RevokePagingWebhook {
             .find(|(webhook, _)| webhook.id().eq_ignore_ascii_case(&self.id));
         let Some((webhook, _)) = found else {
             let reason = text!("no-such-paging-webhook", "no paging webhook has that ID");
-            return Err((Why::Unknown, reason));
+            return Err((ErrorReason::Unknown, reason));
         };
         context.change(registers::webhook_revocation(webhook.account), &())?;
         context.rerun_when_settled();
@@ -216,11 +216,11 @@ impl FeatureHandler for SetFallback {
             fallback.group = group_named(context.rooms(), &fallback.group)?;
             if fallback.group == group {
                 let reason = text!("fallback-is-same", "a group can't be its own fallback");
-                return Err((Why::Invalid, reason));
+                return Err((ErrorReason::Invalid, reason));
             }
             if !FALLBACK_MINUTES.contains(&fallback.after_minutes) {
                 return Err((
-                    Why::Invalid,
+                    ErrorReason::Invalid,
                     "the delay must be 5, 10, 15, 20, 25 or 30 minutes".into(),
                 ));
             }
@@ -304,7 +304,7 @@ impl FeatureHandler for AcknowledgeAlerts {
                     "syncing-messages",
                     "this server is still syncing recent messages; try again"
                 );
-                return Err((Why::Busy, reason));
+                return Err((ErrorReason::Busy, reason));
             }
             context.done();
             return Ok(());

@@ -23,7 +23,7 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::RoomId;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 pub(crate) use crate::chat::rooms::rules::JOIN_POLICY;
 
@@ -131,7 +131,7 @@ pub(super) fn require_lasting_role(
         "administrator-cannot-close",
         "you couldn't undo that, because administrators moderate only listed public rooms without a key; ask the room's moderators or the owner"
     );
-    Err((Why::OpsOnly, reason))
+    Err((ErrorReason::OpsOnly, reason))
 }
 
 /// Adds a moderator who makes a room private from outside, and would otherwise lock themselves out.

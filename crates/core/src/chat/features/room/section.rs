@@ -10,7 +10,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::types::audit::AuditAction;
 use crate::types::strings::invisible::visible_label;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The name as it is stored, with single spaces between its words, if it is valid.
 pub(crate) fn normalize(typed: &str) -> Option<String> {
@@ -39,7 +39,7 @@ impl FeatureHandler for SetSection {
                 "a section's name can have up to {max} characters, which must be visible",
                 max = SECTION_CHARS_MAX
             );
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         };
         context.change(registers::section(self.room), &name.as_str())?;
         context.done();

@@ -10,7 +10,7 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event;
 use crate::types::event::{Body, KEEP_MESSAGES_MAX};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for Keep {
     const ACCESS: Access<Self> = Access::new(
@@ -35,7 +35,7 @@ impl FeatureHandler for Keep {
                 "a room keeps at most {max} messages, or all of them",
                 max = KEEP_MESSAGES_MAX
             );
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         }
         if context.rooms().retention(room) != Some(self.keep) || !context.is_caught_up() {
             let body = Body::Keep(event::Keep { nick: context.nick(), keep: self.keep });

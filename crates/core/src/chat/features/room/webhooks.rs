@@ -26,7 +26,7 @@ use crate::chat::access::Permission;
 use crate::chat::features::admin::owner::owner;
 use crate::chat::features::capacity::RECENT_MS;
 use crate::chat::features::{
-    FeatureHandler, Refusal, RequestContext, Tell, TextField, cost, fixed_texts,
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
@@ -38,7 +38,7 @@ use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::strings::name::fold;
-use crate::wire::session::{Item, Why, validate_nick};
+use crate::wire::session::{ErrorReason, Item, validate_nick};
 
 pub use post::{PostUrgentWebhook, PostWebhook, RetryIds};
 pub(crate) use stored::StoredWebhook;
@@ -56,7 +56,7 @@ pub(super) fn create(
     let name = request.name_or_default();
     validate_nick(name).map_err(|error| {
         (
-            Why::Invalid,
+            ErrorReason::Invalid,
             text!(
                 "webhook-name-invalid",
                 "a webhook's name follows the rules for nicknames: {error}",
@@ -70,7 +70,7 @@ pub(super) fn create(
             "webhooks need a web address, and no server has one; the operator can set \
                        listen and address in the [web] section of server.toml"
         );
-        return Err((Why::Forbidden, reason));
+        return Err((ErrorReason::Forbidden, reason));
     }
     if !pay_scan(context) {
         return Ok(());
@@ -111,7 +111,10 @@ impl FeatureHandler for CreateWebhook {
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (secret, account) = stored::new_secret(context);
         let Some(webhook) = StoredWebhook::find(context.rooms(), account) else {
-            return Err((Why::Conflict, "another change was already made with this id".into()));
+            return Err((
+                ErrorReason::Conflict,
+                "another change was already made with this id".into(),
+            ));
         };
         let (origins, has_failover) = context.chat.listeners.webhook_origins();
         let url = |origin| Secret::new(format!("{origin}{PATH_PREFIX}{}", secret.reveal()));
@@ -123,7 +126,7 @@ impl FeatureHandler for CreateWebhook {
             warning: (!has_failover).then(|| warning.into()),
         }
         .build();
-        context.answer(Item::Fact(created.to_fact()));
+        context.answer(created.to_item());
         context.done();
         Ok(())
     }
@@ -151,7 +154,7 @@ impl FeatureHandler for ListWebhooks {
         let active = StoredWebhook::active_in(context.rooms(), self.room);
         let mut webhooks: Vec<_> = active.map(|webhook| describe(context, &webhook)).collect();
         webhooks.sort_by_key(|info| info.created_ms);
-        context.answer(Item::Fact(WebhookList::new(self.room, webhooks).to_fact()));
+        context.answer(WebhookList::new(self.room, webhooks).to_item());
         context.done();
         Ok(())
     }
@@ -191,7 +194,7 @@ impl FeatureHandler for RevokeWebhook {
                     "no-such-webhook",
                     "this room has no webhook with that ID; check its list of webhooks"
                 );
-                return Err((Why::Unknown, reason));
+                return Err((ErrorReason::Unknown, reason));
             }
             // The requester may have seen it on another server.
             None => {
@@ -199,7 +202,7 @@ impl FeatureHandler for RevokeWebhook {
                     "syncing-changes",
                     "this server is still syncing recent changes; try again"
                 );
-                return Err((Why::Busy, reason));
+                return Err((ErrorReason::Busy, reason));
             }
         }
         Ok(())
@@ -267,5 +270,5 @@ fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refu
     } else {
         return Ok(());
     };
-    Err((Why::Full, reason))
+    Err((ErrorReason::Full, reason))
 }

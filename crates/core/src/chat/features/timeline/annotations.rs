@@ -27,7 +27,7 @@ use crate::types::event::{Identity, TEXT_BYTES_MAX};
 use crate::types::id::Mid;
 use crate::types::message::{EMOJI_PER_MESSAGE_MAX, EditTrailer, MessageDetails, Reaction};
 use crate::types::poll::Poll;
-use crate::wire::session::{Why, validate_text};
+use crate::wire::session::{ErrorReason, validate_text};
 
 pub(crate) fn authorize_edit(
     message: Identity,
@@ -35,12 +35,14 @@ pub(crate) fn authorize_edit(
 ) -> Result<(), Refusal> {
     context.authorize_conversation(message.room, Permission::Say).map_err(
         // `CannotWrite` tells a client to give up on a message, which this is not.
-        |(code, reason)| (if code == Why::CannotWrite { Why::Forbidden } else { code }, reason),
+        |(code, reason)| {
+            (if code == ErrorReason::CannotWrite { ErrorReason::Forbidden } else { code }, reason)
+        },
     )?;
     if context.rooms().is_author(context.account(), message.account) {
         return Ok(());
     }
-    Err((Why::Forbidden, text!("edit-own-only", "you can only edit your own messages")))
+    Err((ErrorReason::Forbidden, text!("edit-own-only", "you can only edit your own messages")))
 }
 
 impl FeatureHandler for EditMessage {
@@ -77,7 +79,8 @@ pub(crate) fn edit(
     let text = &edited_text(kind.unwrap_or_default(), &before, text)?;
     // A file's caption may be empty.
     let labelled = details.file.map(|file| file.text_with(text));
-    validate_text(labelled.as_deref().unwrap_or(text)).map_err(|reason| (Why::Invalid, reason))?;
+    validate_text(labelled.as_deref().unwrap_or(text))
+        .map_err(|reason| (ErrorReason::Invalid, reason))?;
     context.check_annotation(message.room)?;
     previews::on_edit(context, message, &before, text)?;
     let salt = context.chat.salts.next();
@@ -97,7 +100,7 @@ fn edited_text(kind: Kind, before: &str, text: &str) -> Result<String, Refusal> 
         (Kind::Alert, _) => "only its sender changes an alert".into(),
         (Kind::Call, _) => text!("call-not-editable", "the start of a call can't be edited"),
     };
-    Err((Why::Forbidden, reason))
+    Err((ErrorReason::Forbidden, reason))
 }
 
 /// Checks that the requester wrote a message, or can moderate it.
@@ -115,7 +118,7 @@ pub(crate) fn authorize_deletion(
             "delete-own-only",
             "in a direct conversation, you can only delete your own messages"
         );
-        return Err((Why::Forbidden, reason));
+        return Err((ErrorReason::Forbidden, reason));
     }
     context.authorize(room, Permission::DeleteMessages)?;
     context.require_authority_over(
@@ -190,7 +193,7 @@ impl FeatureHandler for React {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_reaction(&self.emoji).map_err(|error| (Why::Invalid, error.into()))?;
+        check_reaction(&self.emoji).map_err(|error| (ErrorReason::Invalid, error.into()))?;
         let room = self.message.room;
         let account = context.account();
         let is_check_mark = bare(&self.emoji) == ACKNOWLEDGEMENT;
@@ -238,12 +241,12 @@ impl FeatureHandler for React {
                  use one of those",
                 max = EMOJI_PER_MESSAGE_MAX
             );
-            return Err((Why::Full, reason));
+            return Err((ErrorReason::Full, reason));
         }
         let own = reactions.iter().filter(|reaction| reaction.includes(account)).count();
         if self.add && same.is_none() && own >= EMOJI_PER_USER_MAX {
             return Err((
-                Why::Full,
+                ErrorReason::Full,
                 text!(
                     "limit-own-reactions",
                     "you have {count} reactions on this message; remove one first",
@@ -257,7 +260,7 @@ impl FeatureHandler for React {
                 "this message has reached the limit of {max} reactions",
                 max = REACTIONS_MAX
             );
-            return Err((Why::Full, reason));
+            return Err((ErrorReason::Full, reason));
         }
         if let Some(reaction) = same {
             withdraw_imported_reaction(context, self.message, reaction)?;
@@ -348,15 +351,15 @@ pub(crate) fn find(
         MessageLookup::Unknown | MessageLookup::Plans(_) | MessageLookup::Several(_) => Ok(None),
         MessageLookup::Found(event) => Ok(Some(event.details())),
         MessageLookup::Deleted => {
-            Err((Why::Unknown, text!("message-was-deleted", "that message was deleted")))
+            Err((ErrorReason::Unknown, text!("message-was-deleted", "that message was deleted")))
         }
         MessageLookup::Missing if context.is_caught_up() => Err((
-            Why::Unknown,
+            ErrorReason::Unknown,
             text!("no-such-message", "that message does not exist, or has expired"),
         )),
         // The requester may have seen it on another server.
         MessageLookup::Missing => Err((
-            Why::Busy,
+            ErrorReason::Busy,
             text!("syncing-messages", "this server is still syncing recent messages; try again"),
         )),
     }

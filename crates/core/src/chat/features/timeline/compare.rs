@@ -9,7 +9,7 @@ pub use chatty_protocol::features::timeline::compare::{
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::room::imported_direct::readable_history;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Readable, Scopes};
 
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
@@ -17,7 +17,7 @@ use crate::node::Node;
 use crate::store::{Query, Selection};
 use crate::types::id::{RequestId, RoomId, SessionId};
 use crate::types::time::{Key, Now};
-use crate::wire::session::{Item, Line, Plain, Why};
+use crate::wire::session::{ErrorReason, Item, Line, Plain};
 
 impl FeatureHandler for CompareMessages {
     const ACCESS: Access<Self> =
@@ -31,7 +31,7 @@ impl FeatureHandler for CompareMessages {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.ranges.len() > RANGES_MAX {
             let reason = format!("compare at most {RANGES_MAX} ranges at once");
-            return Err((Why::Invalid, reason.into()));
+            return Err((ErrorReason::Invalid, reason.into()));
         }
         let readable = self.ranges.iter().enumerate().filter_map(|(position, range)| {
             let room = context.readable(range.room).ok()?.room();
@@ -71,7 +71,7 @@ impl Comparison {
     /// Reads the next range, or responds if there is none.
     pub(crate) fn advance(self: Box<Self>, chat: &mut Chat, node: &mut Node, session: SessionId) {
         let Some(RangeRead { range, earlier, .. }) = self.reads.front() else {
-            chat.answer(node, session, Item::Fact(ChangedRanges::new(self.is_changed).to_fact()));
+            chat.answer(node, session, ChangedRanges::new(self.is_changed).to_item());
             return chat.answer(node, session, Item::Done(Plain { request: self.request }));
         };
         let key = Key { seq: range.from.seq.saturating_sub(1), ..range.from };

@@ -41,11 +41,11 @@ impl FeatureHandler for FollowAccount {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::features::Tell;
+    use crate::chat::features::FeatureUpdate;
     use crate::types::id::RoomId;
     use crate::types::time::Key;
     use crate::types::vector::Vector;
-    use crate::wire::session::Fact;
+    use crate::wire::session::RawUpdate;
 
     #[test]
     fn update_is_compatible_with_older_versions() {
@@ -56,13 +56,13 @@ mod tests {
         let gone = vec![room];
         let later = vec![room];
         let mine = ConversationsUpdate { conversations, gone, read_upto, later };
-        let update = mine.to_fact();
+        let update = mine.to_raw();
         assert_eq!(ConversationsUpdate::read(&update), Some(mine));
         type Before = (Vec<Conversation>, Vec<RoomId>);
         let (before, _) = postcard::take_from_bytes::<Before>(&update.what).unwrap();
         assert_eq!(before, (vec![], vec![room]));
         let payload = postcard::to_allocvec(&before).unwrap();
         let sent = ConversationsUpdate { gone: vec![room], ..ConversationsUpdate::default() };
-        assert_eq!(ConversationsUpdate::read(&Fact { what: payload, ..update }), Some(sent));
+        assert_eq!(ConversationsUpdate::read(&RawUpdate { what: payload, ..update }), Some(sent));
     }
 }

@@ -6,7 +6,7 @@ use crate::bugs::bug;
 use crate::chat::access::Permission;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::room::imported_direct::readable_history;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::Readable;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::store::is_before_cutoff;
@@ -70,7 +70,7 @@ impl FeatureHandler for ListFiles {
             }
         }
         let list = FileList::new(*self, messages, last.filter(move |_| files.next().is_some()));
-        context.answer(Item::Fact(list.to_fact()));
+        context.answer(list.to_item());
         context.done();
         Ok(())
     }

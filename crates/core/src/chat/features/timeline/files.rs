@@ -8,7 +8,9 @@ use crate::bugs::bug;
 use crate::chat::access::{Credential, Permission, Scope};
 use crate::chat::features::timeline::read_messages::SELECTED_MAX;
 use crate::chat::features::timeline::replies::message_texts;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes, check_credential};
 use crate::chat::rooms::Rooms;
 use crate::chat::{Chat, access};
@@ -23,7 +25,7 @@ use crate::types::id::AccountId;
 use crate::types::message::{Extras, MessageRef};
 use crate::types::time::Now;
 use crate::types::translatable::Arg;
-use crate::wire::session::{Item, Line, ServerState, Why};
+use crate::wire::session::{ErrorReason, Item, Line, ServerState};
 use crate::wire::transfer::{RefusalCode, TransferRefusal};
 
 /// A new message's file counts as being uploaded for this long, even before a piece has arrived.
@@ -33,9 +35,9 @@ const FILE_SHARES: usize = 5;
 
 /// Checks a file and the text of its message.
 pub(super) fn check_attachment(file: &Attachment, text: &str) -> Result<(), Refusal> {
-    file.validate().map_err(|error| (Why::Invalid, error.into()))?;
+    file.validate().map_err(|error| (ErrorReason::Invalid, error.into()))?;
     if text != file.text_with(file.caption(text)) {
-        return Err((Why::Invalid, "the text must start with the file's label".into()));
+        return Err((ErrorReason::Invalid, "the text must start with the file's label".into()));
     }
     Ok(())
 }
@@ -76,7 +78,7 @@ impl FeatureHandler for CheckUpload {
             // This code makes the client try the other servers.
             let may_fit_elsewhere =
                 reason.code() == Some("file-disk-full") && !context.node.links.is_empty();
-            (if may_fit_elsewhere { Why::Storage } else { code }, reason)
+            (if may_fit_elsewhere { ErrorReason::Storage } else { code }, reason)
         })?;
         context.done();
         Ok(())
@@ -117,7 +119,7 @@ pub(crate) fn check_limits(
         return Ok(());
     } else if limits.file_bytes == 0 {
         return Err((
-            Why::Forbidden,
+            ErrorReason::Forbidden,
             text!("files-turned-off", "the server operator has turned off attachments"),
         ));
     } else if size > limits.file_bytes {
@@ -174,7 +176,7 @@ pub(crate) fn check_limits(
     } else {
         return Ok(());
     };
-    Err((Why::Full, problem))
+    Err((ErrorReason::Full, problem))
 }
 
 impl FeatureHandler for GetFileTickets {
@@ -191,7 +193,7 @@ impl FeatureHandler for GetFileTickets {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.messages.len() > SELECTED_MAX {
             return Err((
-                Why::Invalid,
+                ErrorReason::Invalid,
                 format!("request at most {SELECTED_MAX} tickets at once").into(),
             ));
         }
@@ -207,7 +209,7 @@ impl FeatureHandler for GetFileTickets {
             FileAccess::new(*message, ticket.seal(&context.node.config.token_key), state)
         };
         let tickets = FileTickets::new(self.room, self.messages.iter().map(access).collect());
-        context.answer(Item::Fact(tickets.to_fact()));
+        context.answer(tickets.to_item());
         context.done();
         Ok(())
     }
@@ -240,7 +242,7 @@ pub(crate) fn authorize_transfer(
         false => check_credential(&chat.rooms, now_ms, account, Credential::of_ticket(login)),
     };
     checked.map_err(
-        |(code, reason)| if code == Why::NotReady { behind() } else { forbidden(&reason) },
+        |(code, reason)| if code == ErrorReason::NotReady { behind() } else { forbidden(&reason) },
     )?;
     // Tickets for a direct conversation are only issued to its two users, who never lose access.
     let room = ticket.message.room;

@@ -8,7 +8,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::activity::watchers;
 use crate::types::id::RoomId;
 use crate::types::time::Key;
-use crate::wire::session::{MARKS_MAX, Why};
+use crate::wire::session::{ErrorReason, MARKS_MAX};
 
 impl FeatureHandler for Mark {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
@@ -30,7 +30,7 @@ impl FeatureHandler for Mark {
 pub(super) fn check_count(shown: &[(RoomId, Key)]) -> Result<(), Refusal> {
     if shown.len() > MARKS_MAX {
         return Err((
-            Why::Invalid,
+            ErrorReason::Invalid,
             format!("a request can contain at most {MARKS_MAX} read markers").into(),
         ));
     }

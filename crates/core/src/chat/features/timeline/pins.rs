@@ -17,7 +17,7 @@ use crate::store::is_before_cutoff;
 use crate::text;
 use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity};
 use crate::types::id::{Mid, RoomId};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 const _: () = assert!(PINS_MAX * (BODY_BYTES_MAX + EVENT_OVERHEAD_BYTES) <= PAGE_BYTES_MAX);
 
@@ -58,7 +58,7 @@ impl FeatureHandler for Pin {
             max = PINS_MAX
         );
         if self.place == Place::Up && !is_up && pinned.len() >= PINS_MAX {
-            return Err((Why::Full, full));
+            return Err((ErrorReason::Full, full));
         }
         if is_up != (self.place == Place::Up) || !context.is_caught_up() {
             let register = registers::pin(self.room, self.line);
@@ -130,10 +130,13 @@ fn missing(name: &str, context: &RequestContext<'_>) -> Refusal {
             "that message is not in {name}, or has expired; pin one from its history",
             name
         );
-        return (Why::Unknown, reason);
+        return (ErrorReason::Unknown, reason);
     }
     // The requester may have seen it on another server.
-    (Why::Busy, text!("syncing-changes", "this server is still syncing recent changes; try again"))
+    (
+        ErrorReason::Busy,
+        text!("syncing-changes", "this server is still syncing recent changes; try again"),
+    )
 }
 
 /// The pinned messages that are still retained.

@@ -8,7 +8,9 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::account::provider::expiry::renew_by_ms;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::activity::{self, requests::can_show};
 use crate::chat::scheduler::execute::{check_author, current_text};
@@ -25,7 +27,7 @@ use crate::types::flag::Flag;
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::mentioned::MentionedUsers;
 use crate::types::{first_sixteen, to_bytes};
-use crate::wire::session::{Item, Why, validate_text};
+use crate::wire::session::{ErrorReason, Item, validate_text};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -48,11 +50,11 @@ fn own_plans(context: &mut RequestContext<'_>, message: Option<Identity>) -> Opt
 fn check_time(context: &RequestContext<'_>, at_ms: u64) -> Result<(), Refusal> {
     match at_ms.checked_sub(context.clock_ms()) {
         None => Err((
-            Why::Invalid,
+            ErrorReason::Invalid,
             text!("time-in-the-past", "that time has passed; choose a later one"),
         )),
         Some(ahead) if ahead > AHEAD_MAX_DAYS * DAY_MS => Err((
-            Why::Invalid,
+            ErrorReason::Invalid,
             text!("time-too-far", "choose a time within {days} days", days = AHEAD_MAX_DAYS),
         )),
         Some(_) => Ok(()),
@@ -64,7 +66,7 @@ fn announce_access_end(context: &mut RequestContext<'_>) {
     let sign_on_ms = renew_by_ms(context.rooms(), context.account());
     let membership_ms = context.rooms().external(context.account()).and_then(|terms| terms.ends_ms);
     if sign_on_ms.or(membership_ms).is_some() {
-        context.answer(Item::Fact(AccessEnd::new(sign_on_ms, membership_ms).to_fact()));
+        context.answer(AccessEnd::new(sign_on_ms, membership_ms).to_item());
     }
 }
 
@@ -76,7 +78,7 @@ fn write(context: &mut RequestContext<'_>, room: RoomId, change: &Change) -> Res
     Chat::check_writable(node, *request)?;
     if mid.unix_ms() > node.latest_id_ms(*now) {
         return Err((
-            Why::BadMid,
+            ErrorReason::BadMid,
             "the request's time is in the future: use the server's clock".into(),
         ));
     }
@@ -84,7 +86,7 @@ fn write(context: &mut RequestContext<'_>, room: RoomId, change: &Change) -> Res
     activity::begin_using(chat, node, *now)?;
     let key = node
         .append_change(*now, chat.sessions.seen(*id), (room, account, mid), change)
-        .map_err(|error| (Why::Invalid, error))?;
+        .map_err(|error| (ErrorReason::Invalid, error))?;
     chat.sessions.record_change(account, mid, key);
     chat.sessions.await_own(*id, key);
     context.rerun_when_settled();
@@ -120,14 +122,17 @@ impl FeatureHandler for ScheduleMessage {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        validate_text(&self.text).map_err(|reason| (Why::Invalid, reason))?;
+        validate_text(&self.text).map_err(|reason| (ErrorReason::Invalid, reason))?;
         let (message, to) = resolve(self, context)?;
         check_time(context, self.at_ms)?;
         if self
             .reply
             .is_some_and(|reply| reply.root.mid.unix_ms() > context.node.latest_id_ms(context.now))
         {
-            return Err((Why::Invalid, "the replied-to message's id is in the future".into()));
+            return Err((
+                ErrorReason::Invalid,
+                "the replied-to message's id is in the future".into(),
+            ));
         }
         if to.is_some() && !context.rooms().has_direct(message.room) {
             context.chat.check_conversation_limit(context.node, context.id, message.room)?;
@@ -136,7 +141,7 @@ impl FeatureHandler for ScheduleMessage {
         let bytes: usize = scheduled.iter().map(|plan| plan.content.text.len()).sum();
         if scheduled.len() >= PLANS_MAX || bytes + self.text.len() > SCHEDULED_BYTES_MAX {
             return Err((
-                Why::Full,
+                ErrorReason::Full,
                 text!("limit-scheduled", "you have too many scheduled messages; cancel some first"),
             ));
         }
@@ -170,12 +175,12 @@ impl FeatureHandler for ScheduleMessage {
         };
         if !is_same {
             return Err((
-                Why::Conflict,
+                ErrorReason::Conflict,
                 "that ID was already used for another message or time".into(),
             ));
         }
         announce_access_end(context);
-        context.answer(Item::Fact(MessageScheduled::new(message).to_fact()));
+        context.answer(MessageScheduled::new(message).to_item());
         context.done();
         Ok(())
     }
@@ -189,7 +194,7 @@ fn confirm(request: &CancelScheduled, context: &mut RequestContext<'_>, tombston
     let is_confirmed =
         senders.all(|server| broadcast.on_disk_of(&server.name, tombstone.log) >= tombstone.seq);
     context.answer(Item::Fact(
-        Cancellation::new(is_confirmed || bug!(CancellationConfirmedEarly)).to_fact(),
+        Cancellation::new(is_confirmed || bug!(CancellationConfirmedEarly)).to_raw(),
     ));
     context.done();
 }
@@ -206,7 +211,10 @@ impl FeatureHandler for CancelScheduled {
         let Some(found) = own_plans(context, Some(message)) else { return Ok(()) };
         if let Some(plan) = found.scheduled.iter().find(|plan| plan.message == message) {
             if plan.content.site != self.site {
-                return Err((Why::Invalid, "that message was scheduled at another site".into()));
+                return Err((
+                    ErrorReason::Invalid,
+                    "that message was scheduled at another site".into(),
+                ));
             }
             return context.annotate(
                 message,
@@ -223,7 +231,7 @@ impl FeatureHandler for CancelScheduled {
         }
         find(context, message)?;
         Err((
-            Why::Conflict,
+            ErrorReason::Conflict,
             text!("scheduled-already-sent", "that message has been sent; you can delete it"),
         ))
     }
@@ -260,7 +268,7 @@ impl FeatureHandler for SetReminder {
         }
         if self.at_ms.is_some() && others >= PLANS_MAX {
             return Err((
-                Why::Full,
+                ErrorReason::Full,
                 text!(
                     "limit-reminders",
                     "you have {max} reminders; mark some as done first",
@@ -311,8 +319,10 @@ impl FeatureHandler for ListPlans {
                 .filter(|_| context.chat.access().may_read(now_ms, account, plan.message.room));
             let name = plan.content.to.map(|to| context.nick_of(to)).or(room).unwrap_or_default();
             // Its author learns this before it is due, while they can still schedule it again.
-            let has_lost_login =
-                matches!(check_author(context.chat, now_ms, &plan), Err((Why::BadToken, _)));
+            let has_lost_login = matches!(
+                check_author(context.chat, now_ms, &plan),
+                Err((ErrorReason::BadToken, _))
+            );
             let failure = plan.failure.or(has_lost_login.then_some(NotSent::LoggedOut));
             plans.scheduled.push(Scheduled::new(plan.message, name, plan.content, failure));
         }
@@ -339,7 +349,7 @@ impl FeatureHandler for ListPlans {
         let lines: Vec<_> = plans.reminders.iter().map(|reminder| reminder.line.clone()).collect();
         context.chat.cover_with_token(context.node, context.id, &lines);
         announce_access_end(context);
-        context.answer(Item::Fact(plans.to_fact()));
+        context.answer(plans.to_item());
         context.done();
         Ok(())
     }

@@ -5,7 +5,7 @@ pub use chatty_protocol::features::timeline::polls::*;
 use super::annotations::{REACTIONS_MAX, authorize_deletion, find};
 use crate::chat::access::Permission;
 use crate::chat::features::admin::audit::Draft;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::messages::format;
 use crate::chat::sessions::request::context::MessageLookup;
@@ -18,7 +18,7 @@ use crate::types::id::AccountId;
 use crate::types::id::Mid;
 use crate::types::message::MessageDetails;
 use crate::types::note::{Note, Notes};
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// A poll's state. `None` means that the request runs again after a disk read.
 fn find_poll(
@@ -27,7 +27,7 @@ fn find_poll(
 ) -> Result<Option<Notes>, Refusal> {
     let Some(details) = find(context, message)? else { return Ok(None) };
     if !matches!(context.found_content(), Content::Poll(_)) {
-        return Err((Why::Invalid, text!("not-a-poll", "that message is not a poll")));
+        return Err((ErrorReason::Invalid, text!("not-a-poll", "that message is not a poll")));
     }
     Ok(Some(details.annotations.unwrap_or_default().notes))
 }
@@ -90,16 +90,16 @@ impl FeatureHandler for Vote {
         let Some(notes) = find_poll(context, self.message)? else { return Ok(()) };
         let has_voted = notes.votes.iter().any(|option| option.includes(context.account()));
         if notes.is_closed {
-            Err((Why::Forbidden, text!("poll-closed", "this poll is closed")))
+            Err((ErrorReason::Forbidden, text!("poll-closed", "this poll is closed")))
         } else if !matches!(context.found_content(), Content::Poll(poll) if poll.allows(self.choices))
         {
             Err((
-                Why::Invalid,
+                ErrorReason::Invalid,
                 text!("poll-choice-invalid", "this poll has no such option, or allows only one"),
             ))
         } else if !has_voted && notes.voters as usize >= REACTIONS_MAX {
             Err((
-                Why::Full,
+                ErrorReason::Full,
                 text!(
                     "limit-voters",
                     "this poll has reached the limit of {max} voters",
@@ -178,7 +178,7 @@ impl FeatureHandler for ListVoters {
         if matches!(&context.lookup, MessageLookup::Found(event) if !context.chat.withheld.has_all(context.node, &event.access_dependencies()))
         {
             return Err((
-                Why::Busy,
+                ErrorReason::Busy,
                 text!(
                     "syncing-messages",
                     "this server is still syncing recent messages; try again"
@@ -186,7 +186,7 @@ impl FeatureHandler for ListVoters {
             ));
         }
         let votes = find_poll(context, self.message)?.unwrap_or_default().votes;
-        context.answer(Item::Fact(Voters::new(self.message, votes).to_fact()));
+        context.answer(Voters::new(self.message, votes).to_item());
         context.done();
         Ok(())
     }

@@ -16,7 +16,7 @@ use crate::types::note::Note;
 pub use crate::types::note::PagePreview;
 use crate::types::text::{MentionMatcher, Span, spans};
 use crate::types::time::{Hlc, Now};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// Longer links get no preview.
 const LINK_BYTES_MAX: usize = 2048;
@@ -116,7 +116,7 @@ fn authorize_removal(
     if request.message.account == context.account() {
         return Ok(());
     }
-    Err((Why::Forbidden, text!("edit-own-only", "you can only edit your own messages")))
+    Err((ErrorReason::Forbidden, text!("edit-own-only", "you can only edit your own messages")))
 }
 
 impl FeatureHandler for RemovePreview {

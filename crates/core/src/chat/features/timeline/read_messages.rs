@@ -6,7 +6,7 @@ use crate::chat::access::Permission;
 use crate::chat::access::Scope;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 pub use crate::store::Selection;
 
@@ -36,7 +36,7 @@ impl FeatureHandler for ReadMessages {
 pub(crate) fn check_selection(selection: &Selection) -> Result<(), Refusal> {
     if matches!(selection, Selection::These(all) if all.len() > SELECTED_MAX) {
         return Err((
-            Why::Invalid,
+            ErrorReason::Invalid,
             format!("request at most {SELECTED_MAX} messages at once").into(),
         ));
     }

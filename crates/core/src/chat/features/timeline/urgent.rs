@@ -8,9 +8,11 @@ use super::replies::message_texts;
 use crate::chat::access::Permission;
 use crate::chat::access::Scope;
 use crate::chat::features::timeline::files::check_attachment;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, TextField, cost};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::types::id::Slot;
+use crate::types::id::ServerName;
 use crate::types::message::Extras;
 use crate::wire::session::Item;
 
@@ -58,15 +60,16 @@ impl FeatureHandler for GetMissingSites {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let node = &*context.node;
         let event = self.key.event();
-        let mut has_it: BTreeMap<Option<&Slot>, bool> = BTreeMap::new();
+        let mut has_it: BTreeMap<Option<&ServerName>, bool> = BTreeMap::new();
         for server in &node.members().all {
             *has_it.entry(node.members().site(&server.name)).or_default() |=
                 node.broadcast.on_disk_of(&server.name, event.log) >= event.seq;
         }
         let missing = has_it.into_iter().filter(|(_, has_it)| !has_it);
-        let names = missing.map(|(site, _)| site.map_or("the main site", Slot::as_str).to_owned());
+        let names =
+            missing.map(|(site, _)| site.map_or("the main site", ServerName::as_str).to_owned());
         let sites = MissingSites::new(self.key, names.collect());
-        context.answer(Item::Fact(sites.to_fact()));
+        context.answer(sites.to_item());
         context.done();
         Ok(())
     }

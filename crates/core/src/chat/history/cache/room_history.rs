@@ -103,8 +103,8 @@ pub(super) fn summarize(
     if details.attention.is_thread_only {
         return None;
     }
-    let besides = event.besides();
-    let words = words.find_in(besides.manner.unmarked(&text).unwrap_or(&text));
+    let trailing_fields = event.trailing_fields();
+    let words = words.find_in(trailing_fields.manner.unmarked(&text).unwrap_or(&text));
     if kind_of(details.extensions.mark(), &text, details.file.is_some()) != Kind::Text {
         text = event.readable_text()?;
     }
@@ -114,8 +114,14 @@ pub(super) fn summarize(
     let key = entry.key();
     let by = event.actor;
     let mid = event.mid;
-    let summary =
-        MessageSummary { key, by, mid, mentions: besides.mentions, words, aliases: Vec::new() };
+    let summary = MessageSummary {
+        key,
+        by,
+        mid,
+        mentions: trailing_fields.mentions,
+        words,
+        aliases: Vec::new(),
+    };
     Some((summary, LastMessage { key, account: by, nick, text, time_ms: event.wall_ms }))
 }
 

@@ -13,7 +13,7 @@ use crate::chat::features::timeline::activity::{
     ActivityItem, GetThreads, ITEMS_MAX, ListActivity, REPLIERS_NAMED, ThreadSummaries,
 };
 use crate::chat::features::timeline::flags::{CHANGES_MAX, FlagChange, MarkAllRead, SetFlags};
-use crate::chat::features::{Refusal, RequestContext, Tell as _};
+use crate::chat::features::{FeatureUpdate as _, Refusal, RequestContext};
 use crate::chat::gate::Audit;
 use crate::chat::gate::Readable;
 use crate::chat::registers::FLAG;
@@ -31,7 +31,7 @@ use crate::types::id::{Mid, RequestId, RoomId, SessionId};
 use crate::types::message::MessageRef;
 use crate::types::time::{Key, Now};
 use crate::types::vector::Vector;
-use crate::wire::session::{Item, Line, Request, Why};
+use crate::wire::session::{ErrorReason, Item, Line, Request};
 
 /// A request whose disk read is in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -90,7 +90,10 @@ pub(crate) fn get_threads(
     get: &GetThreads,
 ) -> Result<(), Refusal> {
     if get.roots.len() > ITEMS_MAX {
-        return Err((Why::Invalid, format!("request at most {ITEMS_MAX} threads at once").into()));
+        return Err((
+            ErrorReason::Invalid,
+            format!("request at most {ITEMS_MAX} threads at once").into(),
+        ));
     }
     let room = context.readable(get.room)?;
     read(context, Some(room), Detail::Threads(get.roots.clone()), Step::Summarize(get.room));
@@ -100,7 +103,7 @@ pub(crate) fn get_threads(
 pub(crate) fn set_flags(context: &mut RequestContext<'_>, set: &SetFlags) -> Result<(), Refusal> {
     if set.changes.len() > CHANGES_MAX {
         return Err((
-            Why::Invalid,
+            ErrorReason::Invalid,
             format!("a request can contain at most {CHANGES_MAX} changes").into(),
         ));
     }
@@ -226,7 +229,7 @@ fn respond_with_page(
     }
     let entries: Vec<_> = page.items.iter().map(|item| item.line.clone()).collect();
     context.chat.cover_with_token(context.node, context.id, &entries);
-    context.answer(Item::Fact(page.to_fact()));
+    context.answer(page.to_item());
     context.done();
 }
 
@@ -261,7 +264,7 @@ fn respond_with_threads(
             .build(),
         );
     }
-    context.answer(Item::Fact(summaries.to_fact()));
+    context.answer(summaries.to_item());
     context.done();
     Ok(())
 }
@@ -318,7 +321,7 @@ fn apply_changes(
     let latest_ms = context.node.latest_id_ms(context.now);
     if flags.iter().any(|(message, _)| mid.max(message.mid).unix_ms() > latest_ms) {
         return Err((
-            Why::BadMid,
+            ErrorReason::BadMid,
             "the request's time is in the future: use the server's clock".into(),
         ));
     }

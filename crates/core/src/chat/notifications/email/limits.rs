@@ -8,7 +8,7 @@ use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::text;
 use crate::types::id::AccountId;
 use crate::types::token::AddressHash;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The maximum number of buckets that are not full. Beyond it, requests are refused.
 const BUCKETS_MAX: usize = 65_536;
@@ -63,7 +63,10 @@ impl RequestContext<'_> {
         let has_room =
             emails.buckets.len() < BUCKETS_MAX && emails.letters.len() + count <= LETTERS_MAX;
         let paid = paid.collect::<Option<Vec<_>>>().filter(|_| has_room).ok_or_else(|| {
-            (Why::Full, text!("mail-throttled", "Too many emails were requested. Try again later."))
+            (
+                ErrorReason::Full,
+                text!("mail-throttled", "Too many emails were requested. Try again later."),
+            )
         })?;
         emails.buckets.extend(paid);
         Ok(())

@@ -143,7 +143,7 @@ fn addressees(rooms: &Rooms, message: &Event) -> Vec<AccountId> {
     {
         rooms.members(room).collect()
     } else {
-        message.besides().mentions
+        message.trailing_fields().mentions
     }
 }
 

@@ -68,7 +68,7 @@ impl Interests {
     /// The numbers of the highlight words in a message.
     fn words_in(&self, message: &Event) -> Vec<usize> {
         let text = message.text().unwrap_or_default();
-        self.words.find_in(message.besides().manner.unmarked(text).unwrap_or(text))
+        self.words.find_in(message.trailing_fields().manner.unmarked(text).unwrap_or(text))
     }
 
     /// Whether a message contains one of these settings' highlight words.

@@ -66,7 +66,11 @@ pub(super) struct Message<'a> {
 
 impl<'a> Message<'a> {
     pub(super) fn new(line: &'a Line) -> Self {
-        Self { line, details: line.event.details(), mentions: line.event.besides().mentions }
+        Self {
+            line,
+            details: line.event.details(),
+            mentions: line.event.trailing_fields().mentions,
+        }
     }
 
     /// A user as its recipient in this round. `followers` is sorted.

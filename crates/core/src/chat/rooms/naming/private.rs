@@ -22,7 +22,7 @@ use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::Key;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The number at the end of a group conversation's name starts with this many secret digits. Those of version 0.4.0 have no others.
 pub(crate) const SECRET_DIGITS: usize = 10;
@@ -62,7 +62,7 @@ impl Rooms {
                 text!("room-name-taken", "the name {name} is taken; choose another name", name)
             }
         };
-        Err((Why::NameTaken, reason))
+        Err((ErrorReason::NameTaken, reason))
     }
 
     /// Refuses a name that leads to `found` if the user may mean a private room instead.
@@ -100,7 +100,7 @@ impl Rooms {
                 )
             };
         }
-        Err((Why::NameTaken, reason))
+        Err((ErrorReason::NameTaken, reason))
     }
 
     /// The user's group conversation whose name ends with the same number. The two sides of a partition may have given it

@@ -55,7 +55,9 @@ impl Servers {
             let server = &mut self.all[n];
             others().for_each(|other| server.balance.record_load(Self::link(other), loads[other]));
             let links: Vec<_> = others().map(|o| (Self::link(o), LinkState::Up)).collect();
-            let BalanceStep::Ask(targets) = server.balance.next_step(now, loads[n], &links) else {
+            let BalanceStep::RequestMoves(targets) =
+                server.balance.next_step(now, loads[n], &links)
+            else {
                 continue;
             };
             assert!(targets.len() as u64 <= STEP_CLIENTS);

@@ -29,7 +29,7 @@ use crate::types::id::{AccountId, DeviceId, Mid, ReadToken, SessionId};
 use crate::types::password::normalize;
 use crate::types::time::{Now, Time};
 use crate::types::token::{AddressHash, DeviceScope, LoginClaims};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// How a session authenticated.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
@@ -96,7 +96,7 @@ impl RequestContext<'_> {
                     seconds = ms / 1000 + 1
                 )
             };
-            tried.map_err(|ms| (Why::Forbidden, wait(ms)))?;
+            tried.map_err(|ms| (ErrorReason::Forbidden, wait(ms)))?;
         }
         // Servers that predate resets do not normalise at login, and would reject the password as it was typed.
         if let PasswordWork::Hash(new) | PasswordWork::Change { new, .. } = &mut work
@@ -113,7 +113,7 @@ impl RequestContext<'_> {
     /// name.
     pub(crate) fn set_password(&mut self, hash: String, device: &str) -> Result<(), Refusal> {
         let account = self.account();
-        let gone = || (Why::Forbidden, device_name_exhausted());
+        let gone = || (ErrorReason::Forbidden, device_name_exhausted());
         let id = self.rooms().device_named(account, device).ok_or_else(gone)?;
         let new = || Mid::at(self.now.wall_ms, self.node.rng.bits128());
         let event = self.mid.unwrap_or_else(new);
@@ -170,7 +170,7 @@ impl RequestContext<'_> {
 
     /// The same, for a request that only logins can send.
     pub(crate) fn require_login(&self) -> Result<LoginClaims, Refusal> {
-        self.login().ok_or_else(|| (Why::Forbidden, "log in first".into()))
+        self.login().ok_or_else(|| (ErrorReason::Forbidden, "log in first".into()))
     }
 
     /// The holder of the requester's file tickets.
@@ -221,7 +221,7 @@ fn credentials_not_here() -> Refusal {
         "credentials-not-here",
         "this server has not received your last password change; try again later"
     );
-    (Why::Forbidden, reason)
+    (ErrorReason::Forbidden, reason)
 }
 
 impl LoginThrottle {
@@ -244,16 +244,16 @@ impl LoginThrottle {
             }
             PasswordDone::Wrong => {
                 self.record_failure(now, account, from);
-                Err((Why::WrongPassword, text!("wrong-password", "wrong password")))
+                Err((ErrorReason::WrongPassword, text!("wrong-password", "wrong password")))
             }
             PasswordDone::Busy => {
                 self.refund_attempt(account, from);
                 Err((
-                    Why::Busy,
+                    ErrorReason::Busy,
                     text!("password-checks-busy", "the server is busy checking passwords"),
                 ))
             }
-            PasswordDone::Failed(error) => Err((Why::NotReady, error.into())),
+            PasswordDone::Failed(error) => Err((ErrorReason::NotReady, error.into())),
         }
     }
 }

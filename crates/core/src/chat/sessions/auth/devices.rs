@@ -7,7 +7,7 @@ use crate::chat::accounts::{
 };
 use crate::chat::features::account::approval::Approvals;
 use crate::chat::features::account::second_factor::CodeGuard;
-use crate::chat::features::{Refusal, Tell as _};
+use crate::chat::features::{FeatureUpdate as _, Refusal};
 use crate::chat::registers::{SECOND_FACTOR, Trailing, TypedKey};
 use crate::chat::rooms::logins::Generation;
 use crate::chat::sessions::connect::tokens::logged_in;
@@ -21,7 +21,7 @@ use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::Hlc;
 use crate::types::token::{DeviceScope, LoginClaims};
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// The longest chain of devices that each approved the next and are all still logged in.
 const APPROVERS_MAX: usize = 32;
@@ -38,7 +38,7 @@ pub(crate) struct Logins {
 impl RequestContext<'_> {
     /// Checks that all servers know the ways to log in that 0.3.0 added.
     pub(crate) fn require_login_features(&self) -> Result<(), Refusal> {
-        self.node.check_feature(SECOND_FACTOR).map_err(|error| (Why::Forbidden, error))
+        self.node.check_feature(SECOND_FACTOR).map_err(|error| (ErrorReason::Forbidden, error))
     }
 
     /// Adds a device to the requester's account. It has their generation, and so can't outlast it.
@@ -53,7 +53,7 @@ impl RequestContext<'_> {
         if origin.approvers.len() > APPROVERS_MAX {
             let reason =
                 text!("limit-approvers", "log out the devices that you no longer use first");
-            return Err((Why::Full, reason));
+            return Err((ErrorReason::Full, reason));
         }
         let device = StoredDevice { name, password: login.password, access: DeviceAccess::Open };
         let DeviceOrigin { sources, approvers } = origin;
@@ -80,7 +80,7 @@ impl RequestContext<'_> {
         name: &str,
     ) -> Result<(), Refusal> {
         let id = self.rooms().device_named(account, name);
-        let id = id.ok_or_else(|| (Why::Forbidden, device_name_exhausted()))?;
+        let id = id.ok_or_else(|| (ErrorReason::Forbidden, device_name_exhausted()))?;
         let stored =
             StoredDevice { name: name.into(), password: generation.id, access: DeviceAccess::Open };
         if self.rooms().active_device(account, id).is_none_or(|(_, device)| device != stored) {
@@ -102,7 +102,7 @@ impl RequestContext<'_> {
         claims: LoginClaims,
         scope: DeviceScope,
     ) {
-        self.answer(Item::Fact(logged_in(self.node, account, claims, scope).to_fact()));
+        self.answer(logged_in(self.node, account, claims, scope).to_item());
     }
 
     /// Writes a second factor or a link to the provider, after the account's other credentials.
@@ -128,7 +128,7 @@ impl RequestContext<'_> {
         let before = self.rooms().nick(account).unwrap_or_default();
         let body = Body::Nick(Nick { nick: nick.into(), before });
         let key = self.node.append(self.now, seen, (RoomId::new(0), account, mid), &body);
-        let key = key.map_err(|error| (Why::Invalid, error))?;
+        let key = key.map_err(|error| (ErrorReason::Invalid, error))?;
         self.chat.sessions.await_own(self.id, key);
         self.chat.sessions.uncommitted.claiming.insert(fold(nick), (key.seq, account));
         Ok(())

@@ -15,7 +15,7 @@ use crate::chat::features::account::login::LoginWithCode;
 use crate::chat::features::account::login::with_code::complete_login;
 use crate::chat::features::account::register::check_device;
 use crate::chat::features::admin::audit::AuditFilter;
-use crate::chat::features::{self, Tell as _};
+use crate::chat::features::{self, FeatureUpdate as _};
 use crate::chat::gate::Handler;
 use crate::chat::sessions::auth::login_cache::PasswordProof;
 use crate::chat::sessions::connect::tokens::logged_in;
@@ -31,7 +31,7 @@ use crate::types::strings::name::fold;
 use crate::types::time::Now;
 use crate::types::token::{AddressHash, DeviceScope};
 use crate::types::translatable::Text;
-use crate::wire::session::{Asked, Item, Request, Why};
+use crate::wire::session::{ErrorReason, Item, RawRequest, Request};
 
 /// The hash context for the pseudo-account under which attempts at a name without a password are
 /// counted.
@@ -43,7 +43,7 @@ const QUEUE_MS: u32 = 1000;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct PendingLogin {
     pub(crate) request: RequestId,
-    raw_request: Asked,
+    raw_request: RawRequest,
     login: LoginWithCode,
     /// The candidate accounts, in the order of the hashes.
     candidates: Vec<LoginCandidate>,
@@ -89,7 +89,7 @@ impl Chat {
     ) -> Result<(), RequestRejection> {
         Self::check_ready(node, request_id)?;
         self.sessions.pay(now, id, request_id, rate_limit::cost(request))?;
-        let invalid = |reason: Text| refusal(request_id, Why::Invalid, reason);
+        let invalid = |reason: Text| refusal(request_id, ErrorReason::Invalid, reason);
         if let Some(reason) = size::too_long(request) {
             return Err(invalid(reason));
         }
@@ -110,7 +110,7 @@ impl Chat {
             let claims = self.rooms.claims_of(account, app_passwords::device_of(&login.password));
             if let Some(claims) = claims.filter(|_| with_code.change.is_none()) {
                 let response = logged_in(node, account, claims, DeviceScope::App);
-                self.answer(node, id, Item::Fact(response.to_fact()));
+                self.answer(node, id, response.to_item());
                 return Ok(());
             }
             let Some(password) = self.rooms.stored_password(account) else { continue };
@@ -205,7 +205,7 @@ impl Chat {
                 node.log(Severity::Error, format!("could not check a password: {error}"));
                 Err(refusal(
                     request,
-                    Why::NotReady,
+                    ErrorReason::NotReady,
                     text!("password-checks-unavailable", "this server cannot check passwords now"),
                 ))
             }
@@ -277,5 +277,9 @@ impl Sessions {
 
 /// The refusal for a wrong name or password, which does not say which.
 fn wrong_credentials(request: RequestId) -> RequestRejection {
-    refusal(request, Why::WrongPassword, text!("wrong-name-or-password", "wrong name or password"))
+    refusal(
+        request,
+        ErrorReason::WrongPassword,
+        text!("wrong-name-or-password", "wrong name or password"),
+    )
 }

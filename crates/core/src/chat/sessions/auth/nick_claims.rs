@@ -25,7 +25,7 @@ use crate::types::event::{Body, Nick};
 use crate::types::id::{AccountId, EventId, RoomId, SessionId};
 use crate::types::strings::name::fold;
 use crate::types::time::Now;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The maximum number of uncommitted claims remembered. At the limit, those that have reached the
 /// disk are dropped.
@@ -55,7 +55,7 @@ pub(crate) enum ClaimStatus {
 }
 
 pub(crate) fn nick_taken(name: &str) -> Refusal {
-    (Why::NameTaken, text!("nick-taken", "{name:?} is taken; choose another nick", name))
+    (ErrorReason::NameTaken, text!("nick-taken", "{name:?} is taken; choose another nick", name))
 }
 
 /// A user with such a name would keep the mention from reaching anyone else.
@@ -204,7 +204,7 @@ impl Chat {
                 own,
                 name
             );
-            return Err((Why::NameTaken, reason));
+            return Err((ErrorReason::NameTaken, reason));
         }
         Ok(())
     }

@@ -15,7 +15,7 @@ use crate::types::id::{AccountId, EventId, Mid};
 use crate::types::time::Now;
 use crate::types::token::AddressHash;
 use crate::types::vector::Vector;
-use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Why};
+use crate::wire::session::{Attach, CLIENT_MINOR, Direct, ErrorReason};
 
 /// The key derivation context that makes the server's pseudo-random numbers unpredictable.
 const OPERATOR_LINKS: &str = "chatty 1 password reset links of operators";
@@ -103,7 +103,7 @@ pub(crate) fn operator_link(
     nick: &str,
 ) -> Result<ResetLink, Refusal> {
     Chat::check_ready(node, super::super::request::refuse::SESSION)?;
-    let unknown = || (Why::NoSuchPerson, format!("No account is named {nick:?}.").into());
+    let unknown = || (ErrorReason::NoSuchPerson, format!("No account is named {nick:?}.").into());
     let account = chat.rooms.account(nick).ok_or_else(unknown)?;
     let seed = node.rng.bits128().to_be_bytes();
     let key = &node.config.token_key;

@@ -29,7 +29,7 @@ use crate::types::secret::Secret;
 use crate::types::secret_link::OwnerPass;
 use crate::types::time::Now;
 use crate::types::token::AddressHash;
-use crate::wire::session::{Asked, Attach, Why};
+use crate::wire::session::{Attach, ErrorReason, RawRequest};
 
 /// What is known about a client before it identifies itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
@@ -59,7 +59,7 @@ impl PresentedLink {
 }
 
 /// Whether this request presents an invitation before the attach.
-pub(crate) fn is_invitation(feature_request: &Asked) -> bool {
+pub(crate) fn is_invitation(feature_request: &RawRequest) -> bool {
     feature_request.number == UseInvitation::NUMBER
 }
 
@@ -90,7 +90,7 @@ impl Chat {
         &mut self,
         node: &Node,
         id: SessionId,
-        feature_request: &Asked,
+        feature_request: &RawRequest,
     ) {
         let shown = postcard::take_from_bytes::<UseInvitation>(&feature_request.what).ok();
         let shown = shown.and_then(|(shown, _)| PresentedLink::read(&shown.secret, node));
@@ -122,7 +122,7 @@ impl Chat {
                 "invitation-required",
                 "guests are not allowed here: log in, or ask the cluster's owner for an invitation"
             );
-            return Err(refusal(SESSION, Why::Forbidden, reason));
+            return Err(refusal(SESSION, ErrorReason::Forbidden, reason));
         };
         self.check_newcomer(node, now, shown).map_err(session_refusal)
     }

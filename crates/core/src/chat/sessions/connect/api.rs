@@ -17,7 +17,7 @@ use crate::chat::sessions::{OpenRoom, Session, Sessions};
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
-use crate::wire::session::{Attach, Direct, Why};
+use crate::wire::session::{Attach, Direct, ErrorReason};
 
 /// Whether an attach presents an API token. A session token starts with the cluster's random ID.
 pub(super) fn has_api_token(attach: &Attach) -> bool {
@@ -56,7 +56,7 @@ impl Chat {
         let refused = |(code, reason)| refusal(SESSION, code, reason);
         let Some((account, id)) = api_tokens::open(&node.config.token_key, &attach.token) else {
             let reason = "that is not an API token of this cluster; check that it is complete";
-            return Err(refusal(SESSION, Why::BadToken, reason));
+            return Err(refusal(SESSION, ErrorReason::BadToken, reason));
         };
         // The gate refuses a token that has no login to look up.
         let login = api_tokens::check(&self.rooms, account, id).unwrap_or_default();
@@ -65,7 +65,7 @@ impl Chat {
             .admit_credential(node, node.clock.client_time_ms(now), account, credential)
             .map_err(refused)?;
         if attach.direct == Direct::Take && self.rooms.can_only_post(account) {
-            return Err(refusal(SESSION, Why::Forbidden, posting_only()));
+            return Err(refusal(SESSION, ErrorReason::Forbidden, posting_only()));
         }
         let cost = if attach.direct == Direct::Take { 2 * cost::READ } else { cost::LOOKUP };
         self.sessions.rates.pay_as(now.time, account, node.config.limits.session_rate, cost)?;

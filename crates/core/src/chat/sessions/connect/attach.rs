@@ -28,7 +28,7 @@ use crate::types::time::{Hlc, Now, Time};
 use crate::types::token::Token;
 use crate::types::vector::Vector;
 use crate::wire::session::{
-    Attach, Direct, ROOMS_OPEN_MAX, ServerState, Why, validate_nick, validate_room,
+    Attach, Direct, ErrorReason, ROOMS_OPEN_MAX, ServerState, validate_nick, validate_room,
 };
 
 /// An attach in progress.
@@ -177,9 +177,9 @@ impl Chat {
                 "a session can have at most {max} rooms open",
                 max = ROOMS_OPEN_MAX
             );
-            return Err(refusal(SESSION, Why::Invalid, reason));
+            return Err(refusal(SESSION, ErrorReason::Invalid, reason));
         }
-        let invalid = |reason| refusal(SESSION, Why::Invalid, reason);
+        let invalid = |reason| refusal(SESSION, ErrorReason::Invalid, reason);
         attach.nick.as_deref().map_or(Ok(()), validate_nick).map_err(invalid)?;
         // A suffix can make a room's name longer than users are allowed to type. The client is not
         // authenticated yet, so the result must not depend on which rooms exist.
@@ -201,7 +201,7 @@ impl Chat {
                 if is_external {
                     return Err(refusal(
                         SESSION,
-                        Why::BadLink,
+                        ErrorReason::BadLink,
                         "open this invitation in a browser, or with `chatty accept`",
                     ));
                 }
@@ -216,7 +216,7 @@ impl Chat {
                     "limit-accounts",
                     "this cluster has reached its account limit; log in with an existing account"
                 );
-                return Err(refusal(SESSION, Why::Full, reason));
+                return Err(refusal(SESSION, ErrorReason::Full, reason));
             }
             let guests = &mut self.sessions.rates.guests;
             let too_fast = |ms| {
@@ -238,7 +238,7 @@ impl Chat {
         }
         let config = &node.config;
         let Some(token) = Token::open(&attach.token, &config.token_key, config.me.cluster) else {
-            return Err(refusal(SESSION, Why::BadToken, Cause::ForeignToken.text()));
+            return Err(refusal(SESSION, ErrorReason::BadToken, Cause::ForeignToken.text()));
         };
         let account = token.account;
         let seen = token.hlc;
@@ -268,7 +268,7 @@ impl Chat {
                 text!("server-stopping", "this server is shutting down; connect to another one")
             }
         };
-        Err(refusal(request, Why::NotReady, reason))
+        Err(refusal(request, ErrorReason::NotReady, reason))
     }
 
     /// Limits the number of unknown logs in a client's cursor.

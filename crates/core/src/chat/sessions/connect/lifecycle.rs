@@ -11,7 +11,7 @@ use crate::io::Output;
 use crate::node::Node;
 use crate::types::id::{RoomId, SessionId};
 use crate::types::time::{Now, Time};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// A session without an account ends after being idle for this long.
 const UNATTACHED_IDLE_LIMIT: Duration = Duration::from_secs(10);
@@ -40,10 +40,10 @@ impl Chat {
                 // The silence is this server's, as when a webhook's message waits for a disk that hangs.
                 let reason =
                     "the server did not respond in time, and a change may still take effect";
-                self.reject_session(node, id, refusal(SESSION, Why::NotReady, reason));
+                self.reject_session(node, id, refusal(SESSION, ErrorReason::NotReady, reason));
             } else {
                 let reason = "a client must attach or send a request within 10 seconds";
-                self.reject_session(node, id, refusal(SESSION, Why::Protocol, reason));
+                self.reject_session(node, id, refusal(SESSION, ErrorReason::Protocol, reason));
             }
         }
     }

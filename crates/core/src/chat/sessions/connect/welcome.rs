@@ -47,8 +47,8 @@ impl Chat {
         let lacked = need.iter().filter(|(log, upto)| durable.upto(*log) < *upto).collect();
         let clock_ms = node.clock.client_time_ms(now);
         self.start_stream(clock_ms, id);
-        for RoomClosed { room, name, why } in &closed {
-            if let ClosedWhy::Kicked { reason, .. } = why
+        for RoomClosed { room, name, why: cause } in &closed {
+            if let ClosedWhy::Kicked { reason, .. } = cause
                 && let Err(denied) = self.check_access(clock_ms, account, *room, Permission::Watch)
                 && let (_, text) = denied.to_refusal(name, Permission::Watch)
                 && text == reason.as_str()

@@ -19,7 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::chat::Chat;
-use crate::chat::features::Tell;
+use crate::chat::features::FeatureUpdate;
 use crate::chat::features::account::settings::Setting;
 use crate::chat::features::room::group::is_named_by_members;
 use crate::chat::history::cache::Reader;
@@ -31,7 +31,7 @@ use crate::store::{Entry, Outcome};
 use crate::types::event::{Direct, Floor, Join, Kick, Leave, Mark, Msg, RoomCreate};
 use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
 use crate::types::time::{Now, Time};
-use crate::wire::session::{Fact, Item, Line, Plain};
+use crate::wire::session::{Item, Line, Plain, RawUpdate};
 
 /// The minimum interval between batches of changes.
 const TICK: Duration = Duration::from_millis(250);
@@ -78,7 +78,7 @@ struct Follower {
     /// The latest reasons for a read-only room whose codes it was sent.
     explained: BTreeSet<String>,
     /// The `conversation_updates` that it last received, for the rooms that have any.
-    details: BTreeMap<RoomId, Vec<Fact>>,
+    details: BTreeMap<RoomId, Vec<RawUpdate>>,
     /// Whether it is in `Followers::due`.
     is_due: bool,
 }
@@ -270,13 +270,13 @@ impl RequestContext<'_> {
 
 impl Chat {
     /// Sends an update to sessions.
-    pub(crate) fn send_update<T: Tell>(
+    pub(crate) fn send_update<T: FeatureUpdate>(
         &mut self,
         node: &mut Node,
         sessions: Vec<SessionId>,
         update: &T,
     ) {
-        self.deliver_answer(node, sessions, Item::Fact(update.to_fact()));
+        self.deliver_answer(node, sessions, update.to_item());
     }
 
     fn follow(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {

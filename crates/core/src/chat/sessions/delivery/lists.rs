@@ -5,7 +5,7 @@
 
 use crate::chat::Chat;
 use crate::chat::access::{self, DirectoryVisibility};
-use crate::chat::features::Tell as _;
+use crate::chat::features::FeatureUpdate as _;
 use crate::chat::features::admin::file_status::file_status;
 use crate::chat::features::admin::sites::network_status;
 use crate::chat::sessions::Phase;
@@ -13,7 +13,7 @@ use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::refuse::busy;
 use crate::node::Node;
 use crate::store::RoomChecksum;
-use crate::types::id::{RequestId, RoomId, SessionId, Slot};
+use crate::types::id::{RequestId, RoomId, ServerName, SessionId};
 use crate::types::time::Now;
 use crate::wire::session::{
     Item, LinkState, LinkStatus, Participant, RoomDigest, RoomInfo, Status,
@@ -100,11 +100,11 @@ impl Chat {
         let is_new =
             self.sessions.all.get(&id).is_some_and(|session| matches!(session.phase, Phase::New));
         if is_new && let Some(files) = file_status(&node.broadcast.files) {
-            self.answer(node, id, Item::Fact(files.to_fact()));
+            self.answer(node, id, files.to_item());
         }
         if is_new && !status.links.is_empty() {
             let network = network_status(node);
-            self.answer(node, id, Item::Fact(network.to_fact()));
+            self.answer(node, id, network.to_item());
         }
         let is_outsider = self.rooms.is_external(self.sessions.account(id))
             || (is_new && self.rooms.has_external_members());
@@ -143,7 +143,7 @@ impl Chat {
         rooms
     }
 
-    fn link_status(&self, node: &Node, server_name: &Slot) -> LinkStatus {
+    fn link_status(&self, node: &Node, server_name: &ServerName) -> LinkStatus {
         let link = node.links.iter().find(|(_, peer)| peer.slot == *server_name).map(|(id, _)| *id);
         let (state, rtt_micros) = link.map_or((LinkState::Down, 0), |id| node.health.link(id));
         let behind = link.map_or(0, |id| node.broadcast.behind(id));

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use super::fanout::AddressedEntry;
 use crate::bugs::bug;
 use crate::chat::features::timeline::annotations::MessagesStale;
-use crate::chat::features::{Numbered as _, Tell as _};
+use crate::chat::features::{FeatureUpdate as _, Numbered as _};
 use crate::chat::registers::ERASED_ACCOUNT;
 use crate::chat::sessions::Sessions;
 use crate::chat::{Chat, registers};
@@ -24,14 +24,14 @@ use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::message::{Annotations, MessageUpdate};
 use crate::types::time::Now;
 use crate::types::vector::Vector;
-use crate::wire::session::{Fact, Item, Line};
+use crate::wire::session::{Item, Line, RawUpdate};
 
 /// The current state of some messages.
 pub(crate) type Annotated = BTreeMap<Identity, Annotations>;
 
 /// The item that delivers an update.
 pub(crate) fn update_item(update: &Line) -> Item {
-    Item::Fact(Fact { number: MessageUpdate::WIRE_NUMBER, what: update.event.body.clone() })
+    Item::Fact(RawUpdate { number: MessageUpdate::WIRE_NUMBER, what: update.event.body.clone() })
 }
 
 /// Whether an update deletes a scheduled message that no server can have sent, and that others must not learn of.
@@ -177,7 +177,7 @@ impl Chat {
             && self.sessions.takes_message_updates(id)
             && !bug!(GapHidesEdits)
         {
-            let stale = MessagesStale::missed(Some(room)).to_fact();
+            let stale = MessagesStale::missed(Some(room)).to_raw();
             self.deliver_answer(node, vec![id], Item::Fact(stale));
         }
     }

@@ -18,7 +18,7 @@ use crate::chat::sessions::request::context::RequestContext;
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Now, Time};
-use crate::wire::session::{Fact, Item};
+use crate::wire::session::{Item, RawUpdate};
 
 /// Changes within this interval are batched.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
@@ -65,7 +65,7 @@ struct RoomSnapshot {
     /// The number of participants.
     participants: usize,
     /// The updates that features provide for it.
-    updates: Vec<Fact>,
+    updates: Vec<RawUpdate>,
 }
 
 impl RoomSnapshot {
@@ -230,8 +230,9 @@ impl Chat {
             watched.next_at = now.time + LARGE_ROOM_INTERVAL;
         }
         let before = std::mem::replace(&mut watched.snapshot, snapshot);
-        let is_news = |update: &&Fact| !before.updates.contains(update);
-        let news: Vec<Fact> = watched.snapshot.updates.iter().filter(is_news).cloned().collect();
+        let is_news = |update: &&RawUpdate| !before.updates.contains(update);
+        let news: Vec<RawUpdate> =
+            watched.snapshot.updates.iter().filter(is_news).cloned().collect();
         if news.is_empty() {
             return;
         }

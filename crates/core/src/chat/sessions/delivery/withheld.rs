@@ -3,7 +3,7 @@
 //! Logs are not ordered relative to each other. A server that is catching up may receive a message
 //! before a ban that the sender's server knew of, and would show it to the banned user. Each
 //! message in a private room therefore names the latest access changes
-//! ([`Besides::access`](crate::types::event::Besides::access)): the newest one, and every one that
+//! ([`TrailingFields::access`](crate::types::event::TrailingFields::access)): the newest one, and every one that
 //! some server may lack. A server that lacks one withholds the message. It is still stored,
 //! forwarded and acknowledged, but neither shown nor counted.
 //!
@@ -466,7 +466,7 @@ mod tests {
     use crate::chat::features::SINCE;
     use crate::chat::registers;
     use crate::kit::{self, WALL_MS};
-    use crate::types::event::{Besides, Body, Merge, Msg};
+    use crate::types::event::{Body, Merge, Msg, TrailingFields};
     use crate::types::id::{AccountId, Mid, Origin};
     use crate::types::rng::Rng;
     use crate::types::time::Hlc;
@@ -506,8 +506,8 @@ mod tests {
     /// A message with these dependencies.
     fn names(access: Vec<EventId>) -> Line {
         let body = Body::Msg(Msg { nick: "zoe".into(), text: "he is gone".into() });
-        let besides = Besides { access, ..Besides::default() };
-        timeline_entry(5, [body.encode(), besides.encode()].concat())
+        let trailing_fields = TrailingFields { access, ..TrailingFields::default() };
+        timeline_entry(5, [body.encode(), trailing_fields.encode()].concat())
     }
 
     #[test]

@@ -13,7 +13,7 @@ use super::GatewayContext;
 use crate::bugs::bug;
 use crate::chat::rooms::visitors::Visitor;
 use crate::chat::servers::ephemeral;
-use crate::types::id::{AccountId, EventId, LinkId, Origin, RoomId, Slot};
+use crate::types::id::{AccountId, EventId, LinkId, Origin, RoomId, ServerName};
 use crate::types::time::Time;
 use crate::types::to_bytes;
 use crate::wire::frame::RawEphemeral;
@@ -76,7 +76,7 @@ impl GatewayContext<'_> {
     }
 
     /// Handles another server's notice.
-    pub(crate) fn on_notice(&mut self, server_name: &Slot, event: &RawEphemeral) {
+    pub(crate) fn on_notice(&mut self, server_name: &ServerName, event: &RawEphemeral) {
         let sender =
             self.node.links.values().find(|peer| peer.slot == *server_name).map(|peer| peer.origin);
         if let (Some(sender), Ok((after, notice))) = (sender, postcard::from_bytes(&event.what)) {

@@ -11,7 +11,7 @@ use crate::chat::sessions::{Phase, Session};
 use crate::io::Output;
 use crate::types::id::{RoomId, SessionId};
 use crate::types::strings::name::fold;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// What a gateway session has in addition to any other.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -59,7 +59,7 @@ impl Session {
 }
 
 fn not_a_gateway() -> Refusal {
-    (Why::Invalid, "only a gateway session can do that; start one before attaching".into())
+    (ErrorReason::Invalid, "only a gateway session can do that; start one before attaching".into())
 }
 
 impl GatewayContext<'_> {
@@ -129,7 +129,9 @@ impl Gateways {
 
 impl RequestContext<'_> {
     pub(crate) fn start_gateway(&mut self, start: &StartGateway) -> Result<(), Refusal> {
-        self.node.require_version(GATEWAYS_FROM).map_err(|error| (Why::Forbidden, error))?;
+        self.node
+            .require_version(GATEWAYS_FROM)
+            .map_err(|error| (ErrorReason::Forbidden, error))?;
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
             session.gateway = Some(Box::new(GatewaySession {
                 device: start.device.clone(),

@@ -25,7 +25,7 @@ use crate::types::id::{AccountId, EventId, Origin, RoomId, SessionId};
 use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key, Time};
 use crate::types::to_bytes;
-use crate::wire::session::{ClosedWhy, ROOMS_OPEN_MAX, Why};
+use crate::wire::session::{ClosedWhy, ErrorReason, ROOMS_OPEN_MAX};
 
 /// How long the visitors of an unreachable server stay. Some clients take five minutes to reconnect.
 const LOST_GRACE: Duration = Duration::from_secs(6 * 60);
@@ -108,7 +108,8 @@ impl GatewayContext<'_> {
         id: SessionId,
         nick: Option<&str>,
     ) -> Result<AccountId, RequestRejection> {
-        let nick = nick.ok_or_else(|| refusal(SESSION, Why::Invalid, "a visitor needs a nick"))?;
+        let nick =
+            nick.ok_or_else(|| refusal(SESSION, ErrorReason::Invalid, "a visitor needs a nick"))?;
         let admission = self.chat.sessions.all.get(&id).map(|session| session.client.admission);
         let admission = admission.unwrap_or_default();
         let address = admission.identifying_address;
@@ -124,7 +125,7 @@ impl GatewayContext<'_> {
         let host = self.node.config.token_key.sign(HOST_CONTEXT, &to_bytes(&admission.from));
         let account = AccountId::of_visitor(self.now.wall_ms, host, self.node.rng.bits128());
         if let Some(reason) = suspend::inherited(&self.chat.rooms, self.clock_ms(), account, nick) {
-            return Err(refusal(SESSION, Why::Forbidden, reason));
+            return Err(refusal(SESSION, ErrorReason::Forbidden, reason));
         }
         if let Some(lost) = lost {
             let rooms = &self.chat.rooms;
@@ -241,8 +242,12 @@ impl GatewayContext<'_> {
         let member = RegisterKey::Member(room, account);
         let seen = self.chat.min_timestamp(self.node, self.now, last, member)?;
         let visit = Visit { room, at: self.node.clock.stamp(self.now, seen), is_join };
-        let full =
-            || (Why::Full, format!("a visitor can be in at most {ROOMS_OPEN_MAX} rooms").into());
+        let full = || {
+            (
+                ErrorReason::Full,
+                format!("a visitor can be in at most {ROOMS_OPEN_MAX} rooms").into(),
+            )
+        };
         let visitor = rooms.with_visit(account, visit).ok_or_else(full)?;
         let after = rooms.join_dependencies(room, account).into_iter().map(Key::event).collect();
         self.publish(id, visitor, after, reason);
@@ -310,7 +315,11 @@ impl GatewayContext<'_> {
         let before = self.chat.gateways.homes.of.insert(account, Home::Remote(sender));
         if let Some(Home::Local(id)) = before {
             let cause = "you have connected to another server under this name";
-            self.chat.reject_session(self.node, id, refusal(SESSION, Why::NameTaken, cause));
+            self.chat.reject_session(
+                self.node,
+                id,
+                refusal(SESSION, ErrorReason::NameTaken, cause),
+            );
         }
         // The sender has given up this visitor, or has restarted and never knew them.
         if let Some(lost) =
@@ -413,7 +422,7 @@ impl RequestContext<'_> {
                 "limit-accounts",
                 "this cluster has reached its account limit; log in with an existing account"
             );
-            return Err((Why::Full, reason));
+            return Err((ErrorReason::Full, reason));
         }
         for room in self.rooms().memberships(account).into_iter().collect::<Vec<_>>() {
             if !self.chat.sessions.uncommitted.kicking.contains_key(&(room, account)) {

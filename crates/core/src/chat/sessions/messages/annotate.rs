@@ -18,7 +18,7 @@ use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::message::EditTrailer;
 use crate::types::note::Note;
 use crate::types::time::{Hlc, Key, Now};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl Chat {
     /// Whether any message has been edited, deleted, reacted to or replied to.
@@ -91,7 +91,7 @@ impl Chat {
         change.value.extend(trailer(change.encode().len()));
         let key = node
             .append_change(now, seen, (room, account, mid), &change)
-            .map_err(|error| (Why::Invalid, error))?;
+            .map_err(|error| (ErrorReason::Invalid, error))?;
         self.sessions.record_change(account, mid, key);
         Ok(key)
     }
@@ -114,15 +114,16 @@ impl RequestContext<'_> {
     /// Checks that [`Self::annotate`] would succeed, before other writes that belong to it.
     pub(crate) fn check_annotation(&mut self, room: RoomId) -> Result<(), Refusal> {
         Chat::check_writable(self.node, self.request)?;
-        self.node.check_feature(ANNOTATION).map_err(|error| (Why::Forbidden, error))?;
+        self.node.check_feature(ANNOTATION).map_err(|error| (ErrorReason::Forbidden, error))?;
         // The greatest ID wins, so one in the future would block later changes.
         if self.mid.is_none_or(|mid| mid.unix_ms() > self.node.latest_id_ms(self.now)) {
             let reason = "the request's time is in the future: use the server's clock";
-            return Err((Why::BadMid, reason.into()));
+            return Err((ErrorReason::BadMid, reason.into()));
         }
         let now = self.now.time;
         let rate = self.node.config.limits.room_rate;
-        let busy = |_| (Why::Busy, text!("room-busy", "this room is receiving too many messages"));
+        let busy =
+            |_| (ErrorReason::Busy, text!("room-busy", "this room is receiving too many messages"));
         self.chat.sessions.rates.room(now, room, rate).check(now, 1).map_err(busy)
     }
 

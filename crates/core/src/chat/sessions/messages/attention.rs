@@ -23,14 +23,14 @@ use crate::node::Node;
 use crate::text;
 use crate::types::attention::{Attention, GroupMention, RoomMention};
 use crate::types::event::{
-    BODY_BYTES_MAX, Besides, Body, Direct, GROUP_MENTIONS_MAX, Identity, MENTIONS_MAX, Msg,
+    BODY_BYTES_MAX, Body, Direct, GROUP_MENTIONS_MAX, Identity, MENTIONS_MAX, Msg, TrailingFields,
 };
 use crate::types::id::{AccountId, Mid};
 use crate::types::mentioned::MentionedUsers;
 use crate::types::message::{Extras, MessageDetails};
 use crate::types::time::{Hlc, Key, Now};
 use crate::types::translatable::Text;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// A message that is about to be accepted.
 #[derive(Clone, Copy)]
@@ -83,7 +83,7 @@ impl Draft<'_> {
                             "{nick} can't read this conversation, because they no longer share a room with everyone in it",
                             nick = chat.nick_of(*user)
                         );
-                        return Err((Why::Forbidden, reason));
+                        return Err((ErrorReason::Forbidden, reason));
                     }
                 }
                 let mut others = mentions(text, &chat.rooms, is_mentionable);
@@ -105,7 +105,7 @@ impl Draft<'_> {
         }
         match node.check_feature(ACTIVITY_USED) {
             Err(error) if extras.is_urgent => Err((
-                Why::Forbidden,
+                ErrorReason::Forbidden,
                 text!(
                     "urgent-unavailable",
                     "urgent messages are not available yet: {error}",
@@ -139,7 +139,7 @@ impl Draft<'_> {
                         "the account of {nick} is not active",
                         nick = chat.nick_of(*user)
                     );
-                    return Err((Why::NoSuchPerson, reason));
+                    return Err((ErrorReason::NoSuchPerson, reason));
                 } else {
                     self.check_recipients(recipients.len())?;
                 }
@@ -194,7 +194,7 @@ impl Draft<'_> {
                     "nobody else in @{name} is in this room with an active account; add them, or mention someone else",
                     name
                 );
-                return Err((Why::NoSuchPerson, reason));
+                return Err((ErrorReason::NoSuchPerson, reason));
             }
             let also_named = members.iter().filter(|member| named.contains(member));
             groups.extend(also_named.map(|member| GroupMention::new(String::new(), vec![*member])));
@@ -208,7 +208,7 @@ impl Draft<'_> {
                 "the groups in one message can have at most {max} people; send several",
                 max = GROUP_MENTIONS_MAX
             );
-            return Err((Why::Full, reason));
+            return Err((ErrorReason::Full, reason));
         }
         Ok(groups)
     }
@@ -225,19 +225,19 @@ impl Draft<'_> {
         let room = to.room();
         let (mentions, attention) = self.resolve(chat, node, now)?;
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
-        let mut besides = Besides {
+        let mut trailing_fields = TrailingFields {
             mentions,
             access: chat.withheld.newest_changes(&chat.rooms, node, in_room),
             manner: manner_of(body),
         };
         if bug!(WebhookAccessUnnamed) {
-            besides.access.clear();
+            trailing_fields.access.clear();
         }
-        let bytes = self.encode(chat, node, now, &besides, attention)?;
+        let bytes = self.encode(chat, node, now, &trailing_fields, attention)?;
         let key = node
             .append_kind(now, Hlc::default(), (room, account, mid), (body.kind(), bytes))
-            .map_err(|error| (Why::Invalid, error))?;
-        chat.withheld.record_own(node, key.seq, besides.access);
+            .map_err(|error| (ErrorReason::Invalid, error))?;
+        chat.withheld.record_own(node, key.seq, trailing_fields.access);
         chat.sessions
             .recent
             .mids
@@ -256,7 +256,7 @@ impl Draft<'_> {
     }
 
     fn check_recipients(self, count: usize) -> Result<(), Refusal> {
-        let nobody = |reason: Text| Err((Why::NoSuchPerson, reason));
+        let nobody = |reason: Text| Err((ErrorReason::NoSuchPerson, reason));
         match (count, self.body) {
             (0, _) if !self.extras.is_urgent => Ok(()),
             (0, Body::Direct(_)) => {
@@ -268,7 +268,7 @@ impl Draft<'_> {
             )),
             (1..=MENTIONS_MAX, _) => Ok(()),
             _ => Err((
-                Why::Full,
+                ErrorReason::Full,
                 text!(
                     "limit-urgent-mentions",
                     "an urgent message can mention at most {max} people; send several",
@@ -284,7 +284,7 @@ impl Draft<'_> {
         chat: &mut Chat,
         node: &mut Node,
         now: Now,
-        besides: &Besides,
+        trailing_fields: &TrailingFields,
         attention: Attention,
     ) -> Result<Vec<u8>, Refusal> {
         let mut details = MessageDetails::with_extras(chat.salts.next(), self.extras.clone());
@@ -306,19 +306,19 @@ impl Draft<'_> {
         if let Some(alert) = &self.extras.alert {
             details.extensions.set_alert(&alert.content);
         }
-        let mut bytes = details.encode_after(self.body, besides);
+        let mut bytes = details.encode_after(self.body, trailing_fields);
         if bytes.len() > BODY_BYTES_MAX {
             details.extensions.remove_layout();
-            bytes = details.encode_after(self.body, besides);
+            bytes = details.encode_after(self.body, trailing_fields);
         }
         if bytes.len() > BODY_BYTES_MAX {
             details.mentioned = MentionedUsers::UNRECORDED;
-            bytes = details.encode_after(self.body, besides);
+            bytes = details.encode_after(self.body, trailing_fields);
         }
         if self.is_from_bot() && bytes.len() > BODY_BYTES_MAX {
             details.attention.urgent_for.clear();
             details.attention.groups.clear();
-            bytes = details.encode_after(self.body, besides);
+            bytes = details.encode_after(self.body, trailing_fields);
         }
         if details.attention.is_urgent() && bytes.len() > BODY_BYTES_MAX {
             let reason = text!(
@@ -326,11 +326,11 @@ impl Draft<'_> {
                 "with the names of its recipients, this urgent message is {excess} bytes too long; shorten it",
                 excess = bytes.len() - BODY_BYTES_MAX
             );
-            return Err((Why::Invalid, reason));
+            return Err((ErrorReason::Invalid, reason));
         }
         if details.attention != Attention::default() {
             activity::begin_using(chat, node, now)?;
-        } else if !besides.mentions.is_empty() {
+        } else if !trailing_fields.mentions.is_empty() {
             // Until this succeeds, mentions follow the read markers.
             _ = activity::begin_using(chat, node, now);
         }

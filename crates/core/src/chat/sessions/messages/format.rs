@@ -10,7 +10,7 @@ use crate::types::extension::Extensions;
 use crate::types::id::AccountId;
 use crate::types::note::Note;
 use crate::types::time::Now;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// Returns whether every server has format 7. The first time, it writes the marker that keeps older ones away.
 pub(crate) fn begin_format_7(chat: &mut Chat, node: &mut Node, now: Now) -> bool {
@@ -25,7 +25,7 @@ pub(crate) fn require_format_7(context: &mut RequestContext<'_>) -> Result<(), R
     context
         .node
         .check_feature(registers::EXTENSIONS_USED)
-        .map_err(|error| (Why::Forbidden, error))?;
+        .map_err(|error| (ErrorReason::Forbidden, error))?;
     begin_format_7(context.chat, context.node, context.now);
     Ok(())
 }

@@ -30,14 +30,14 @@ use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::store::is_before_cutoff;
 use crate::text;
-use crate::types::event::{Besides, Body, Direct, Identity, Msg};
+use crate::types::event::{Body, Direct, Identity, Msg, TrailingFields};
 use crate::types::id::{EventId, Log, Mid, RequestId, RoomId, SessionId};
 use crate::types::message::Extras;
 use crate::types::message_style::Manner;
 use crate::types::time::{Key, Now, Time};
 use crate::types::translatable::Text;
 use crate::wire::session::{
-    Item, Level, Line, Replicated, Send, Sent, Target, Why, id_and_name, validate_text,
+    ErrorReason, Item, Level, Line, Replicated, Send, Sent, Target, id_and_name, validate_text,
 };
 
 /// How long to wait for a message that was refused as busy, beyond its retry delay.
@@ -49,7 +49,7 @@ const NOTICES_MAX: usize = 4096;
 impl RequestState {
     /// Reserves a busy-refused message's place in the order. Of several, the earliest goes first.
     pub(crate) fn await_retry(&mut self, now: Time, mid: Mid, rejection: &RequestRejection) {
-        if rejection.code == Why::Busy
+        if rejection.code == ErrorReason::Busy
             && self.awaited.is_none_or(|(first, until)| mid <= first || until <= now)
         {
             let wait = Duration::from_millis(rejection.retry_ms.into());
@@ -119,7 +119,7 @@ impl Chat {
         extras: &Extras,
     ) -> Result<(), RequestRejection> {
         let request = send.request;
-        let invalid = |reason: Text| refusal(request, Why::Invalid, reason);
+        let invalid = |reason: Text| refusal(request, ErrorReason::Invalid, reason);
         validate_text(&send.text).map_err(invalid)?;
         Self::check_writable(node, request)?;
         if self.sessions.acks.is_full() {
@@ -209,7 +209,7 @@ impl Chat {
         }
         let reason =
             text!("message-too-old", "the message is older than this room's retention limit");
-        Err(refusal(request, Why::Expired, reason))
+        Err(refusal(request, ErrorReason::Expired, reason))
     }
 
     /// A message's room and body.
@@ -234,7 +234,7 @@ impl Chat {
             Target::Nick(to) => self.rooms.account_for(account, to).ok_or_else(|| {
                 refusal(
                     request,
-                    Why::NoSuchPerson,
+                    ErrorReason::NoSuchPerson,
                     text!("no-such-user", "no user is named {nick:?}", nick = to),
                 )
             })?,
@@ -244,7 +244,7 @@ impl Chat {
         if is_unknown || self.rooms.hides_user(account, to) {
             return Err(refusal(
                 request,
-                Why::NoSuchPerson,
+                ErrorReason::NoSuchPerson,
                 text!("no-such-account", "there is no such account"),
             ));
         }
@@ -265,12 +265,12 @@ impl Chat {
         let refused = |(code, reason): Refusal| refusal(request, code, reason);
         if send.mid.unix_ms() > node.latest_id_ms(now) {
             let reason = "the message id's time is in the future: use the server's clock";
-            return Err(refusal(request, Why::BadMid, reason));
+            return Err(refusal(request, ErrorReason::BadMid, reason));
         }
         if extras.reply.is_some_and(|reply| reply.root.mid.unix_ms() > node.latest_id_ms(now)) {
             return Err(refusal(
                 request,
-                Why::Invalid,
+                ErrorReason::Invalid,
                 "the replied-to message's id is in the future",
             ));
         }
@@ -317,7 +317,7 @@ impl Chat {
             // `Busy` would hold back the sender's later messages.
             self.sessions.rates.check_urgent(now.time, draft.author).map_err(|ms| {
                 let reason = text!("urgent-throttled", "you have sent too many urgent messages; wait {seconds} s, or send it as an ordinary one", seconds = ms.div_ceil(1000));
-                refusal(request, Why::Full, reason)
+                refusal(request, ErrorReason::Full, reason)
             })?;
         }
         let begins = matches!(body, Body::Direct(_)) && !self.rooms.has_direct(room);
@@ -348,12 +348,12 @@ impl Chat {
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
         let access = self.withheld.newest_changes(&self.rooms, node, in_room);
         let manner = if extras.is_literal { Manner::Said } else { manner_of(body) };
-        let besides = Besides { mentions, access, manner };
-        let bytes = draft.encode(self, node, now, &besides, attention).map_err(refused)?;
+        let trailing_fields = TrailingFields { mentions, access, manner };
+        let bytes = draft.encode(self, node, now, &trailing_fields, attention).map_err(refused)?;
         let key = node
             .append_kind(now, seen, (room, account, send.mid), (body.kind(), bytes))
-            .map_err(|reason| refusal(request, Why::Invalid, reason))?;
-        self.withheld.record_own(node, key.seq, besides.access);
+            .map_err(|reason| refusal(request, ErrorReason::Invalid, reason))?;
+        self.withheld.record_own(node, key.seq, trailing_fields.access);
         if extras.is_urgent {
             self.sessions.rates.count_urgent(now.time, account);
         }
@@ -383,7 +383,7 @@ impl Chat {
         room: RoomId,
     ) -> Result<(), Refusal> {
         let limits = &node.config.limits;
-        let full = |reason: Text| Err((Why::Full, reason));
+        let full = |reason: Text| Err((ErrorReason::Full, reason));
         let max = limits.conversations;
         if self.rooms.conversations() >= max {
             return full(text!(
@@ -418,7 +418,7 @@ impl Chat {
         let ResolvedMessage { send, room, body } = message;
         if known.content != content_hash(body) {
             let reason = "another message was already sent with this id";
-            return Err(refusal(send.request, Why::Conflict, reason));
+            return Err(refusal(send.request, ErrorReason::Conflict, reason));
         }
         self.wait_for(node, now, id, send, room, known.key);
         let event = known.key.event();

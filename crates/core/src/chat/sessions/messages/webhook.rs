@@ -20,7 +20,7 @@ use crate::types::event::{Body, Identity, Msg};
 use crate::types::id::Mid;
 use crate::types::message::Extras;
 use crate::types::time::Key;
-use crate::wire::session::{Level, Why};
+use crate::wire::session::{ErrorReason, Level};
 
 /// A webhook's messages per second on one server.
 const RATE: u32 = 2;
@@ -37,7 +37,7 @@ impl RequestContext<'_> {
         let fresh = TokenBucket::with_burst(ALERT_RATE, ALERT_BURST);
         let bucket = self.chat.sessions.rates.account(now, webhook.account, fresh);
         let reason = "this webhook is sending too many alerts; send the same request again";
-        bucket.take(now, 1).map_err(|_| (Why::NotReady, reason.into()))
+        bucket.take(now, 1).map_err(|_| (ErrorReason::NotReady, reason.into()))
     }
 
     /// Sends a webhook's message unless it is a duplicate, and responds or refuses.
@@ -104,14 +104,19 @@ impl RequestContext<'_> {
         let now = self.now;
         let request = self.request;
         // Senders give up on a 429 response, so `Busy` is only for rate limits.
-        let overloaded = || refusal(request, Why::NotReady, "this server is overloaded; try again");
+        let overloaded =
+            || refusal(request, ErrorReason::NotReady, "this server is overloaded; try again");
         match Chat::check_writable(node, request) {
-            Err(rejection) if rejection.code == Why::Busy => return Err(overloaded()),
+            Err(rejection) if rejection.code == ErrorReason::Busy => return Err(overloaded()),
             Ok(()) if chat.sessions.acks.is_full() => return Err(overloaded()),
             writable => writable?,
         }
         if mid.is_some_and(|mid| mid.unix_ms() > node.latest_id_ms(now)) {
-            return Err(refusal(request, Why::BadMid, "the message id's time is in the future"));
+            return Err(refusal(
+                request,
+                ErrorReason::BadMid,
+                "the message id's time is in the future",
+            ));
         }
         let rates = &mut chat.sessions.rates;
         rates

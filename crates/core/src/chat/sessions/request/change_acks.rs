@@ -7,7 +7,7 @@ use crate::chat::Chat;
 use crate::chat::features::account::positions::{ReadTime, SaveCursor};
 use crate::chat::features::account::push::SubscribePush;
 use crate::chat::features::durability::{ChangeLost, ChangeStatus};
-use crate::chat::features::{Feature as _, Tell as _};
+use crate::chat::features::{Feature as _, FeatureUpdate as _};
 use crate::chat::sessions::messages::acks::AckWaiter;
 use crate::chat::sessions::{Sessions, restrictions};
 use crate::node::Node;
@@ -96,7 +96,7 @@ fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId, mid: Mid, ke
 }
 
 fn send(chat: &mut Chat, node: &mut Node, session: SessionId, status: ChangeStatus) {
-    chat.deliver_answer(node, vec![session], Item::Fact(status.to_fact()));
+    chat.deliver_answer(node, vec![session], status.to_item());
 }
 
 /// Reports the changes that have been replicated, are overdue or are lost.

@@ -3,9 +3,9 @@
 
 use super::context::RequestContext;
 use crate::chat::features::invite::uses::InvitationUses;
-use crate::io::{Peer, Standing};
+use crate::io::{DiskHealth, Peer};
 use crate::store::register::RegisterKey;
-use crate::types::id::Slot;
+use crate::types::id::ServerName;
 use crate::types::problem::Problem;
 use crate::types::secret::Secret;
 use crate::types::secret_link::{LinkPurpose, OwnerPass, link};
@@ -63,7 +63,7 @@ impl RequestContext<'_> {
     }
 
     /// The servers that this one cannot reach.
-    pub(crate) fn unreachable(&self) -> Vec<Slot> {
+    pub(crate) fn unreachable(&self) -> Vec<ServerName> {
         self.node.unreachable()
     }
 
@@ -85,7 +85,7 @@ impl RequestContext<'_> {
     }
 
     /// The servers that this one relies on and cannot reach.
-    pub(crate) fn missing_servers(&self) -> Vec<Slot> {
+    pub(crate) fn missing_servers(&self) -> Vec<ServerName> {
         self.unreachable().into_iter().filter(|name| self.node.members().relies_on(name)).collect()
     }
 
@@ -106,7 +106,7 @@ impl RequestContext<'_> {
         let of: Vector = [(event.log, event.seq)].into_iter().collect();
         let broadcast = &self.node.broadcast;
         // A disk that was rolled back does not count here either.
-        let counts = |peer: &&Peer| peer.standing != Standing::RolledBack;
+        let counts = |peer: &&Peer| peer.standing != DiskHealth::RolledBack;
         let mut linked = self.node.relied_links().map(|(_, peer)| peer).filter(counts);
         broadcast.not_replicated(&of) == 0
             && linked.all(|peer| broadcast.missing_on(&peer.slot, &of) == 0)

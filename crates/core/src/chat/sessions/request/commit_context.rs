@@ -12,7 +12,7 @@ use crate::chat::features;
 use crate::chat::features::account::approval::Approvals;
 use crate::chat::features::admin::cluster_settings;
 use crate::chat::features::profiles::watchers::PeopleWatchers;
-use crate::chat::features::{Tell, fixed_texts};
+use crate::chat::features::{FeatureUpdate, fixed_texts};
 use crate::chat::registers::Audience;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::gateway::{GatewayContext, replay};
@@ -132,7 +132,7 @@ impl<What> CommitContext<'_, What> {
     /// Sends an update now to the followers of the accounts that pass a test.
     pub(crate) fn send_to_followers(
         &mut self,
-        update: &impl Tell,
+        update: &impl FeatureUpdate,
         is_for: impl Fn(&Rooms, AccountId) -> bool,
     ) {
         let Chat { sessions, rooms, .. } = &*self.chat;

@@ -31,10 +31,10 @@ use crate::store::{Query, Selection};
 use crate::text;
 use crate::types::content::Content;
 use crate::types::event::{Body, EncodedBody, Event, Identity, Join, Kick};
-use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, SessionId, Slot};
+use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, ServerName, SessionId};
 use crate::types::time::{Hlc, Key, Now};
 use crate::types::vector::Vector;
-use crate::wire::session::{Item, Line, Mode, Plain, Request, Why, id_and_name};
+use crate::wire::session::{ErrorReason, Item, Line, Mode, Plain, Request, id_and_name};
 
 /// How many entries are sent when a feature request opens a room: one page.
 const INITIAL_ENTRIES: u32 = 50;
@@ -102,8 +102,9 @@ impl RequestContext<'_> {
 
     /// Looks up an account by nickname.
     pub(crate) fn account_named(&self, nick: &str) -> Result<AccountId, Refusal> {
-        let nobody =
-            || (Why::NoSuchPerson, text!("no-such-user", "no user is named {nick:?}", nick));
+        let nobody = || {
+            (ErrorReason::NoSuchPerson, text!("no-such-user", "no user is named {nick:?}", nick))
+        };
         self.rooms()
             .account_for(self.account(), nick.strip_prefix('@').unwrap_or(nick))
             .ok_or_else(nobody)
@@ -144,7 +145,7 @@ impl RequestContext<'_> {
     }
 
     /// The servers on which a user is attached, with this room open if one is given.
-    pub(crate) fn servers_of(&self, account: AccountId, room: Option<RoomId>) -> Vec<Slot> {
+    pub(crate) fn servers_of(&self, account: AccountId, room: Option<RoomId>) -> Vec<ServerName> {
         self.presence().servers(account, room, &self.node.config.me.slot)
     }
 
@@ -238,7 +239,7 @@ impl RequestContext<'_> {
 
     /// Checks that features can write changes: see [`Self::change`].
     pub(crate) fn require_changes_enabled(&self) -> Result<(), Refusal> {
-        self.node.check_changes_supported().map_err(|error| (Why::Forbidden, error))
+        self.node.check_changes_supported().map_err(|error| (ErrorReason::Forbidden, error))
     }
 
     /// Checks that this register is not dated in the future. Tokens name the time of a password, so it can't be overridden.
@@ -278,8 +279,8 @@ impl RequestContext<'_> {
 
     /// Deletes a room's messages whose IDs are from this Unix millisecond or earlier.
     pub(crate) fn set_cutoff(&mut self, room: RoomId, ms: u64) -> Result<(), Refusal> {
-        let cutoff =
-            write_cutoff(self.node, self.now, room, ms).map_err(|error| (Why::Invalid, error))?;
+        let cutoff = write_cutoff(self.node, self.now, room, ms)
+            .map_err(|error| (ErrorReason::Invalid, error))?;
         self.chat.sessions.await_own(self.id, cutoff);
         Ok(())
     }
@@ -326,7 +327,7 @@ impl RequestContext<'_> {
         let body = EncodedBody::from(&body);
         let key =
             self.chat.append_write(self.node, self.now, Hlc::default(), member, identity, body);
-        let key = key.map_err(|error| (Why::Invalid, error))?;
+        let key = key.map_err(|error| (ErrorReason::Invalid, error))?;
         self.chat.sessions.await_own(self.id, key);
         Ok(())
     }

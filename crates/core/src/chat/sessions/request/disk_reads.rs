@@ -13,7 +13,7 @@ use crate::chat::features::admin::audit::{self, ReadAuditLog};
 use crate::chat::features::admin::cluster_settings::ErasureWarning;
 use crate::chat::features::profiles::read_image;
 use crate::chat::features::timeline::compare::Comparison;
-use crate::chat::features::{Open, Tell as _, feature};
+use crate::chat::features::{FeatureUpdate as _, Open, feature};
 use crate::chat::notifications::activity::requests::PendingActivity;
 use crate::chat::sessions::Sessions;
 use crate::chat::sessions::auth::login::PendingLogin;
@@ -27,7 +27,7 @@ use crate::types::id::{Mid, ReadToken, RequestId, RoomId, SessionId};
 use crate::types::image::ImageId;
 use crate::types::message::Extras;
 use crate::types::time::{Key, Now};
-use crate::wire::session::{self, Item, Line, Plain, Request, Why};
+use crate::wire::session::{self, ErrorReason, Item, Line, Plain, Request};
 
 /// Why a session reads the disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -317,11 +317,7 @@ impl Chat {
                 if let Some(code) = self.text_code(id, &expiring.to_text()) {
                     self.answer(node, id, code);
                 }
-                self.answer(
-                    node,
-                    id,
-                    Item::Fact(ErasureWarning::new(expiring.to_string()).to_fact()),
-                );
+                self.answer(node, id, ErasureWarning::new(expiring.to_string()).to_item());
                 self.answer(node, id, Item::Done(Plain { request }));
             }
             (ReadPurpose::Audit(request_id, request), Rows::Audit(found)) => {
@@ -360,6 +356,6 @@ impl Chat {
             }
             _ => "unexpected response from storage".into(),
         };
-        self.refuse(node, id, refusal(request, Why::Storage, reason));
+        self.refuse(node, id, refusal(request, ErrorReason::Storage, reason));
     }
 }

@@ -35,7 +35,7 @@ use crate::types::event::Identity;
 use crate::types::id::{Mid, RequestId, SessionId};
 use crate::types::message::Extras;
 use crate::types::time::{Key, Now};
-use crate::wire::session::{Asked, Item, Plain, Pong, Request, Why};
+use crate::wire::session::{ErrorReason, Item, Plain, Pong, RawRequest, Request};
 
 impl Sessions {
     /// The event of a change that was already applied without its client being told. It is not
@@ -111,11 +111,11 @@ impl Chat {
                 if matches!(request, Request::Feature(_)) && feature(&request).is_none() {
                     let reason = text!("request-unsupported", "this server does not support that request: it runs a different \
                                version than your client; upgrade the older one");
-                    let rejection = refusal(request_id(&request), Why::UnknownRequest, reason);
+                    let rejection = refusal(request_id(&request), ErrorReason::UnknownRequest, reason);
                     return self.refuse_at_once(node, id, rejection);
                 }
                 if let Some(reason) = size::too_long(&request) {
-                    let rejection = refusal(request_id(&request), Why::Invalid, reason);
+                    let rejection = refusal(request_id(&request), ErrorReason::Invalid, reason);
                     return self.refuse_at_once(node, id, rejection);
                 }
                 let bytes = size::bytes(&request);
@@ -339,7 +339,7 @@ const fn is_pipelined(request: &Request) -> bool {
     message_id(request).is_some()
         || matches!(
             request,
-            Request::Ping(_) | Request::Feature(Asked { number: SaveCursor::NUMBER, .. })
+            Request::Ping(_) | Request::Feature(RawRequest { number: SaveCursor::NUMBER, .. })
         )
 }
 

@@ -6,12 +6,12 @@
 use crate::chat::Chat;
 use crate::chat::features::refusal_detail::RefusalDetail;
 use crate::chat::features::text_code::TextCode;
-use crate::chat::features::{Refusal, Tell as _};
+use crate::chat::features::{FeatureUpdate as _, Refusal};
 use crate::chat::sessions::Session;
 use crate::node::Node;
 use crate::types::id::{RequestId, SessionId};
 use crate::types::translatable::Text;
-use crate::wire::session::{Item, Refused, Why};
+use crate::wire::session::{ErrorReason, Item, Refused};
 
 /// The request ID in a refusal of the whole session.
 pub(crate) const SESSION: RequestId = RequestId(0);
@@ -23,21 +23,25 @@ pub(crate) const BUSY_MS: u32 = 200;
 pub(crate) struct RequestRejection {
     /// Which request, or [`SESSION`].
     request: RequestId,
-    pub(crate) code: Why,
+    pub(crate) code: ErrorReason,
     /// The human-readable reason.
     reason: Text,
     /// The retry delay, if the refusal is temporary.
     pub(crate) retry_ms: u32,
 }
 
-pub(crate) fn refusal(request: RequestId, code: Why, reason: impl Into<Text>) -> RequestRejection {
-    let retry_ms = if code == Why::Busy { BUSY_MS } else { 0 };
+pub(crate) fn refusal(
+    request: RequestId,
+    code: ErrorReason,
+    reason: impl Into<Text>,
+) -> RequestRejection {
+    let retry_ms = if code == ErrorReason::Busy { BUSY_MS } else { 0 };
     RequestRejection { request, code, reason: reason.into(), retry_ms }
 }
 
 /// A temporary refusal with a retry delay.
 pub(crate) fn busy(request: RequestId, reason: impl Into<Text>, retry_ms: u32) -> RequestRejection {
-    RequestRejection { retry_ms: retry_ms.max(1), ..refusal(request, Why::Busy, reason) }
+    RequestRejection { retry_ms: retry_ms.max(1), ..refusal(request, ErrorReason::Busy, reason) }
 }
 
 /// Drops the request ID.
@@ -69,7 +73,7 @@ impl Chat {
 
     /// Ends a session that violates the protocol.
     pub(crate) fn protocol_error(&mut self, node: &mut Node, id: SessionId, reason: &str) {
-        self.reject_session(node, id, refusal(SESSION, Why::Protocol, reason));
+        self.reject_session(node, id, refusal(SESSION, ErrorReason::Protocol, reason));
     }
 
     /// The items that report a rejection to a session.
@@ -77,24 +81,24 @@ impl Chat {
         let RequestRejection { request, code: cause, reason, retry_ms } = rejection;
         let session = self.sessions.all.get(&id);
         // An attached client retries these without showing them.
-        let is_retried = cause == Why::Busy && session.is_some_and(Session::is_live);
+        let is_retried = cause == ErrorReason::Busy && session.is_some_and(Session::is_live);
         let mut items: Vec<_> =
             if is_retried { None } else { self.text_code(id, &reason) }.into_iter().collect();
         // These tell a client how to go on with a login, so it needs them before its version is known.
         let is_login_step = matches!(
             cause,
-            Why::CodeRequired
-                | Why::WrongCode
-                | Why::SecondFactorRequired
-                | Why::LoginExpired
-                | Why::NoAccountYet
-                | Why::ApprovalPending
+            ErrorReason::CodeRequired
+                | ErrorReason::WrongCode
+                | ErrorReason::SecondFactorRequired
+                | ErrorReason::LoginExpired
+                | ErrorReason::NoAccountYet
+                | ErrorReason::ApprovalPending
         );
         let reads_detail = |session: &Session| {
             session.supports_updates() || (is_login_step && session.client.text_codes)
         };
         if session.is_some_and(reads_detail) && cause.is_finer() {
-            items.push(Item::Fact(RefusalDetail { request, why: cause }.to_fact()));
+            items.push(RefusalDetail { request, why: cause }.to_item());
         }
         items.push(Item::Refused(Refused {
             request,
@@ -110,6 +114,6 @@ impl Chat {
         let session = self.sessions.all.get(&id)?;
         let translates =
             session.client.text_codes && !session.client.unattended && session.gateway.is_none();
-        (translates && text.code().is_some()).then(|| Item::Fact(TextCode::of(text).to_fact()))
+        (translates && text.code().is_some()).then(|| TextCode::of(text).to_item())
     }
 }

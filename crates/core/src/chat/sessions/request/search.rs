@@ -17,7 +17,7 @@ use crate::chat::features::members::authors::{self, Authors};
 use crate::chat::features::room::imported_direct::readable_history;
 use crate::chat::features::room::webhooks;
 use crate::chat::features::timeline::search::{HITS_MAX, Search, SearchHit};
-use crate::chat::features::{Refusal, Tell as _};
+use crate::chat::features::{FeatureUpdate as _, Refusal};
 use crate::chat::gate::Readable;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::node::Node;
@@ -28,7 +28,7 @@ use crate::types::id::{AccountId, Origin, RequestId, RoomId, SessionId};
 use crate::types::pattern::Pattern;
 use crate::types::strings::name::fold;
 use crate::types::time::{Hlc, Key, Now};
-use crate::wire::session::{Item, Line, Plain, Request, Target, Why};
+use crate::wire::session::{ErrorReason, Item, Line, Plain, Request, Target};
 
 /// A search whose disk read is in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -66,7 +66,7 @@ fn shown_as(context: &RequestContext<'_>, name: &str) -> Result<Option<AccountId
                 name,
                 nicks
             );
-            Err((Why::NoSuchPerson, reason))
+            Err((ErrorReason::NoSuchPerson, reason))
         }
     }
 }
@@ -79,7 +79,7 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
         || search.since_ms.or(search.until_ms).is_some();
     if pattern.phrases().is_empty() && !(has_filter && search.query.trim().is_empty()) {
         return Err((
-            Why::Invalid,
+            ErrorReason::Invalid,
             text!("search-needs-word", "enter a word to search for; punctuation is ignored"),
         ));
     }
@@ -218,7 +218,7 @@ impl PendingSearch {
         }
         let entries: Vec<Line> = results.hits.iter().map(|hit| hit.line.clone()).collect();
         chat.cover_with_token(node, session, &entries);
-        chat.answer(node, session, Item::Fact(results.to_fact()));
+        chat.answer(node, session, results.to_item());
         chat.answer(node, session, Item::Done(Plain { request: self.request }));
     }
 

@@ -15,7 +15,7 @@ use crate::chat::features::Refusal;
 use crate::store::register::{Membership, Register, RegisterKey};
 use crate::text;
 use crate::types::id::Mid;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// Clients retry for less than this many milliseconds. A change dated further before the welcome
 /// comes from a clock that is behind.
@@ -31,7 +31,7 @@ impl RequestContext<'_> {
             "changed-meanwhile",
             "someone else changed that in the meantime; try again if you still want to"
         );
-        Err((Why::Conflict, reason))
+        Err((ErrorReason::Conflict, reason))
     }
 
     /// Whether this is a retry and the requester was kicked from the room after the original

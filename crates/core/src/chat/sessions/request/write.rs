@@ -16,7 +16,7 @@ use crate::types::event::{Change, EncodedBody, Identity};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
 use crate::types::translatable::Text;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// A session's write to a built-in register.
 #[derive(Clone, Copy, Debug)]
@@ -58,16 +58,16 @@ impl Chat {
         node.writable().map_err(|error| match error {
             Unwritable::Clock => {
                 let reason = text!("server-clock-off", "this server's clock is off, so it is not accepting writes");
-                refusal(request, Why::ClockSkew, reason)
+                refusal(request, ErrorReason::ClockSkew, reason)
             }
             Unwritable::Forked => {
                 let reason = text!("server-cloned", "this server is running twice (its machine was cloned), so it is not accepting writes");
-                refusal(request, Why::NotReady, reason)
+                refusal(request, ErrorReason::NotReady, reason)
             }
             Unwritable::Leaving => {
-                refusal(request, Why::NotReady, text!("server-leaving", "this server is leaving the cluster"))
+                refusal(request, ErrorReason::NotReady, text!("server-leaving", "this server is leaving the cluster"))
             }
-            Unwritable::Disk(reason) => refusal(request, Why::Storage, text!("server-disk-unwritable", "{reason}", reason)),
+            Unwritable::Disk(reason) => refusal(request, ErrorReason::Storage, text!("server-disk-unwritable", "{reason}", reason)),
             Unwritable::Behind => busy(request, "the disk can't keep up", BUSY_MS),
         })
     }
@@ -93,7 +93,7 @@ impl Chat {
         let identity = Identity { room, account, mid: name };
         let key = self
             .append_write(node, now, seen, register, identity, EncodedBody(kind, bytes))
-            .map_err(|error| (Why::Invalid, error))?;
+            .map_err(|error| (ErrorReason::Invalid, error))?;
         if mid.is_some() {
             self.sessions.record_change(account, name, key);
         }
@@ -142,7 +142,7 @@ impl Chat {
         let key = node
             .check_feature(change.feature)
             .and_then(|()| self.append_write(node, now, seen, register, identity, body))
-            .map_err(|error| (Why::Forbidden, error))?;
+            .map_err(|error| (ErrorReason::Forbidden, error))?;
         self.sessions.record_change(account, name, key);
         Ok(key)
     }
@@ -183,7 +183,7 @@ impl Chat {
                 "value-from-future",
                 "the current value was written by a clock that is far ahead; try again later"
             );
-            return Err((Why::ClockSkew, reason));
+            return Err((ErrorReason::ClockSkew, reason));
         }
         // The clock does not follow a timestamp too far ahead, which must not mask the one within
         // reach.

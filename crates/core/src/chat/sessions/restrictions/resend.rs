@@ -13,7 +13,7 @@ use crate::types::event::Event;
 use crate::types::id::{AccountId, Mid, RequestId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::types::to_bytes;
-use crate::wire::session::{Item, Plain, Why};
+use crate::wire::session::{ErrorReason, Item, Plain};
 
 const PURPOSE: &str = "chatty 1 restrictions";
 /// The maximum number of requests that wait for the disk. Further ones are refused as busy.
@@ -54,12 +54,15 @@ pub(super) struct WaitingResend {
 impl RequestContext<'_> {
     /// Puts a restriction from another server into force, and responds once later messages would name it.
     pub(crate) fn resend_restriction(&mut self, sealed: &[u8]) -> Result<(), Refusal> {
-        let invalid = || (Why::Invalid, "no server of this chat has sealed that".into());
+        let invalid = || (ErrorReason::Invalid, "no server of this chat has sealed that".into());
         let contents = Contents::open(self.node, sealed).ok_or_else(invalid)?;
         let (register, value) =
             write_of(contents.key.event().log, &contents.event).ok_or_else(invalid)?;
         if self.chat.restrictions.waiting.len() >= WAITING_MAX {
-            return Err((Why::Busy, "too many restrictions are waiting for the disk".into()));
+            return Err((
+                ErrorReason::Busy,
+                "too many restrictions are waiting for the disk".into(),
+            ));
         }
 
         // Many clients may bring the same restriction, and any of them can bring it again. It is copied once.

@@ -16,7 +16,7 @@ use crate::types::event::{Body, EncodedBody, Identity, RoomCreate};
 use crate::types::id::{AccountId, Mid, RoomId, SessionId};
 use crate::types::strings::name::composed;
 use crate::types::time::{Hlc, Now};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The context that the token key signs to derive a new group's ID.
 const GROUP_ID_CONTEXT: &str = "chatty 1 ids of rooms";
@@ -60,7 +60,7 @@ impl Chat {
                 name,
                 max
             );
-            return Err((Why::Full, reason));
+            return Err((ErrorReason::Full, reason));
         }
         let now_ms = node.clock.client_time_ms(now);
         let mut founded = 0;
@@ -83,7 +83,7 @@ impl Chat {
                 name,
                 max = founded
             );
-            return Err((Why::Full, reason));
+            return Err((ErrorReason::Full, reason));
         }
         Ok(())
     }
@@ -146,7 +146,7 @@ impl RequestContext<'_> {
         let body = EncodedBody::from(&creation(room, name));
         let key =
             self.chat.append_write(self.node, self.now, Hlc::default(), register, identity, body);
-        self.chat.sessions.await_own(self.id, key.map_err(|error| (Why::Invalid, error))?);
+        self.chat.sessions.await_own(self.id, key.map_err(|error| (ErrorReason::Invalid, error))?);
         self.chat.sessions.charge_extra(self.now, self.id, NEW_ROOM);
         self.chat.sessions.uncommitted.creating.insert(room);
         Ok(())

@@ -100,7 +100,7 @@ impl RoomAddressing {
 }
 
 impl Session {
-    /// Whether its client can decode a [`Fact`](crate::wire::session::Fact), which first-release
+    /// Whether its client can decode a [`RawUpdate`](crate::wire::session::RawUpdate), which first-release
     /// clients cannot.
     pub(crate) fn supports_updates(&self) -> bool {
         self.client.addressing == RoomAddressing::Ids

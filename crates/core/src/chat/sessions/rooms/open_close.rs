@@ -24,7 +24,7 @@ use crate::types::event::{Body, Join, Leave};
 use crate::types::id::{Mid, RoomId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::wire::session::{
-    CloseMode, Item, Line, Mode, PAGE_LINES_MAX, Plain, ROOMS_OPEN_MAX, RoomOpened, Why,
+    CloseMode, ErrorReason, Item, Line, Mode, PAGE_LINES_MAX, Plain, ROOMS_OPEN_MAX, RoomOpened,
     id_and_name,
 };
 
@@ -82,7 +82,7 @@ impl Chat {
                 "you have {max} rooms open; close one first",
                 max = ROOMS_OPEN_MAX
             );
-            return Err((Why::Full, reason));
+            return Err((ErrorReason::Full, reason));
         }
         let account = session.account;
         let now_ms = node.clock.client_time_ms(now);
@@ -272,7 +272,7 @@ impl Chat {
         let leaves =
             close.mode == CloseMode::Leave && self.end_membership(node, now, id, room, mid, "")?;
         if !leaves && !open && !left {
-            return Err((Why::NotIn, text!("not-in-room", "you are not in {name}", name)));
+            return Err((ErrorReason::NotIn, text!("not-in-room", "you are not in {name}", name)));
         }
         self.leave_room(id, room, None);
         self.answer(node, id, Item::Done(Plain { request: close.request }));

@@ -18,7 +18,9 @@ use crate::types::event::Identity;
 use crate::types::id::{Mid, RoomId, SessionId};
 use crate::types::strings::name::{check_direction, fold};
 use crate::types::time::{Hlc, Now};
-use crate::wire::session::{Item, Opened, RoomList, Target, Why, id_and_name, validate_room};
+use crate::wire::session::{
+    ErrorReason, Item, Opened, RoomList, Target, id_and_name, validate_room,
+};
 
 /// An ID that no room has.
 const NO_ROOM: RoomId = RoomId::new(0);
@@ -101,7 +103,7 @@ impl Chat {
         {
             return Ok(room);
         }
-        validate_room(name).map_err(|error| (Why::Invalid, error))?;
+        validate_room(name).map_err(|error| (ErrorReason::Invalid, error))?;
         // The ID that the name would get tells how many rooms have had it.
         if self.rooms.is_external(account) {
             return Ok(NO_ROOM);
@@ -134,7 +136,7 @@ impl Chat {
                         "target-room-deleted",
                         "the room this was meant for has been deleted"
                     );
-                    return Err((Why::Expired, reason));
+                    return Err((ErrorReason::Expired, reason));
                 }
                 Err(unknown)
             });
@@ -145,7 +147,7 @@ impl Chat {
                 "target-room-replaced",
                 "the room this was meant for has been deleted; this is a new room with the same name"
             );
-            return Err((Why::Expired, reason));
+            return Err((ErrorReason::Expired, reason));
         };
         self.record_alias(id, room, name);
         Ok(room)
@@ -254,7 +256,7 @@ impl Chat {
     /// Checks that a name has one text direction and did not belong to a room that was just
     /// deleted.
     pub(crate) fn check_name(&self, node: &Node, now: Now, name: &str) -> Result<(), Refusal> {
-        check_direction(name).map_err(|error| (Why::Invalid, error))?;
+        check_direction(name).map_err(|error| (ErrorReason::Invalid, error))?;
         let free_at = self.rooms.freed_ms(name).saturating_add(node.config.timing.max_skew_ms);
         let now = node.clock.client_time_ms(now);
         if free_at < now {
@@ -267,7 +269,7 @@ impl Chat {
             name,
             seconds
         );
-        Err((Why::Forbidden, reason))
+        Err((ErrorReason::Forbidden, reason))
     }
 }
 

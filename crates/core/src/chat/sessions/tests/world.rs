@@ -232,5 +232,5 @@ pub(super) fn refused(items: &[Arc<Item>]) -> Vec<(RequestId, Code)> {
 }
 
 pub(super) fn is_text_code(item: &Item) -> bool {
-    matches!(item, Item::Fact(update) if update.number == <TextCode as crate::chat::features::Tell>::NUMBER)
+    matches!(item, Item::Fact(update) if update.number == <TextCode as crate::chat::features::FeatureUpdate>::NUMBER)
 }

@@ -7,7 +7,7 @@ use super::Login;
 use crate::features::Feature;
 use crate::features::account::second_factor::FactorSetup;
 use crate::types::secret::Secret;
-use crate::wire::session::Asked;
+use crate::wire::session::RawRequest;
 
 /// Like [`Login`], with a code. A retry must use the same change ID.
 ///
@@ -47,7 +47,7 @@ pub enum LoginChange {
 impl LoginWithCode {
     /// Decodes it or a plain [`Login`].
     #[doc(hidden)]
-    pub fn read(request: &Asked) -> Option<Self> {
+    pub fn read(request: &RawRequest) -> Option<Self> {
         if request.number == Self::NUMBER {
             let (login, rest) = postcard::take_from_bytes(&request.what).ok()?;
             return rest.is_empty().then_some(login);

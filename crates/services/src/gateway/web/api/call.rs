@@ -7,13 +7,13 @@ use chatty_core::chat::features::account::api_tokens::PREFIXES;
 use chatty_core::chat::features::durability::ChangeStatus;
 use chatty_core::chat::features::room::naming::FindRoom;
 use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
-use chatty_core::chat::features::{Feature, Tell, Who};
+use chatty_core::chat::features::{Feature, FeatureUpdate, Who};
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RequestId, RoomId};
 use chatty_core::replica::Replica;
 use chatty_core::session::{
-    Attach, CLIENT_MINOR, Direct, Item, Level, Line, Page, Request, RoomInfo, Target, Welcome, Why,
-    by_id,
+    Attach, CLIENT_MINOR, Direct, ErrorReason, Item, Level, Line, Page, Request, RoomInfo, Target,
+    Welcome, by_id,
 };
 use chatty_core::types::message::MessageRef;
 use chatty_core::types::vector::Vector;
@@ -68,7 +68,7 @@ fn bearer_token(head: &Parts) -> Result<Vec<u8>, ApiError> {
             Ok(token.into())
         }
         _ => Err(ApiError::because(
-            Why::BadToken,
+            ErrorReason::BadToken,
             "send `Authorization: Bearer TOKEN`, with a token from `chatty token create`",
         )),
     }
@@ -107,7 +107,7 @@ pub(super) async fn inspect<T: Send + 'static>(
 }
 
 /// The updates of one type among a response's items.
-pub(super) fn updates<T: Tell>(items: &[Item]) -> impl Iterator<Item = T> {
+pub(super) fn updates<T: FeatureUpdate>(items: &[Item]) -> impl Iterator<Item = T> {
     items
         .iter()
         .filter_map(|item| if let Item::Fact(update) = item { T::read(update) } else { None })
@@ -200,9 +200,9 @@ impl Call {
         match self.feature(FindRoom { name: name.to_owned() }).await.map(|mut items| items.pop()) {
             Ok(Some(Item::Rooms(mut list))) => list.rooms.pop().ok_or_else(ApiError::unexpected),
             Ok(_) => Err(ApiError::unexpected()),
-            Err(Rejection { cause: Why::NoSuchRoom | Why::Invalid, .. }) => {
+            Err(Rejection { cause: ErrorReason::NoSuchRoom | ErrorReason::Invalid, .. }) => {
                 let reason = "there is no such room, or it is private and you are not a member";
-                Err(ApiError::because(Why::NoSuchRoom, reason))
+                Err(ApiError::because(ErrorReason::NoSuchRoom, reason))
             }
             Err(rejection) => Err(rejection.into()),
         }
@@ -218,11 +218,11 @@ impl Call {
         let user = match found.map(|mut items| items.pop()) {
             Ok(Some(Item::Participants(mut list))) => list.people.pop(),
             Ok(_) => None,
-            Err(Rejection { cause: Why::Invalid, .. }) => None,
+            Err(Rejection { cause: ErrorReason::Invalid, .. }) => None,
             Err(rejection) => return Err(rejection.into()),
         };
-        let user =
-            user.ok_or_else(|| ApiError::because(Why::NoSuchPerson, "there is no such user"))?;
+        let user = user
+            .ok_or_else(|| ApiError::because(ErrorReason::NoSuchPerson, "there is no such user"))?;
         Ok(Conversation {
             id: RoomId::direct(self.account(), user.account),
             name: format!("@{}", user.nick),
@@ -243,7 +243,7 @@ impl Call {
     ) -> Result<Vec<Item>, ApiError> {
         match self.feature(ReadMessages::new(conversation.id, selection)).await {
             // A direct conversation doesn't exist before its first message.
-            Err(Rejection { cause: Why::NoSuchRoom, .. })
+            Err(Rejection { cause: ErrorReason::NoSuchRoom, .. })
                 if conversation.target.room_name().is_none() =>
             {
                 let request = RequestId(0);
@@ -274,7 +274,7 @@ impl Call {
         let mut messages = into_page(self.select(conversation, selection).await?)?.lines;
         if messages.len() > 1 {
             let reason = "several messages have this ID; add the account ID of the one's author";
-            return Err(ApiError::because(Why::Conflict, reason));
+            return Err(ApiError::because(ErrorReason::Conflict, reason));
         }
         let reason = "there is no such message, or it was deleted";
         let found = messages.pop().and_then(|message| Some((message.identity()?, message)));

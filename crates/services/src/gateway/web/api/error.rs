@@ -1,6 +1,6 @@
 //! Error responses: a status, a stable code and a sentence.
 
-use chatty_core::session::Why;
+use chatty_core::session::ErrorReason;
 use chatty_core::wire::transfer::{RefusalCode, TransferRefusal};
 use chatty_runtime::gateway::local::Rejection;
 use hyper::StatusCode;
@@ -52,29 +52,34 @@ impl ApiError {
     }
 
     /// The error for one of the core's reasons.
-    pub(super) fn because(code: Why, reason: impl Into<String>) -> Self {
+    pub(super) fn because(code: ErrorReason, reason: impl Into<String>) -> Self {
         let status = match code {
-            Why::Invalid | Why::Protocol => StatusCode::BAD_REQUEST,
-            Why::BadToken => StatusCode::UNAUTHORIZED,
-            Why::Unknown | Why::NoSuchRoom | Why::NoSuchPerson | Why::NotIn => {
-                StatusCode::NOT_FOUND
+            ErrorReason::Invalid | ErrorReason::Protocol => StatusCode::BAD_REQUEST,
+            ErrorReason::BadToken => StatusCode::UNAUTHORIZED,
+            ErrorReason::Unknown
+            | ErrorReason::NoSuchRoom
+            | ErrorReason::NoSuchPerson
+            | ErrorReason::NotIn => StatusCode::NOT_FOUND,
+            ErrorReason::Conflict | ErrorReason::Expired | ErrorReason::NameTaken => {
+                StatusCode::CONFLICT
             }
-            Why::Conflict | Why::Expired | Why::NameTaken => StatusCode::CONFLICT,
-            Why::Busy => StatusCode::TOO_MANY_REQUESTS,
-            Why::NotReady | Why::NotHere | Why::ClockSkew | Why::BadMid | Why::Storage => {
-                StatusCode::SERVICE_UNAVAILABLE
-            }
+            ErrorReason::Busy => StatusCode::TOO_MANY_REQUESTS,
+            ErrorReason::NotReady
+            | ErrorReason::NotHere
+            | ErrorReason::ClockSkew
+            | ErrorReason::BadMid
+            | ErrorReason::Storage => StatusCode::SERVICE_UNAVAILABLE,
             _ => StatusCode::FORBIDDEN,
         };
         Self::new(status, code.word(), reason)
     }
 
     pub(super) fn invalid(reason: impl Into<String>) -> Self {
-        Self::because(Why::Invalid, reason)
+        Self::because(ErrorReason::Invalid, reason)
     }
 
     pub(super) fn unavailable(reason: impl Into<String>) -> Self {
-        Self::because(Why::NotReady, reason)
+        Self::because(ErrorReason::NotReady, reason)
     }
 
     pub(super) fn not_found(code: &'static str, reason: impl Into<String>) -> Self {
@@ -111,11 +116,13 @@ impl From<Rejection> for ApiError {
 impl From<TransferRefusal> for ApiError {
     fn from(TransferRefusal { code, reason }: TransferRefusal) -> Self {
         match code {
-            RefusalCode::Forbidden | RefusalCode::Expired => Self::because(Why::Forbidden, reason),
+            RefusalCode::Forbidden | RefusalCode::Expired => {
+                Self::because(ErrorReason::Forbidden, reason)
+            }
             RefusalCode::Deleted => Self::not_found("no-such-message", reason),
             RefusalCode::Incomplete => Self::not_found("no-such-file", reason),
             RefusalCode::Invalid => Self::invalid(reason),
-            RefusalCode::NoSpace => Self::because(Why::Storage, reason),
+            RefusalCode::NoSpace => Self::because(ErrorReason::Storage, reason),
             _ => Self::unavailable(reason),
         }
     }

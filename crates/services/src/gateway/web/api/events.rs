@@ -8,7 +8,7 @@ use std::io;
 use std::time::Duration;
 
 use bytes::Bytes;
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::timeline::annotations::MessagesStale;
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::{Gap, Item, Moved, Shown};

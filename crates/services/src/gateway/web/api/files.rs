@@ -6,7 +6,7 @@
 use chatty_core::chat::features::timeline::annotations::DeleteMessage;
 use chatty_core::chat::features::timeline::files::{CheckUpload, FileTickets, GetFileTickets};
 use chatty_core::event::Identity;
-use chatty_core::session::{Level, Why};
+use chatty_core::session::{ErrorReason, Level};
 use chatty_core::types::file::{FileState, PIECE_BYTES};
 use chatty_core::types::message::Extras;
 use chatty_core::wire::transfer::TransferStatus;
@@ -71,7 +71,7 @@ pub(super) async fn receive(
     let size =
         size.ok_or_else(|| ApiError::new(StatusCode::LENGTH_REQUIRED, "length-required", reason))?;
     call.feature(CheckUpload::new(size)).await.map_err(|rejection| match rejection.cause {
-        Why::Full => ApiError::too_large(rejection.reason),
+        ErrorReason::Full => ApiError::too_large(rejection.reason),
         _ => rejection.into(),
     })?;
     let permit = call.gateway.admit_file_request(call.from).await?;

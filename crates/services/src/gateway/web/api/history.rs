@@ -5,7 +5,7 @@ use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::chat::features::timeline::search::{
     HITS_MAX, QUERY_BYTES_MAX, Search, SearchResults,
 };
-use chatty_core::session::{Line, PAGE_LINES_MAX, ROOM_CHARS_MAX, Why};
+use chatty_core::session::{ErrorReason, Line, PAGE_LINES_MAX, ROOM_CHARS_MAX};
 use chatty_core::types::time::Key;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -167,7 +167,7 @@ pub(super) async fn search(
     search.limit = limit(query.limit);
     let items = match call.feature(search).await {
         // The query has no words, so nothing matches it.
-        Err(rejection) if rejection.cause == Why::Invalid => {
+        Err(rejection) if rejection.cause == ErrorReason::Invalid => {
             return Ok(Json(Page { messages: Vec::new(), next: None, complete: true }));
         }
         items => items?,

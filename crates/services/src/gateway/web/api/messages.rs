@@ -8,7 +8,7 @@ use chatty_core::chat::features::timeline::replies::SendReply;
 use chatty_core::chat::features::timeline::urgent::SendMessage;
 use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_core::id::Mid;
-use chatty_core::session::{Item, Level, Request, Send, Sent, Why, check_text};
+use chatty_core::session::{ErrorReason, Item, Level, Request, Send, Sent, check_text};
 use chatty_core::types::annotation::check_reaction;
 use chatty_core::types::content::{Kind, forward_text};
 use chatty_core::types::message::{Extras, MessageRef, MessageUpdate, Reply};
@@ -116,7 +116,9 @@ impl Destination {
     ) -> Result<Sent, ApiError> {
         let mid = self.mid(call).await?;
         let mut sent = self.post_as(call, mid, text, extras).await;
-        if self.key.is_some() && sent.as_ref().is_err_and(|error| error.cause == Why::Expired) {
+        if self.key.is_some()
+            && sent.as_ref().is_err_and(|error| error.cause == ErrorReason::Expired)
+        {
             // The room retains less than the age of a key's ID. A duplicate is better than a loss.
             let mid = call.new_mid()?;
             sent = self.post_as(call, mid, text, extras).await;
@@ -124,7 +126,9 @@ impl Destination {
         match sent.map(|mut items| items.pop()) {
             Ok(Some(Item::Sent(sent))) => Ok(sent),
             Ok(_) => Err(ApiError::unexpected()),
-            Err(Rejection { cause: Why::Conflict, .. }) if self.key.is_some() => Err(reused_key()),
+            Err(Rejection { cause: ErrorReason::Conflict, .. }) if self.key.is_some() => {
+                Err(reused_key())
+            }
             Err(rejection) => Err(rejection.into()),
         }
     }
@@ -169,7 +173,7 @@ impl Destination {
 pub(super) fn reused_key() -> ApiError {
     let reason =
         "that Idempotency-Key was used for a different message; use a new key for each one";
-    ApiError::because(Why::Conflict, reason)
+    ApiError::because(ErrorReason::Conflict, reason)
 }
 
 fn idempotency_key(call: &Call) -> Result<Option<IdempotencyKey>, ApiError> {

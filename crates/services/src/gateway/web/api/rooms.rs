@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use chatty_core::chat::features::LegacyRequest as _;
 use chatty_core::chat::features::{Close, ListRooms, Open, Who};
 use chatty_core::session::Level;
-use chatty_core::session::{CloseMode, Item, Mode, RoomInfo, Why, by_id};
+use chatty_core::session::{CloseMode, ErrorReason, Item, Mode, RoomInfo, by_id};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -113,7 +113,7 @@ pub(super) async fn leave(mut call: Call, _: NoQuery, (): ()) -> Result<Level, A
         .request(|request| Close { request, room, mode: CloseMode::Leave }.with_mid(request, mid))
         .await
     {
-        Err(rejection) if rejection.cause != Why::NotIn => Err(rejection.into()),
+        Err(rejection) if rejection.cause != ErrorReason::NotIn => Err(rejection.into()),
         items => Ok(call.level_after(items.unwrap_or_default()).await),
     }
 }

@@ -5,7 +5,7 @@ use chatty_core::chat::features::profiles::{
     PeoplePage, ProfileList, STATUS_CHARS_MAX, SearchPeople, SetPhoto, TITLE_CHARS_MAX,
     UpdateProfile, UserProfile, UserStatus,
 };
-use chatty_core::session::{Level, Target, Why};
+use chatty_core::session::{ErrorReason, Level, Target};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -103,7 +103,7 @@ async fn profile(call: &mut Call) -> Result<UserProfile, ApiError> {
     };
     let response = call.feature(GetProfiles::new(vec![account], Vec::new())).await?;
     let found = updates(&response).find_map(|mut list: ProfileList| list.profiles.pop());
-    found.ok_or_else(|| ApiError::because(Why::NoSuchPerson, "there is no such user"))
+    found.ok_or_else(|| ApiError::because(ErrorReason::NoSuchPerson, "there is no such user"))
 }
 
 pub(super) async fn get(mut call: Call, _: NoQuery, (): ()) -> Result<Json<User>, ApiError> {

@@ -87,7 +87,7 @@ fn updates_neither_count_as_unread_nor_notify() {
 fn stale_messages_are_read_again_until_all_have_come() {
     let entries = numbered(1..=3);
     let mut front_end = in_deck(&entries);
-    front_end.item(Item::Fact(MessagesStale::missed(None).to_fact()));
+    front_end.item(MessagesStale::missed(None).to_item());
     front_end.updates(&entries[1], Annotations::deleted());
     // The page is cut by size.
     front_end.reads_back(&[with(&entries[2], &reacted("👍", &[(ME, "bosun")]))], true);
@@ -113,7 +113,7 @@ fn reopened_room_reads_what_its_page_lacks() {
 #[test]
 fn erased_account_loses_its_messages_at_once() {
     let mut front_end = in_deck(&[message(1, COOK, "soup", None), message(2, ME, "tea", None)]);
-    front_end.item(Item::Fact(MessagesStale::erased(COOK).to_fact()));
+    front_end.item(MessagesStale::erased(COOK).to_item());
     front_end.receives(&message(3, COOK, "late", None));
     assert_eq!(front_end.texts(), ["tea"]);
 }
@@ -139,7 +139,7 @@ fn imported_message_can_be_changed_while_its_identity_is_the_users() {
     for is_held in [true, false] {
         let mut own = OwnIdentities::default();
         own.identities.extend(is_held.then_some(author));
-        front_end.item(Item::Fact(own.to_fact()));
+        front_end.item(own.to_item());
         let entry = front_end.entry("soup");
         assert_eq!([entry.can_edit, entry.can_delete], [is_held; 2]);
     }
@@ -291,9 +291,8 @@ fn typing_is_announced_sparingly_and_not_for_commands() {
 #[test]
 fn typing_shows_until_its_deadline_or_the_message() {
     let mut front_end = in_deck(&[]);
-    let typing = |account, nick: &str| {
-        Item::Fact(Typing::new(RoomId::public("deck"), account, nick.into()).to_fact())
-    };
+    let typing =
+        |account, nick: &str| Typing::new(RoomId::public("deck"), account, nick.into()).to_item();
     front_end.item(typing(COOK, "cook"));
     front_end.item(typing(MATE, "mate"));
     assert_eq!(front_end.active().typing, ["cook", "mate"]);
@@ -306,7 +305,7 @@ fn typing_shows_until_its_deadline_or_the_message() {
     front_end
         .view
         .preferences
-        .on_update(&Settings { settings: vec![Setting::Ignored(COOK)] }.to_fact());
+        .on_update(&Settings { settings: vec![Setting::Ignored(COOK)] }.to_raw());
     front_end.item(typing(COOK, "cook"));
     assert!(front_end.active().typing.is_empty());
 }
@@ -334,7 +333,7 @@ fn scroll_position_survives_the_deletion_of_its_entry() {
 fn reactions_of_a_blocked_user_are_hidden() {
     let soup = message(1, ME, "soup", None);
     let mut front_end = in_deck(std::slice::from_ref(&soup));
-    front_end.item(Item::Fact(Settings { settings: vec![Setting::Ignored(COOK)] }.to_fact()));
+    front_end.item(Settings { settings: vec![Setting::Ignored(COOK)] }.to_item());
     front_end.updates(&soup, reacted("👎", &[(COOK, "cook")]));
     assert_eq!(front_end.entry("soup").reactions, []);
     front_end.updates(&soup, reacted("👎", &[(COOK, "cook"), (ME, "bosun")]));

@@ -29,7 +29,7 @@ fn prepared() -> PreparedFile {
 pub(super) fn with_file(at: u64, author: AccountId, caption: &str) -> Sent {
     let entry = message(at, author, &attachment().text_with(caption), None);
     let details = MessageDetails::with_extras([0; 16], Extras::new(None, Some(attachment())));
-    let body = details.encode_after(&entry.event.body().unwrap(), &Besides::default());
+    let body = details.encode_after(&entry.event.body().unwrap(), &TrailingFields::default());
     Sent { origin: entry.origin, event: Arc::new(Event { body, ..*entry.event }) }
 }
 
@@ -57,7 +57,7 @@ impl TestFrontEnd {
     fn issues(&mut self, ticket: &str, state: FileState) {
         let GetFileTickets { room, messages, .. } = self.requested().pop().unwrap();
         let files = messages.into_iter().map(|it| FileAccess::new(it, ticket.into(), state));
-        self.item(Item::Fact(FileTickets::new(room, files.collect()).to_fact()));
+        self.item(FileTickets::new(room, files.collect()).to_item());
     }
 
     /// How many tickets each request asked for.

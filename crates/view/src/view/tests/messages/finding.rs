@@ -3,6 +3,7 @@
 use chatty_protocol::features::timeline::search::{Search, SearchHit, SearchResults};
 
 use super::*;
+use crate::conversations::PAGE;
 use crate::messages::link;
 use crate::model::{RequestStatus, TextSpan};
 
@@ -95,7 +96,7 @@ fn finds(front_end: &mut TestFrontEnd, entries: &[Sent], next: Option<Key>) {
     results.id = front_end.requested::<Search>().pop().unwrap().id;
     results.next = next;
     results.hits = entries.iter().map(hit).collect();
-    front_end.item(Item::Fact(results.to_fact()));
+    front_end.item(results.to_item());
 }
 
 #[test]

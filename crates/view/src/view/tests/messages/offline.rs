@@ -13,7 +13,7 @@ use chatty_protocol::features::room::group::GroupMembers;
 use chatty_protocol::features::timeline::annotations::{
     DeleteMessage, EditMessage, MessagesStale, React,
 };
-use chatty_protocol::session::{ACTIVITY_SINCE, Asked};
+use chatty_protocol::session::{ACTIVITY_SINCE, RawRequest};
 
 use super::*;
 use crate::model::PendingChange;
@@ -94,7 +94,7 @@ impl Device {
     }
 
     /// Confirms that the queue is stored, and returns the requests that this releases, unanswered.
-    fn store_changes(&mut self) -> Vec<Asked> {
+    fn store_changes(&mut self) -> Vec<RawRequest> {
         let now = self.app.now();
         let version = self.app.view.changes_version();
         self.app.view.on_changes_stored(now, Some(version));
@@ -117,7 +117,7 @@ fn only_in_thread(at: u64, text: &str, root: &Sent) -> Sent {
     let line = message(at, COOK, text, Some(root));
     let mut details = line.event.details();
     details.attention.is_thread_only = true;
-    let body = details.encode_after(&line.event.body().unwrap(), &Besides::default());
+    let body = details.encode_after(&line.event.body().unwrap(), &TrailingFields::default());
     Sent { event: Arc::new(Event { body, ..(*line.event).clone() }), ..line }
 }
 
@@ -139,7 +139,7 @@ fn next_start_shows_the_list_the_members_and_rooms_that_were_never_opened() {
     let cook = Person { account: COOK, nick: "cook".into(), rank: Rank::Op, state: State::Here };
     let members =
         MembersUpdate { room: RoomId::public("deck"), count: 1, here: 1, people: vec![cook] };
-    device.app.item(Item::Fact(members.to_fact()));
+    device.app.item(members.to_item());
     device.app.receives(&message(2, COOK, "live", None));
     device.app.pass(1000);
     assert_eq!((device.app.opens.len(), device.app.marked.len()), (1, 0));
@@ -190,7 +190,7 @@ fn live_changes_reach_the_stored_cache() {
     let mut device = Device::filled(&[&lines[..], &[message(3, ME, "third", None)]].concat());
     device.app.updates(&lines[1], Annotations::deleted());
     assert!(!device.stores("second") && device.stores("first"));
-    device.app.item(Item::Fact(MessagesStale::erased(COOK).to_fact()));
+    device.app.item(MessagesStale::erased(COOK).to_item());
     assert!(!device.stores("first"));
     device.app.updates(&message(3, ME, "third", None), edited(1, "fourth"));
     device.app.pass(1000);
@@ -218,7 +218,7 @@ fn page_that_is_refused_is_removed() {
 #[test]
 fn cache_is_cleared_by_the_setting_an_older_server_revocation_and_suspension() {
     let endings: [fn(&mut TestFrontEnd); 4] = [
-        |app| app.item(Item::Fact(OfflinePolicy::new(0).to_fact())),
+        |app| app.item(OfflinePolicy::new(0).to_item()),
         |app| {
             app.minor = ANNOTATIONS_SINCE;
             app.fails_over();
@@ -240,7 +240,7 @@ fn cache_is_cleared_by_the_setting_an_older_server_revocation_and_suspension() {
 #[test]
 fn blocked_users_stay_hidden_offline() {
     let mut device = Device::filled(&[message(1, COOK, "spam", None), message(2, ME, "tea", None)]);
-    device.app.item(Item::Fact(Settings { settings: vec![Setting::Ignored(COOK)] }.to_fact()));
+    device.app.item(Settings { settings: vec![Setting::Ignored(COOK)] }.to_item());
     device.app.pass(1000);
     assert_eq!(device.restart().app.texts(), ["tea"]);
 }
@@ -335,7 +335,7 @@ fn changes_show_as_pending_survive_a_restart_and_are_sent_once_in_order() {
     let again = device.store_changes().into_iter().filter(|it| numbers.contains(&it.number));
     let again: Vec<_> = again.collect();
     let content =
-        |all: &[Asked]| all.iter().map(|it| (it.mid, it.what.clone())).collect::<Vec<_>>();
+        |all: &[RawRequest]| all.iter().map(|it| (it.mid, it.what.clone())).collect::<Vec<_>>();
     assert_eq!(content(&again), content(&sent));
     again.iter().for_each(|it| device.app.item(Item::Done(Plain { request: it.request })));
     assert_eq!(device.restart().app.entry("tee").pending, None);
@@ -453,9 +453,9 @@ fn sidebar_keeps_its_sections_offline_and_forgets_a_group_that_was_left() {
     listing.room = galley;
     device.app.receive_listing(listing);
     for update in [
-        Favourites::new(vec![galley]).to_fact(),
-        ArchiveStatus::new(galley, true).to_fact(),
-        GroupMembers::new(galley, vec![(MATE, "first-mate".into())]).to_fact(),
+        Favourites::new(vec![galley]).to_raw(),
+        ArchiveStatus::new(galley, true).to_raw(),
+        GroupMembers::new(galley, vec![(MATE, "first-mate".into())]).to_raw(),
     ] {
         device.app.item(Item::Fact(update));
     }
@@ -465,7 +465,7 @@ fn sidebar_keeps_its_sections_offline_and_forgets_a_group_that_was_left() {
         Device::start(device.cache.clone(), Vec::new()).app.screen().conversations.pop().unwrap();
     assert!(listed.is_favourite && listed.is_archived && listed.group.is_some());
     let left = ConversationsUpdate { gone: vec![galley], ..ConversationsUpdate::default() };
-    device.app.item(Item::Fact(left.to_fact()));
+    device.app.item(left.to_item());
     assert!(!device.stores("first-mate"));
 }
 

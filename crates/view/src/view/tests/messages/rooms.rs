@@ -36,8 +36,8 @@ fn current(recent: &[Sent]) -> TestFrontEnd {
     app
 }
 
-fn report(app: &mut TestFrontEnd, update: &impl Tell) {
-    app.item(Item::Fact(update.to_fact()));
+fn report(app: &mut TestFrontEnd, update: &impl FeatureUpdate) {
+    app.item(update.to_item());
 }
 
 /// Acts, and returns the ID of the resulting request without answering it.
@@ -50,7 +50,7 @@ fn unanswered(app: &mut TestFrontEnd, action: Action) -> RequestId {
     request.expect("a request")
 }
 
-fn refuse(app: &mut TestFrontEnd, action: Action, reason: Why) {
+fn refuse(app: &mut TestFrontEnd, action: Action, reason: ErrorReason) {
     let request = unanswered(app, action);
     refused_for(request, reason).into_iter().for_each(|item| app.item(item));
 }
@@ -75,7 +75,7 @@ fn form_adds_everyone_it_can_and_reports_refusals() {
         [AddMember::new(deck(), UserRef::Nick("cook".into()))]
     );
     assert_eq!(app.screen().rooms.status, RequestStatus::Failed("no".into()));
-    refuse(&mut app, add(&["cook"]), Why::PersonIn);
+    refuse(&mut app, add(&["cook"]), ErrorReason::PersonIn);
     assert_eq!(app.screen().rooms.status, RequestStatus::Done);
 }
 
@@ -84,7 +84,7 @@ fn invite_adds_a_user_or_else_admits_them() {
     let mut app = current(&[]);
     app.types("/invite cook");
     assert_eq!(app.texts(), ["Added cook to the room."]);
-    refuse(&mut app, Action::RunCommand("/invite mate".into()), Why::JoinFirst);
+    refuse(&mut app, Action::RunCommand("/invite mate".into()), ErrorReason::JoinFirst);
     assert_eq!(
         app.requested::<AdmitUser>(),
         [AdmitUser { room: deck(), whom: UserRef::Nick("mate".into()) }]
@@ -120,7 +120,7 @@ fn user_is_told_once_who_added_them() {
 fn favourite_shows_at_once_and_follows_refusals_and_other_devices() {
     let mut app = current(&[]);
     let star = || Action::Rooms(RoomAction::SetFavourite(room("deck"), true));
-    refuse(&mut app, star(), Why::Full);
+    refuse(&mut app, star(), ErrorReason::Full);
     assert!(!app.active().is_favourite);
     app.act(star());
     assert_eq!(app.requested::<SetFavourite>(), [SetFavourite::new(deck(), true)]);
@@ -153,8 +153,7 @@ fn newcomer_lands_in_the_first_default_room() {
     for names in [["deck", "galley"], ["galley", "deck"]] {
         let list = names.map(|name| listed(name, 0, 0)).to_vec();
         let mut app = TestFrontEnd::before_any_server(ServerAge::Now, list, vec![]);
-        app.held =
-            Some(vec![Item::Fact(DefaultRooms::new(names.map(RoomId::public).to_vec()).to_fact())]);
+        app.held = Some(vec![DefaultRooms::new(names.map(RoomId::public).to_vec()).to_item()]);
         app.pass(0);
         app.release_responses();
         assert_eq!(app.active().name, names[0]);

@@ -13,7 +13,7 @@ use chatty_net::{
 use chatty_protocol::event::{Body, Event, Msg, Retention};
 use chatty_protocol::features::room::naming::FindRoom;
 use chatty_protocol::features::{Close, Feature as _, Open, Topic};
-use chatty_protocol::id::{ClusterId, Mid, Origin, RequestId, RoomId, ServerId, Slot};
+use chatty_protocol::id::{ClusterId, Mid, Origin, RequestId, RoomId, ServerId, ServerName};
 use chatty_protocol::kit;
 use chatty_protocol::session::{
     Code, IDS_SINCE, Item, Line, OpenedRoom, Plain, Pong, Refused, Request, RoomInfo, RoomList,
@@ -51,8 +51,9 @@ impl Fixture {
     async fn at(rooms: Rooms) -> Self {
         let authority = Authority::generate(ClusterId::new(1)).unwrap();
         let cluster = authority.cluster();
-        let slot = Slot::new("s1").unwrap();
-        let identity = Identity { cluster, slot, generation: 1, server: ServerId::new(1) };
+        let server_name = ServerName::new("s1").unwrap();
+        let identity =
+            Identity { cluster, slot: server_name, generation: 1, server: ServerId::new(1) };
         let endpoint = Endpoint::server(ServerEndpointConfig {
             listen: (Ipv4Addr::LOCALHOST, 0).into(),
             credentials: authority.issue_server(&identity, SERVER_VALIDITY).unwrap(),
@@ -194,7 +195,7 @@ fn welcome() -> Welcome {
     Welcome {
         minor: IDS_SINCE,
         cluster: ClusterId::new(1),
-        server: Slot::new("s1").unwrap(),
+        server: ServerName::new("s1").unwrap(),
         origin: Origin::new(1),
         servers: vec![],
         account: ANN,

@@ -6,7 +6,7 @@ mod messages;
 
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::members::member_list::{Person, State as Where};
-use chatty_protocol::id::{AccountId, RoomId, Slot};
+use chatty_protocol::id::{AccountId, RoomId, ServerName};
 use chatty_view::{
     ActiveConversation, Author, ConversationSummary, DeliveryState, EntryId, EntryKind,
     HistoryState, Member, MemberList, Presence, Role, ServerStatus, TextSpan, TimelineEntry,
@@ -168,7 +168,7 @@ fn person(nick: &str, rank: Rank, state: Where) -> Member {
 }
 
 fn server(name: &str, is_up: bool, is_mine: bool) -> ServerStatus {
-    ServerStatus::new(Slot::new(name).unwrap(), is_up, is_mine)
+    ServerStatus::new(ServerName::new(name).unwrap(), is_up, is_mine)
 }
 
 fn deck(entries: Vec<TimelineEntry>) -> ActiveConversation {

@@ -5,7 +5,9 @@ pub use chatty_protocol::features::account::login::status::{GetLoginStatus, Logi
 
 use crate::chat::features::account::provider::{expiry, has_former_issuer};
 use crate::chat::features::account::second_factor;
-use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{
+    CommitContext, FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::rooms::Rooms;
@@ -54,7 +56,7 @@ impl FeatureHandler for GetLoginStatus {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let status = login_status(context.rooms(), context.account());
-        context.answer(Item::Fact(status.to_fact()));
+        context.answer(status.to_item());
         context.done();
         Ok(())
     }

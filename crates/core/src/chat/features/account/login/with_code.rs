@@ -17,7 +17,7 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, Mid};
 use crate::types::to_bytes;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for LoginWithCode {
     const ACCESS: Access<Self> = Access::new(
@@ -96,7 +96,7 @@ fn apply_login_change(
                 "second-factor-must-stay",
                 "this chat requires a second factor; you can replace yours, but not turn it off"
             );
-            return Err((Why::Forbidden, reason));
+            return Err((ErrorReason::Forbidden, reason));
         }
         Some(LoginChange::RemoveFactor) if rooms.has_second_factor(account) => {
             attempt.check_code(context, &login.code)?;
@@ -121,5 +121,5 @@ fn require_password_in_use(
         "password-replaced-by-provider",
         "single sign-on replaced this password; ask the owner for a reset link"
     );
-    context.rooms().password(account).map(drop).ok_or((Why::Forbidden, reason))
+    context.rooms().password(account).map(drop).ok_or((ErrorReason::Forbidden, reason))
 }

@@ -23,7 +23,7 @@ use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::strings::invisible::is_invisible;
-use crate::wire::session::{NICK_CHARS_MAX, Why};
+use crate::wire::session::{ErrorReason, NICK_CHARS_MAX};
 
 /// The characters of a nickname that are kept free for a number.
 const NUMBER_CHARS: usize = 6;
@@ -82,7 +82,7 @@ pub(crate) fn check_linkable(
             "you have already linked the account {nick}; the owner can unlink it",
             nick = context.nick_of(found.account)
         );
-        return Err((Why::Conflict, reason));
+        return Err((ErrorReason::Conflict, reason));
     }
     let is_other =
         |subject: Subject| subject.issuer == found.subject.issuer && subject != found.subject;
@@ -91,7 +91,7 @@ pub(crate) fn check_linkable(
             "provider-account-linked",
             "that account is linked to someone else; the owner can unlink it"
         );
-        return Err((Why::Conflict, reason));
+        return Err((ErrorReason::Conflict, reason));
     }
     if rooms.wanted_nick(account).is_none()
         && rooms.accounts() >= context.node.config.limits.accounts
@@ -100,7 +100,7 @@ pub(crate) fn check_linkable(
             "limit-accounts",
             "this cluster has reached its account limit; log in with an existing account"
         );
-        return Err((Why::Full, reason));
+        return Err((ErrorReason::Full, reason));
     }
     context.require_login_features()
 }

@@ -6,7 +6,7 @@ pub use chatty_protocol::features::account::reset::list::{
 };
 
 use super::REVOKED;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::values::StoredLink;
@@ -14,7 +14,7 @@ use crate::chat::registers::{RESET_LINK, Trailing};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::{Item, Why};
+use crate::wire::session::{ErrorReason, Item};
 
 /// The maximum number of links in a list. The newest are listed.
 const LISTED_MAX: usize = 1000;
@@ -49,7 +49,7 @@ impl FeatureHandler for ListResetLinks {
             })
             .collect();
         links.sort_by_key(|link| std::cmp::Reverse(link.expires_ms));
-        links.iter().take(LISTED_MAX).for_each(|link| context.answer(Item::Fact(link.to_fact())));
+        links.iter().take(LISTED_MAX).for_each(|link| context.answer(link.to_item()));
         context.done();
         Ok(())
     }
@@ -69,7 +69,7 @@ impl FeatureHandler for RevokeResetLink {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let link = StoredLink::of(context.rooms(), self.0);
         let link = link.ok_or((
-            Why::Unknown,
+            ErrorReason::Unknown,
             text!("no-such-reset-link", "That user has no reset link. Check the list."),
         ))?;
         context.change(

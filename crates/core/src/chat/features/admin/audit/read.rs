@@ -6,7 +6,7 @@ pub use chatty_protocol::features::admin::audit::read::{
 use chatty_protocol::features::admin::audit::read::{AuditEntryFields, AuditPageFields};
 
 use crate::chat::access::Permission;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::ownership::owner;
@@ -138,6 +138,6 @@ pub(crate) fn finish_read(
         is_complete: chat.is_complete(node, now),
     }
     .build();
-    chat.answer(node, session, Item::Fact(page.to_fact()));
+    chat.answer(node, session, page.to_item());
     chat.answer(node, session, Item::Done(Plain { request: request_id }));
 }

@@ -25,7 +25,7 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The maximum number of masks in a room, and of voiced users in it.
 const STORED_MAX: usize = 10_000;
@@ -148,12 +148,13 @@ fn write_mode(
                 "room-key-invalid",
                 "a key must be one word without commas, and can't be * or start with a colon"
             );
-            Err((Why::Invalid, reason))
+            Err((ErrorReason::Invalid, reason))
         }
         RoomMode::Key(key) => context.change(registers::room_key(room), key),
-        RoomMode::Limit(Some(0)) => {
-            Err((Why::Invalid, text!("member-limit-zero", "the member limit must be at least 1")))
-        }
+        RoomMode::Limit(Some(0)) => Err((
+            ErrorReason::Invalid,
+            text!("member-limit-zero", "the member limit must be at least 1"),
+        )),
         RoomMode::Limit(limit) => context.change(registers::member_limit(room), limit),
         RoomMode::Moderator(nick, on) => {
             let account = member_named(context, room, nick)?;
@@ -189,7 +190,7 @@ fn set_posting(
         return Ok(());
     }
     // Older servers know this register, but would enforce only the strictest restriction.
-    context.node.check_feature(ROOM_MODES).map_err(|error| (Why::Forbidden, error))?;
+    context.node.check_feature(ROOM_MODES).map_err(|error| (ErrorReason::Forbidden, error))?;
     context.change(registers::writers(room), &(posting.writers(), Trailing::of(posting)))
 }
 
@@ -203,7 +204,7 @@ fn member_named(
         let nick = context.nick_of(account);
         let name = context.name_of(room)?;
         return Err((
-            Why::PersonNotIn,
+            ErrorReason::PersonNotIn,
             text!("user-not-in-room", "{nick} is not in {name}", nick, name),
         ));
     }
@@ -228,7 +229,7 @@ fn set_moderator(
     }
     if !on && account != context.account() {
         return Err((
-            Why::OpsOnly,
+            ErrorReason::OpsOnly,
             text!("founder-role-own", "only the founder can give up their own role"),
         ));
     }
@@ -280,7 +281,7 @@ fn add_mask(
             "a mask must be one word of at most {max} bytes without commas, such as spam*!*@*",
             max = MASK_BYTES_MAX
         );
-        return Err((Why::Invalid, reason));
+        return Err((ErrorReason::Invalid, reason));
     }
     let rooms = context.rooms();
     if masks::contains(rooms, room, list, &mask) {
@@ -294,7 +295,7 @@ fn add_mask(
             "this list has reached the limit of {max} masks; remove one first",
             max = MASKS_MAX
         );
-        return Err((Why::Full, reason));
+        return Err((ErrorReason::Full, reason));
     }
     store_mask(context, room, list, mask, true)
 }

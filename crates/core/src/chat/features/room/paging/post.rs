@@ -22,7 +22,7 @@ use crate::types::message::{EditTrailer, Extras, PagedAlert};
 use crate::types::secret_link::SECRET_BYTES_MAX;
 use crate::types::time::Hlc;
 use crate::types::{first_sixteen, to_bytes};
-use crate::wire::session::{Line, ServerState, Why};
+use crate::wire::session::{ErrorReason, Line, ServerState};
 
 const DAY_MS: u64 = 24 * 3_600_000;
 /// How far a sender's clock can be ahead without giving an alert a second message on its first day.
@@ -278,11 +278,11 @@ impl FeatureHandler for PostAlerts {
         let webhook = StoredWebhook::authenticate(rooms, key, context.clock_ms(), &self.secret)?;
         let Some(group) = rooms.get(registers::paged_group(webhook.account)).map(str::to_owned)
         else {
-            return Err((Why::Invalid, "this webhook pages nobody".into()));
+            return Err((ErrorReason::Invalid, "this webhook pages nobody".into()));
         };
         if self.reports.len() > ALERTS_PER_REQUEST_MAX || !self.reports.iter().all(Report::is_valid)
         {
-            return Err((Why::Invalid, "too many alerts, or one is too long".into()));
+            return Err((ErrorReason::Invalid, "too many alerts, or one is too long".into()));
         }
         let MessageLookup::Several(lines) = &context.lookup else {
             context.look_up_all(candidates(context, &webhook, &self.reports));

@@ -5,7 +5,7 @@ use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::account::ntfy;
 use crate::chat::features::room::webhooks::{StoredWebhook, pay_scan};
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::notifications::push::on_call::OnCallTeam;
 use crate::chat::registers;
@@ -139,7 +139,7 @@ impl FeatureHandler for GetPaging {
         for group in groups.into_iter().flatten() {
             status.fallbacks.extend(chat.rooms.fallback(group).map(|to| (group.to_owned(), to)));
         }
-        context.answer(Item::Fact(status.to_fact()));
+        context.answer(status.to_item());
         context.done();
         Ok(())
     }

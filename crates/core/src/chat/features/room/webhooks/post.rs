@@ -6,7 +6,9 @@ pub use chatty_protocol::features::room::webhooks::post::{
 
 use super::StoredWebhook;
 use crate::chat::features::room::paging::WebhookPages;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, Tell as _, TextField};
+use crate::chat::features::{
+    FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, TextField,
+};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::types::event::TEXT_BYTES_MAX;
@@ -23,7 +25,7 @@ fn post_message(
     let webhook = StoredWebhook::authenticate(rooms, context.token_key(), now_ms, &request.secret)?;
     if request.text.is_empty() {
         if rooms.has(registers::paged_group(webhook.account)) {
-            context.answer(Item::Fact(WebhookPages::default().to_fact()));
+            context.answer(WebhookPages::default().to_item());
         }
         context.done();
     } else {

@@ -15,7 +15,7 @@ use crate::chat::{access, registers};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::token::TokenKey;
-use crate::wire::session::Why;
+use crate::wire::session::ErrorReason;
 
 /// The key derivation contexts of a secret's random part, its tag, and the hash that is stored.
 const SECRET_CONTEXT: &str = "chatty 1 webhook secrets";
@@ -96,26 +96,28 @@ impl StoredWebhook {
         let (random, _) = bytes
             .split_first_chunk()
             .filter(|(random, given)| **given == tag(key, random))
-            .ok_or_else(|| (Why::Unknown, "there is no such webhook; check the URL".into()))?;
+            .ok_or_else(|| {
+                (ErrorReason::Unknown, "there is no such webhook; check the URL".into())
+            })?;
         let (code, reason) = match Self::find(rooms, account(key, random)) {
             Some(webhook) if webhook.is_revoked(rooms) && !bug!(RevokedWebhookPosts) => {
-                (Why::BadLink, "this webhook was revoked")
+                (ErrorReason::BadLink, "this webhook was revoked")
             }
             Some(webhook) if rooms.is_deleted(webhook.room) => {
-                (Why::NoSuchRoom, "this webhook's room was deleted")
+                (ErrorReason::NoSuchRoom, "this webhook's room was deleted")
             }
             Some(webhook) if is_archived(rooms, webhook.room) => {
-                (Why::Forbidden, "this webhook's room is archived")
+                (ErrorReason::Forbidden, "this webhook's room is archived")
             }
             Some(webhook) if webhook.is_paused(rooms, now_ms) && !bug!(PausedWebhookPosts) => (
-                Why::Forbidden,
+                ErrorReason::Forbidden,
                 "this webhook is paused, because its creator was removed from the room, made read-only or suspended, or is an external member",
             ),
             Some(webhook) if rooms.name(webhook.room).is_some() => return Ok(webhook),
-            _ if bug!(MissingWebhookUnknown) => (Why::Unknown, ""),
+            _ if bug!(MissingWebhookUnknown) => (ErrorReason::Unknown, ""),
             // The tag proves that a server created it, and this one may be cut off without knowing.
             _ => (
-                Why::NotReady,
+                ErrorReason::NotReady,
                 "this server has not received this webhook yet; try again, or create a new one if \
                  the cluster was restored from an older backup",
             ),

@@ -1,7 +1,7 @@
 //! The owner's lists of the cluster's users and rooms.
 
 use super::owner::{owned, submit};
-use crate::chat::features::Tell;
+use crate::chat::features::FeatureUpdate;
 use crate::chat::features::admin::census::{CensusPage, GetCensus, Kind, Seen};
 use crate::chat::sessions::tests::world::*;
 use crate::kit;

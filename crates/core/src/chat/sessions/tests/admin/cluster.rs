@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::owner::pass;
 use crate::chat::features::admin::owner::ClaimOwnership;
-use crate::chat::features::{Feature, History, Tell};
+use crate::chat::features::{Feature, FeatureUpdate, History};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::tests::transcript::show;
 use crate::chat::sessions::tests::world::guest;
@@ -114,7 +114,7 @@ impl Cluster {
         assert_eq!(self.submit(user, feature), "done");
     }
 
-    pub(super) fn update<T: Tell>(&self) -> T {
+    pub(super) fn update<T: FeatureUpdate>(&self) -> T {
         updates_of(&self.received).pop().expect("the update was sent")
     }
 
@@ -186,7 +186,7 @@ impl Cluster {
     }
 }
 
-pub(super) fn updates_of<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
+pub(super) fn updates_of<T: FeatureUpdate>(items: &[Arc<Item>]) -> Vec<T> {
     let read =
         |item: &Arc<Item>| if let Item::Fact(update) = &**item { T::read(update) } else { None };
     items.iter().filter_map(read).collect()

@@ -7,7 +7,7 @@ use crate::chat::features::admin::cluster_settings::{
 use crate::chat::features::admin::offline::OfflinePolicy;
 use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::timeline::files::FileSetting;
-use crate::chat::features::{Tell as _, account_updates};
+use crate::chat::features::{FeatureUpdate as _, account_updates};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::node::setting_table::{ALL, OFFLINE_DAYS, SettingValues};

@@ -21,7 +21,7 @@ use crate::chat::sessions::tests::world::guest;
 use crate::kit;
 use crate::types::id::Mid;
 use crate::types::secret::Secret;
-use crate::wire::session::{Attach, CLIENT_MINOR, Item, Request, Why};
+use crate::wire::session::{Attach, CLIENT_MINOR, ErrorReason, Item, Request};
 
 const PASSWORD: &str = "correct horse";
 const SETUP: FactorSetup = FactorSetup::new([1; 32]);
@@ -104,7 +104,7 @@ impl Cluster {
 }
 
 /// The details of the refusals that only logins get, each from a case that causes it.
-pub(crate) fn refusal_details() -> Vec<Why> {
+pub(crate) fn refusal_details() -> Vec<ErrorReason> {
     let (mut cluster, owner) = provider::with_provider();
     cluster.with_factor("ann");
     cluster.with_password("bob");

@@ -16,7 +16,7 @@ use crate::chat::features::moderation::transfer::TransferRoom;
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Close, Feature, Kick, Role, Tell};
+use crate::chat::features::{Close, Feature, FeatureUpdate, Kick, Role};
 use crate::chat::sessions::tests::connect::newcomers::attach_where_guests_are_refused;
 use crate::chat::sessions::tests::delivery::follow::with_disk_of;
 use crate::chat::sessions::tests::room::invitations::invite;
@@ -26,7 +26,7 @@ use crate::io::Input;
 use crate::kit::{Disk, with};
 use crate::store::LoadedState;
 use crate::types::event::Rank;
-use crate::types::id::{AccountId, LinkId, RoomId, SessionId, Slot};
+use crate::types::id::{AccountId, LinkId, RoomId, ServerName, SessionId};
 use crate::types::secret::Secret;
 use crate::types::secret_link::{LinkPurpose, link};
 use crate::wire::frame::Frame;
@@ -133,12 +133,16 @@ impl Setup {
     }
 }
 
-fn received<T: Tell>(world: &mut World, id: SessionId) -> Vec<T> {
+fn received<T: FeatureUpdate>(world: &mut World, id: SessionId) -> Vec<T> {
     let read = |item: &Item| if let Item::Fact(update) = item { T::read(update) } else { None };
     world.take(id).iter().filter_map(|item| read(item)).collect()
 }
 
-fn updates_of<T: Tell>(world: &mut World, id: SessionId, request: &impl Feature) -> Vec<T> {
+fn updates_of<T: FeatureUpdate>(
+    world: &mut World,
+    id: SessionId,
+    request: &impl Feature,
+) -> Vec<T> {
     let number = world.request().0;
     world.submit(id, numbered_request(number, request));
     received(world, id)
@@ -378,7 +382,7 @@ fn only_the_owner_names_the_chat_and_connected_users_are_notified() {
 
 #[test]
 fn links_use_the_first_https_address_even_if_only_its_own_server_is_configured_with_it() {
-    let server_name = |n: u8| Slot::new(format!("s{n}")).unwrap();
+    let server_name = |n: u8| ServerName::new(format!("s{n}")).unwrap();
     let public = "https://chat.example.org";
     let local = "http://127.0.0.1:7400";
     let [mut first, mut second] = [(1, 2, local), (2, 1, public)].map(|(me, other, address)| {
@@ -406,10 +410,10 @@ fn links_use_the_first_https_address_even_if_only_its_own_server_is_configured_w
 #[test]
 fn clients_and_servers_of_the_last_release_understand_a_created_invitation() {
     let old = InvitationIs { secret: Secret::of(b"tea"), links: vec![Secret::new("link")] };
-    let read = CreatedInvitation::read(&old.to_fact()).unwrap();
+    let read = CreatedInvitation::read(&old.to_raw()).unwrap();
     assert_eq!((&read.secret, &read.links, &read.info), (&old.secret, &old.links, &None));
     let new = with!(read, info = Some(InvitationInfo::default()));
-    assert_eq!(InvitationIs::read(&new.to_fact()), Some(old));
+    assert_eq!(InvitationIs::read(&new.to_raw()), Some(old));
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::chat::features::account::password::ChangePassword;
 use crate::chat::features::account::register::RegisterAccount;
 use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Nick, Open, Tell};
+use crate::chat::features::{FeatureUpdate, Nick, Open};
 use crate::chat::sessions::auth::login_cache::LOGIN_EVENT;
 use crate::chat::sessions::tests::delivery::withheld::RemoteWriter;
 use crate::chat::sessions::tests::world::*;

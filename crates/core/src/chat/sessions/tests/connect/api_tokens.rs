@@ -7,7 +7,7 @@ use crate::chat::features::account::api_tokens::{
     ACTIVE_MAX, ApiTokenList, CreateApiToken, CreatedApiToken, ListApiTokens, RevokeApiToken,
 };
 use crate::chat::features::account::devices::RevokeDevice;
-use crate::chat::features::{Feature, Tell};
+use crate::chat::features::{Feature, FeatureUpdate};
 use crate::chat::sessions::tests::room::leaks::all_tries;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
@@ -15,7 +15,11 @@ use crate::types::id::{RequestId, RoomId, SessionId};
 use crate::wire::Wire as _;
 use crate::wire::session::{Attach, CLIENT_MINOR, Direct, Item, Mode, Plain, Request};
 
-fn query<T: Tell>(world: &mut World, session: SessionId, feature: &impl Feature) -> Option<T> {
+fn query<T: FeatureUpdate>(
+    world: &mut World,
+    session: SessionId,
+    feature: &impl Feature,
+) -> Option<T> {
     world.pass_ms(100);
     let request = world.request();
     world.submit(session, numbered_request(request.0, feature));

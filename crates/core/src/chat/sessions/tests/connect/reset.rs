@@ -1,7 +1,7 @@
 //! Password resets, password normalisation, and the name check before an attach.
 
 use super::accounts::{PASSWORD, attach_logged_in, log_in, register};
-use crate::chat::features::Tell;
+use crate::chat::features::FeatureUpdate;
 use crate::chat::features::account::check_name::{CheckName, NAME_IN_USE};
 use crate::chat::features::account::devices::{ListDevices, RevokeDevice};
 use crate::chat::features::account::login::LoggedIn;
@@ -28,7 +28,7 @@ use crate::wire::session::{Item, Request};
 
 const NEW: &str = "battery staple";
 
-fn update_of<T: Tell>(world: &mut World, id: SessionId) -> Option<T> {
+fn update_of<T: FeatureUpdate>(world: &mut World, id: SessionId) -> Option<T> {
     world.take(id).iter().find_map(|item| match &**item {
         Item::Fact(update) => T::read(update),
         _ => None,

@@ -17,7 +17,7 @@ use crate::wire::session::Mode;
 fn named(world: &mut World, id: SessionId, mid: u128) -> Vec<EventId> {
     world.send_message(id, room("tea"), mid, "hello");
     let message = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
-    message.besides().access
+    message.trailing_fields().access
 }
 
 #[test]

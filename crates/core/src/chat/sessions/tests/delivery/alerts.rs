@@ -25,7 +25,7 @@ use crate::io::Input;
 use crate::kit;
 use crate::kit::with;
 use crate::types::attention::Attention;
-use crate::types::event::{Besides, Body, Event, Identity, Msg};
+use crate::types::event::{Body, Event, Identity, Msg, TrailingFields};
 use crate::types::id::{EventId, LinkId, Log, Mid, Origin};
 use crate::types::message::MessageDetails;
 use crate::types::push::{Authority, PushOutcome, PushSettings, Subscription};
@@ -208,11 +208,12 @@ fn restarted_server_resumes_the_reminders_that_are_not_acknowledged() {
 /// Another server's first event: Ann mentions Bob this long ago.
 fn receive_mention(team: &mut Team, age_ms: u64, is_urgent: bool, access: Vec<EventId>) {
     let body = Body::Msg(Msg { nick: "ann".into(), text: "@bob".into() });
-    let besides = Besides { mentions: vec![team.bob.account], access, ..Besides::default() };
+    let trailing_fields =
+        TrailingFields { mentions: vec![team.bob.account], access, ..TrailingFields::default() };
     let urgent_for: Vec<_> =
         is_urgent.then(|| (team.bob.account, "bob".into())).into_iter().collect();
     let attention = with!(Attention::default(), urgent_for);
-    let bytes = with!(MessageDetails::default(), attention).encode_after(&body, &besides);
+    let bytes = with!(MessageDetails::default(), attention).encode_after(&body, &trailing_fields);
     let ms = team.world.now.wall_ms - age_ms;
     let event = first_event(ms, team.ann.account, body);
     team.world.receive_events([Event { room: tea(), mid: Mid::at(ms, 1), body: bytes, ..event }]);

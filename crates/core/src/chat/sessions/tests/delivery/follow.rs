@@ -8,7 +8,7 @@ use super::withheld::RemoteWriter;
 use crate::chat::features::timeline::conversations::{
     Conversation, ConversationKind, ConversationsUpdate, FollowAccount, ReadUpto,
 };
-use crate::chat::features::{Close, Kick, Mark, Nick, Tell};
+use crate::chat::features::{Close, FeatureUpdate, Kick, Mark, Nick};
 use crate::chat::history::read_markers::READ_EVENT;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;

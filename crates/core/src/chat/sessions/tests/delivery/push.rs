@@ -13,7 +13,7 @@ use crate::chat::features::account::push::{
     UnsubscribePush, subscriptions,
 };
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
-use crate::chat::features::{Feature, Tell as _, account_updates};
+use crate::chat::features::{Feature, FeatureUpdate as _, account_updates};
 use crate::chat::notifications::push::{ACCOUNT_TASKS_MAX, FIRST_DELAY, IN_FLIGHT_MAX};
 use crate::chat::registers::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
 use crate::chat::rooms::Rooms;
@@ -66,7 +66,7 @@ fn endpoints(world: &World, account: AccountId) -> BTreeSet<String> {
 fn key_and_subscriptions_need_push_and_valid_input() {
     let mut world = enabled();
     let (ann, _) = world.guest("ann");
-    let key = Item::Fact(PushKey::new(vec![4, 2]).to_fact());
+    let key = PushKey::new(vec![4, 2]).to_item();
     assert_eq!(*request(&mut world, ann, &GetPushKey::default())[0], key);
     let mut unlisted = subscribe(1);
     let mut short = subscribe(1);

@@ -1,7 +1,7 @@
 //! Restrictions that clients take from a server without a majority to another one.
 
 use super::withheld::RemoteWriter;
-use crate::chat::features::Tell;
+use crate::chat::features::FeatureUpdate;
 use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch, ignores};
 use crate::chat::features::durability::{
     ChangeLost, ChangeStatus, Dependents, ResendRestriction, RestrictedRoomNames,
@@ -26,7 +26,7 @@ fn tea() -> RoomId {
     RoomId::public("tea")
 }
 
-fn updates<T: Tell>(world: &mut World, id: SessionId) -> Vec<T> {
+fn updates<T: FeatureUpdate>(world: &mut World, id: SessionId) -> Vec<T> {
     let read = |item: &Item| if let Item::Fact(update) = item { T::read(update) } else { None };
     world.take(id).iter().filter_map(|item| read(item)).collect()
 }
@@ -120,7 +120,7 @@ fn resent_ban_applies_before_the_message_that_follows_it() {
     assert!(seen.iter().any(|line| line.starts_with("out of tea")), "{seen:?}");
     assert!(!seen.iter().any(|line| line.contains("he is gone")), "{seen:?}");
     let message = second.world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
-    assert!(!message.besides().access.is_empty(), "other servers wait for the copy");
+    assert!(!message.trailing_fields().access.is_empty(), "other servers wait for the copy");
 }
 
 #[test]

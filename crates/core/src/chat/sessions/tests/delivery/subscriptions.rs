@@ -13,7 +13,7 @@ use crate::chat::features::members::member_list::{MembersUpdate, Person, State, 
 use crate::chat::features::room::policy::{RoomDetails, SetRoom, Writers};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::timeline::pins::{Pin, PinCount, Place};
-use crate::chat::features::{Close, Feature, Role, Tell};
+use crate::chat::features::{Close, Feature, FeatureUpdate, Role};
 use crate::chat::sessions::tests::transcript::NOBODY;
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
@@ -43,7 +43,7 @@ fn submit<F: Feature>(world: &mut World, id: SessionId, feature: &F) -> Vec<Arc<
 }
 
 /// The updates of one type among these items.
-fn updates_of<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
+fn updates_of<T: FeatureUpdate>(items: &[Arc<Item>]) -> Vec<T> {
     let update = |item: &Arc<Item>| match &**item {
         Item::Fact(update) => T::read(update),
         _ => None,

@@ -10,7 +10,9 @@ use crate::chat::sessions::tests::world::*;
 use crate::chat::{accounts, registers};
 use crate::config::Limits;
 use crate::io::Input;
-use crate::types::event::{Besides, Body, CHAIN_START, Change, Direct, Event, Join, Merge, Msg};
+use crate::types::event::{
+    Body, CHAIN_START, Change, Direct, Event, Join, Merge, Msg, TrailingFields,
+};
 use crate::types::id::{
     AccountId, EventId, LinkId, Log, Mid, Origin, RequestId, RoomId, SessionId,
 };
@@ -90,8 +92,8 @@ impl RemoteWriter {
 
     pub(crate) fn message(&mut self, text: &str, access: Vec<EventId>) -> Frame {
         let body = Body::Msg(Msg { nick: "zoe".into(), text: text.into() });
-        let besides = Besides { access, ..Besides::default() };
-        self.writes((body.kind(), [body.encode(), besides.encode()].concat()))
+        let trailing_fields = TrailingFields { access, ..TrailingFields::default() };
+        self.writes((body.kind(), [body.encode(), trailing_fields.encode()].concat()))
     }
 }
 
@@ -246,7 +248,7 @@ fn private_message_names_last_removal_and_replicates_with_it() {
     let level = Level::Replicated;
     world.submit(ann, Request::Send(Send { request, to, mid, text, level }));
     let message = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
-    assert_eq!(message.besides().access, [three.last()]);
+    assert_eq!(message.trailing_fields().access, [three.last()]);
     world.has(2, 0);
     assert!(!world.transcript(ann).concat().contains("replicated"), "the ban is on one disk");
     let have = Have { log: three.log, upto: 1, chain: three.chain };
@@ -284,7 +286,8 @@ fn sends_direct(two: &mut RemoteWriter, to: AccountId, access: Vec<EventId>) -> 
     let to_nick = "you".into();
     let text = "secret".into();
     let body = Body::Direct(Direct { nick, to, to_nick, text });
-    let bytes = [body.encode(), Besides { access, ..Besides::default() }.encode()].concat();
+    let bytes =
+        [body.encode(), TrailingFields { access, ..TrailingFields::default() }.encode()].concat();
     two.writes_in(RoomId::direct(AccountId::new(5), to), (body.kind(), bytes))
 }
 
@@ -331,7 +334,7 @@ fn private_messages_name_a_revocation_until_every_server_has_it() {
             [room("tea"), account(of_ann.account), room("lobby")].map(|to| {
                 world.send_message(bob, to, mid, "hello");
                 let sent = world.written.iter().rfind(|event| event.identity().is_some());
-                sent.unwrap().besides().access.contains(&three.last())
+                sent.unwrap().trailing_fields().access.contains(&three.last())
             })
         };
         assert_eq!(named(&mut world, 1), [true, true, false]);

@@ -13,13 +13,13 @@ use crate::chat::features::timeline::flags::{
 };
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::timeline::urgent::SendMessage;
-use crate::chat::features::{Feature, Mark, Tell};
+use crate::chat::features::{Feature, FeatureUpdate, Mark};
 use crate::chat::history::retention::{erase_now, write_cutoff};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::kit;
 use crate::kit::with;
-use crate::types::event::{Besides, Body, Identity, Msg};
+use crate::types::event::{Body, Identity, Msg, TrailingFields};
 use crate::types::id::{AccountId, Mid, RoomId, SessionId};
 use crate::types::message::{Extras, Reply};
 use crate::types::time::{Hlc, Key};
@@ -98,7 +98,7 @@ impl Team {
         );
     }
 
-    fn updates<T: Tell>(&mut self, of: User) -> Vec<T> {
+    fn updates<T: FeatureUpdate>(&mut self, of: User) -> Vec<T> {
         self.0.pass_ms(500);
         let items = self.0.take(of.session);
         assert_eq!(refused(&items), []);
@@ -209,8 +209,9 @@ fn older_data_is_indexed_in_the_background_and_follows_its_read_marker() {
         let now = team.0.now;
         let mid = Mid::at(team.0.now.wall_ms, 1);
         let body = Body::Msg(Msg { nick: "ann".into(), text: text.into() });
-        let besides = Besides { mentions: vec![bob.account], ..Besides::default() };
-        let bytes = [body.encode(), besides.encode()].concat();
+        let trailing_fields =
+            TrailingFields { mentions: vec![bob.account], ..TrailingFields::default() };
+        let bytes = [body.encode(), trailing_fields.encode()].concat();
         let about = (tea(), ann.account, mid);
         let key = team.0.replica.node.append_kind(now, Hlc::default(), about, (Msg::KIND, bytes));
         team.0.pass_ms(1000);

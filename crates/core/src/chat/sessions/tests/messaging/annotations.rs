@@ -11,7 +11,7 @@ use crate::chat::features::timeline::pins::{Pin, Place, pin_count};
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::typing::{StartTyping, Typing};
-use crate::chat::features::{Feature, History, Tell};
+use crate::chat::features::{Feature, FeatureUpdate, History};
 use crate::chat::registers;
 use crate::chat::sessions::request::write::Author;
 use crate::chat::sessions::tests::world::*;
@@ -45,7 +45,7 @@ fn lobby() -> Lobby {
     Lobby { world, ann, bob }
 }
 
-fn updates_of<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
+fn updates_of<T: FeatureUpdate>(items: &[Arc<Item>]) -> Vec<T> {
     let read = |item: &Arc<Item>| match &**item {
         Item::Fact(update) => T::read(update),
         _ => None,

@@ -14,7 +14,7 @@ use crate::chat::features::timeline::annotations::{EMOJI_PER_USER_MAX, React};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::timeline::urgent::{GetMissingSites, MissingSites, SendMessage};
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Feature, Tell, room_updates};
+use crate::chat::features::{Feature, FeatureUpdate, room_updates};
 use crate::chat::registers::ACTIVITY_USED;
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::request::rate_limit::URGENT_BURST;
@@ -139,7 +139,7 @@ impl Team {
     }
 
     /// The updates of one kind that a user has received since the last call.
-    pub(crate) fn updates<T: Tell>(&mut self, user: User) -> Vec<T> {
+    pub(crate) fn updates<T: FeatureUpdate>(&mut self, user: User) -> Vec<T> {
         let read = |item: &Item| if let Item::Fact(update) = item { T::read(update) } else { None };
         self.world.take(user.session).iter().filter_map(|item| read(item)).collect()
     }
@@ -189,7 +189,7 @@ fn urgent_message_is_for_participants_mentioned_with_an_at_sign_or_the_other_per
     team.world.guest("eve");
     let line = team.try_send(ann, &urgent("cat: ask @bob, @ann or @eve")).unwrap();
     assert_eq!(line.event.details().attention.urgent_for, [(bob.account, "bob".into())]);
-    assert_eq!(line.event.besides().mentions, [bob.account, cat.account]);
+    assert_eq!(line.event.trailing_fields().mentions, [bob.account, cat.account]);
     let to = |user: User| with!(urgent("@cat"), to = account(user.account));
     assert_eq!(team.details(ann, &to(bob)).attention.urgent_for, [(bob.account, "bob".into())]);
 
@@ -217,7 +217,7 @@ fn urgent_message_with_too_many_recipients_or_bytes_is_refused() {
     let refusal = team.try_send(team.ann, &urgent(&longest)).unwrap_err();
     let excess: usize = refusal.split(' ').find_map(|word| word.parse().ok()).unwrap();
     let line = team.try_send(team.ann, &urgent(&longest[..TEXT_BYTES_MAX - excess])).unwrap();
-    assert_eq!(line.event.besides().mentions, users[..MENTIONS_MAX]);
+    assert_eq!(line.event.trailing_fields().mentions, users[..MENTIONS_MAX]);
 }
 
 #[test]
@@ -254,7 +254,8 @@ fn user_who_requires_an_at_sign_is_not_mentioned_without_it() {
     let mut team = Team::new();
     let Team { ann, bob, cat, .. } = team;
     team.prefer(cat, with!(NotificationPreferences::default(), requires_at = true));
-    let mut mentions = |text| team.try_send(ann, &plain(text)).unwrap().event.besides().mentions;
+    let mut mentions =
+        |text| team.try_send(ann, &plain(text)).unwrap().event.trailing_fields().mentions;
     assert_eq!(mentions("cat: bob has a cat"), [bob.account]);
     assert_eq!(mentions("bob has a @cat"), [cat.account, bob.account]);
 }

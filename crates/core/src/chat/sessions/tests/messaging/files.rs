@@ -14,7 +14,7 @@ use crate::chat::features::timeline::file_list::{FILES_PER_PAGE, FileList, ListF
 use crate::chat::features::timeline::files::{CheckUpload, FileTickets, GetFileTickets, SendFile};
 use crate::chat::features::timeline::read_messages::SELECTED_MAX;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Close, Feature, History, Keep, Kick, Tell as _};
+use crate::chat::features::{Close, Feature, FeatureUpdate as _, History, Keep, Kick};
 use crate::chat::sessions::tests::admin::owner::{DAY_MS, owned, submit};
 use crate::chat::sessions::tests::connect::accounts::{
     PASSWORD, attach_logged_in, devices, log_in, register,

@@ -11,7 +11,7 @@ use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::Hlc;
 use crate::types::time::Key;
-use crate::wire::session::{Asked, Level, Mode, Request, Send};
+use crate::wire::session::{Level, Mode, RawRequest, Request, Send};
 
 const LOBBY: &str = "lobby";
 /// The time of the messages, by their sender's clock.
@@ -136,7 +136,7 @@ fn retried_pin_undoes_nothing() {
     world.submit(ann, Request::Feature(up.clone()));
     world.exchange(bob, pin(author, 1, Place::Down));
     world.take(ann);
-    world.submit(ann, Request::Feature(Asked { request: RequestId(60), ..up }));
+    world.submit(ann, Request::Feature(RawRequest { request: RequestId(60), ..up }));
     assert_eq!(world.transcript(ann), ["#60 done"]);
     world.take(bob);
     assert_eq!(answer(&world.exchange(bob, pins())), Some("#6 page "), "it stays down");
@@ -202,7 +202,7 @@ fn unknown_request_is_refused_and_session_continues() {
     let newer = |n| {
         let request = RequestId(n);
         let mid = Mid::at(WALL_MS, n.into());
-        Request::Feature(Asked { request, mid, number: u16::MAX, what: vec![1, 2, 3] })
+        Request::Feature(RawRequest { request, mid, number: u16::MAX, what: vec![1, 2, 3] })
     };
     let refused = world.exchange(ann, newer).join("");
     assert!(refused.contains("this server does not support that request"), "{refused}");

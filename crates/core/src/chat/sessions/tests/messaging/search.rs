@@ -4,7 +4,7 @@ use crate::chat::features::room::naming::DeleteRoom;
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
 use crate::chat::features::timeline::search::{Search, SearchResults};
-use crate::chat::features::{Feature, Kick, Tell as _};
+use crate::chat::features::{Feature, FeatureUpdate as _, Kick};
 use crate::chat::registers;
 use crate::chat::sessions::request::write::Author;
 use crate::chat::sessions::tests::delivery::withheld::{RemoteWriter, closed};

@@ -5,7 +5,7 @@ use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;
 use crate::types::event::Event;
-use crate::types::id::{LinkId, Mid, RequestId, SessionId, Slot};
+use crate::types::id::{LinkId, Mid, RequestId, ServerName, SessionId};
 use crate::types::message_style::Manner;
 use crate::wire::session::{Item, Level, Mode, Plain, Refused, Request, Send, Target};
 
@@ -225,7 +225,7 @@ fn page_has_newest_entries_before_key() {
     world.input(Input::LinkDown(LinkId(3)));
     let alone = page(&mut world, None, 1);
     assert!(!alone.complete);
-    assert_eq!(alone.unreachable, [Slot::new("s3").unwrap()]);
+    assert_eq!(alone.unreachable, [ServerName::new("s3").unwrap()]);
 }
 
 #[test]
@@ -450,7 +450,7 @@ fn accepting_server_records_manner() {
         send(&mut world, ann, u128::try_from(mid).unwrap() + 1, text, Level::Stored);
     }
     let entries = world.written.iter().filter(|event| event.identity().is_some());
-    let meant: Vec<Manner> = entries.map(|event| event.besides().manner).collect();
+    let meant: Vec<Manner> = entries.map(|event| event.trailing_fields().manner).collect();
     assert_eq!(meant, [Manner::Said, Manner::Done, Manner::Notice]);
 }
 
@@ -480,7 +480,7 @@ fn mentions_include_participants_but_not_sender() {
     world.open(bob, "lobby", Mode::Watch);
     send(&mut world, ann, 1, "@ann @bob @eve", Level::Stored);
     let message = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
-    assert_eq!(message.besides().mentions, [of_bob.account]);
+    assert_eq!(message.trailing_fields().mentions, [of_bob.account]);
 }
 
 #[test]
@@ -504,6 +504,6 @@ fn a_name_as_a_whole_word_mentions_its_user() {
     for (mid, (text, expected)) in (1..).zip(cases) {
         world.send_message(ann, room("lobby"), mid, text);
         let message = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
-        assert_eq!(message.besides().mentions, expected, "{text}");
+        assert_eq!(message.trailing_fields().mentions, expected, "{text}");
     }
 }

@@ -15,7 +15,7 @@ use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::text_code::TextCode;
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Close, Feature, Kick, Nick, Open, Tell, Topic, Who};
+use crate::chat::features::{Close, Feature, FeatureUpdate, Kick, Nick, Open, Topic, Who};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::{ClientSource, Input};
@@ -24,7 +24,8 @@ use crate::types::secret::Secret;
 use crate::types::translatable::Text;
 use crate::wire::session::TEXT_CODES_SINCE;
 use crate::wire::session::{
-    Asked, Attach, CLIENT_MINOR, CloseMode, Code, Item, Level, Mode, Request, Send, Why,
+    Attach, CLIENT_MINOR, CloseMode, Code, ErrorReason, Item, Level, Mode, RawRequest, Request,
+    Send,
 };
 
 /// The ID of every refused request here.
@@ -84,7 +85,7 @@ fn populated_room(minor: u16) -> (World, [SessionId; 5]) {
 }
 
 /// Each reason that is more specific than its code, with a session and request that trigger it.
-fn table([ann, bob, eve, eva, stranger]: [SessionId; 5]) -> Vec<(Why, SessionId, Request)> {
+fn table([ann, bob, eve, eva, stranger]: [SessionId; 5]) -> Vec<(ErrorReason, SessionId, Request)> {
     fn request_for<F: Feature>(feature: &F) -> Request {
         numbered_request(REQUEST.0, feature)
     }
@@ -93,7 +94,7 @@ fn table([ann, bob, eve, eva, stranger]: [SessionId; 5]) -> Vec<(Why, SessionId,
     let tea = RoomId::public("tea");
     let opens =
         |room: &str, mode| Request::from(Open { request, room: room.into(), last: 0, mode });
-    let newer = Request::Feature(Asked { request, mid, number: u16::MAX, what: Vec::new() });
+    let newer = Request::Feature(RawRequest { request, mid, number: u16::MAX, what: Vec::new() });
     let leaves = Close { request, room: "soup".into(), mode: CloseMode::Leave };
     let to = room("tea");
     let text = "hello".into();
@@ -104,29 +105,29 @@ fn table([ann, bob, eve, eva, stranger]: [SessionId; 5]) -> Vec<(Why, SessionId,
     let password = Secret::new("wrong horse");
     let device = "phone".into();
     vec![
-        (Why::UnknownRequest, ann, newer),
-        (Why::NoSuchRoom, ann, Topic { request, room: "soup".into(), text: None }.into()),
-        (Why::NoSuchPerson, ann, Who { request, room: "@cook".into() }.into()),
-        (Why::NotIn, ann, Request::from(leaves)),
-        (Why::JoinFirst, bob, opens("den", Mode::Watch)),
-        (Why::PersonNotIn, ann, request_for(&TransferRoom { room: tea, to: whom("eve") })),
-        (Why::PersonIn, ann, request_for(&AdmitUser { room: tea, whom: whom("bob") })),
-        (Why::CannotWrite, bob, Request::Send(post)),
-        (Why::ByInvitation, eve, opens("den", Mode::Join)),
-        (Why::Banned, eve, opens("tea", Mode::Join)),
-        (Why::AddressBanned, eva, opens("tea", Mode::Join)),
-        (Why::BadLink, eve, request_for(&link)),
-        (Why::OpsOnly, bob, kicks.into()),
-        (Why::Full, ann, opens("soup", Mode::Join)),
-        (Why::NameTaken, eve, Nick { request, nick: "bob".into() }.into()),
-        (Why::WrongPassword, stranger, request_for(&Login { name, password, device })),
-        (Why::WrongKey, bob, opens("vault", Mode::Join)),
-        (Why::RoomFull, bob, opens("cabin", Mode::Join)),
+        (ErrorReason::UnknownRequest, ann, newer),
+        (ErrorReason::NoSuchRoom, ann, Topic { request, room: "soup".into(), text: None }.into()),
+        (ErrorReason::NoSuchPerson, ann, Who { request, room: "@cook".into() }.into()),
+        (ErrorReason::NotIn, ann, Request::from(leaves)),
+        (ErrorReason::JoinFirst, bob, opens("den", Mode::Watch)),
+        (ErrorReason::PersonNotIn, ann, request_for(&TransferRoom { room: tea, to: whom("eve") })),
+        (ErrorReason::PersonIn, ann, request_for(&AdmitUser { room: tea, whom: whom("bob") })),
+        (ErrorReason::CannotWrite, bob, Request::Send(post)),
+        (ErrorReason::ByInvitation, eve, opens("den", Mode::Join)),
+        (ErrorReason::Banned, eve, opens("tea", Mode::Join)),
+        (ErrorReason::AddressBanned, eva, opens("tea", Mode::Join)),
+        (ErrorReason::BadLink, eve, request_for(&link)),
+        (ErrorReason::OpsOnly, bob, kicks.into()),
+        (ErrorReason::Full, ann, opens("soup", Mode::Join)),
+        (ErrorReason::NameTaken, eve, Nick { request, nick: "bob".into() }.into()),
+        (ErrorReason::WrongPassword, stranger, request_for(&Login { name, password, device })),
+        (ErrorReason::WrongKey, bob, opens("vault", Mode::Join)),
+        (ErrorReason::RoomFull, bob, opens("cabin", Mode::Join)),
     ]
 }
 
 /// The detailed reason, if it came right before the refusal of the same request.
-fn detailed_reason(received: &[Arc<Item>]) -> Option<Why> {
+fn detailed_reason(received: &[Arc<Item>]) -> Option<ErrorReason> {
     let [update, refused] = received else { return None };
     let Item::Fact(update) = &**update else { return None };
     let RefusalDetail { request, why: code } = RefusalDetail::read(update)?;
@@ -149,8 +150,8 @@ fn detailed_reason_precedes_refusal() {
     }
     listed.extend(crate::chat::sessions::tests::admin::logins::refusal_details());
     // Only a server that lacks events gives `NotHere`.
-    let is_earned = |code: &Why| code.is_finer() && *code != Why::NotHere;
-    let finer = Why::ALL.iter().copied().filter(is_earned);
+    let is_earned = |code: &ErrorReason| code.is_finer() && *code != ErrorReason::NotHere;
+    let finer = ErrorReason::ALL.iter().copied().filter(is_earned);
     assert_eq!(listed, finer.collect::<Vec<_>>(), "the table has each");
 }
 
@@ -158,7 +159,7 @@ fn detailed_reason_precedes_refusal() {
 fn legacy_client_gets_only_closest_code() {
     let (mut world, users) = populated_room(0);
     // It cannot log in.
-    let table = table(users).into_iter().filter(|(code, ..)| *code != Why::WrongPassword);
+    let table = table(users).into_iter().filter(|(code, ..)| *code != ErrorReason::WrongPassword);
     for (code, who, request) in table {
         world.submit(who, request);
         let received = world.take(who);
@@ -189,7 +190,7 @@ fn rejected_attach_gives_reason_to_capable_clients() {
         let id = world.attach(Attach { minor, ..guest("ann") });
         let received = world.take(id);
         assert_eq!((received.len(), world.closed.last()), (items, Some(&id)), "{received:?}");
-        assert_eq!(detailed_reason(&received), (items > 1).then_some(Why::Full));
+        assert_eq!(detailed_reason(&received), (items > 1).then_some(ErrorReason::Full));
     }
 }
 

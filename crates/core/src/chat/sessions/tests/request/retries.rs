@@ -31,7 +31,7 @@ use crate::types::event::{Body, Join, Rank, Retention, RoomCreate};
 use crate::types::id::{LinkId, Log, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::Hlc;
 use crate::wire::frame::{Events, Frame};
-use crate::wire::session::{Asked, CloseMode, Mode, Request, Welcome};
+use crate::wire::session::{CloseMode, Mode, RawRequest, Request, Welcome};
 
 /// Ann founded the room `tea` and bob joined it. Eve and dan did not.
 pub(crate) fn tea() -> (World, SessionId, SessionId) {
@@ -82,7 +82,7 @@ pub(crate) fn written(world: &mut World, id: SessionId, attempt: &Request) -> us
     let before = world.written.len();
     let request = world.request();
     let mid = Mid::at(WALL_MS, request.0.into());
-    world.submit(id, Request::Feature(Asked { request, mid, ..attempt.clone() }));
+    world.submit(id, Request::Feature(RawRequest { request, mid, ..attempt.clone() }));
     assert_eq!(refused(&world.take(id)), [], "{attempt:?}");
     world.written.len() - before
 }

@@ -8,9 +8,11 @@ use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::chat::sessions::request::responses::cost_of;
 use crate::chat::sessions::request::size;
 use crate::chat::sessions::tests::world::*;
-use crate::types::disk_health::Standing;
+use crate::types::disk_health::DiskHealth;
 use crate::types::event::{Event, Rank, Retention};
-use crate::types::id::{AccountId, ClusterId, Log, Mid, Origin, RequestId, RoomId, ServerId, Slot};
+use crate::types::id::{
+    AccountId, ClusterId, Log, Mid, Origin, RequestId, RoomId, ServerId, ServerName,
+};
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
 use crate::wire::Wire;
@@ -36,12 +38,12 @@ fn vector(logs: u128) -> Vector {
     (1..=logs).map(|n| (Log::of(Origin::new(u128::MAX - n)), 1 << 48)).collect()
 }
 
-fn server_name(n: usize) -> Slot {
-    Slot::new(format!("server-{n}")).unwrap()
+fn server_name(n: usize) -> ServerName {
+    ServerName::new(format!("server-{n}")).unwrap()
 }
 
-fn one_letter() -> Slot {
-    Slot::new("s").unwrap()
+fn one_letter() -> ServerName {
+    ServerName::new("s").unwrap()
 }
 
 fn info(n: usize) -> RoomInfo {
@@ -76,7 +78,7 @@ fn status(rooms: Vec<RoomDigest>, vector: Vector) -> Item {
         disk: ServerId::new(1),
         origin: Origin::new(1),
         state: ServerState::Ready,
-        standing: Standing::Sound,
+        standing: DiskHealth::Sound,
         links: Vec::new(),
         vector,
         rooms,
@@ -216,7 +218,7 @@ fn numbered_request_counts_its_bounded_body() {
     let newer = |bytes: usize| {
         let mid = Mid::new(1);
         let number = u16::MAX;
-        Request::Feature(Asked { request: REQUEST, mid, number, what: vec![7; bytes] })
+        Request::Feature(RawRequest { request: REQUEST, mid, number, what: vec![7; bytes] })
     };
     assert_eq!(size::bytes(&newer(300)), size::bytes(&newer(0)) + 300);
     assert_eq!(size::too_long(&newer(4096)), None);

@@ -9,7 +9,7 @@ use crate::config::Limits;
 use crate::kit::feature_request;
 use crate::types::event::{Rank, Retention};
 use crate::types::id::{Mid, RequestId, RoomId};
-use crate::wire::session::{Asked, Mode, Request};
+use crate::wire::session::{Mode, RawRequest, Request};
 
 /// Pairs of a redundant change by ann and the change with which bob undoes it.
 fn undone() -> [[Request; 2]; 5] {
@@ -62,7 +62,7 @@ fn stale_retry_does_not_override_another_users_change() {
         let again = |n| {
             let request = RequestId(n);
             let mid = Mid::at(WALL_MS, 80);
-            Request::Feature(Asked { request, mid, ..attempt.clone() })
+            Request::Feature(RawRequest { request, mid, ..attempt.clone() })
         };
         world.take(ann);
         world.exchange(ann, again);

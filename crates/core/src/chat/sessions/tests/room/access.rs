@@ -13,7 +13,9 @@ use crate::chat::features::timeline::conversations::{
     ConversationKind, ConversationsUpdate, FollowAccount,
 };
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Feature, Kick, Open, Role, Tell, Topic, TopicLine, account::register};
+use crate::chat::features::{
+    Feature, FeatureUpdate, Kick, Open, Role, Topic, TopicLine, account::register,
+};
 use crate::chat::sessions::tests::world::*;
 use crate::config::Limits;
 use crate::io::{ClientSource, Input};

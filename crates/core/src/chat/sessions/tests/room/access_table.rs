@@ -30,7 +30,7 @@ use crate::chat::features::timeline::pins::{ListPins, Pin, Place};
 use crate::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use crate::chat::features::timeline::search::Search;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Feature, History, Kick, Open, Role, Tell, Topic, Who};
+use crate::chat::features::{Feature, FeatureUpdate, History, Kick, Open, Role, Topic, Who};
 use crate::chat::sessions::tests::admin::owner::{pass, submit};
 use crate::chat::sessions::tests::connect::accounts::{
     PASSWORD, attach_logged_in, log_in, register,
@@ -135,7 +135,7 @@ impl Club {
     }
 
     /// The update of one type in the response to a request.
-    fn query<U: Tell>(&mut self, by: SessionId, feature: &impl Feature) -> Option<U> {
+    fn query<U: FeatureUpdate>(&mut self, by: SessionId, feature: &impl Feature) -> Option<U> {
         self.world.pass_ms(100);
         let request = self.world.request();
         self.world.submit(by, numbered_request(request.0, feature));

@@ -9,7 +9,7 @@ use crate::chat::features::room::naming::RenameRoom;
 use crate::chat::features::room::policy::{Door, RoomDetails, SetRoom};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Close, Kick, Role, Tell};
+use crate::chat::features::{Close, FeatureUpdate, Kick, Role};
 use crate::chat::registers;
 use crate::chat::sessions::tests::admin::owner::{DAY_MS, once, owned, submit};
 use crate::chat::sessions::tests::connect::newcomers::{attach_where_guests_are_refused, newcomer};

@@ -117,8 +117,8 @@ use crate::chat::features::timeline::typing::{StartTyping, Typing};
 use crate::chat::features::timeline::urgent::{GetMissingSites, SendMessage};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
-    Close, Feature, History, Keep, Kick, LegacyRequest, ListRooms, Mark, Nick, Open, Role,
-    Tell as _, Topic, TopicLine, Who,
+    Close, Feature, FeatureUpdate as _, History, Keep, Kick, LegacyRequest, ListRooms, Mark, Nick,
+    Open, Role, Topic, TopicLine, Who,
 };
 use crate::chat::sessions::tests::transcript::show;
 use crate::chat::sessions::tests::world::*;

@@ -14,7 +14,7 @@ use crate::chat::features::timeline::pins::ListPins;
 use crate::chat::features::timeline::search::Search;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{
-    Close, Feature, History, ListRooms, Nick, Open, Role, Tell, Topic, Who,
+    Close, Feature, FeatureUpdate, History, ListRooms, Nick, Open, Role, Topic, Who,
     refusal_detail::RefusalDetail,
 };
 use crate::chat::sessions::tests::world::*;
@@ -22,7 +22,9 @@ use crate::config::Limits;
 use crate::kit::with;
 use crate::types::event::Rank;
 use crate::types::id::{RequestId, RoomId, SessionId};
-use crate::wire::session::{Attach, CLIENT_MINOR, CloseMode, Item, Mode, Request, Target, Why};
+use crate::wire::session::{
+    Attach, CLIENT_MINOR, CloseMode, ErrorReason, Item, Mode, Request, Target,
+};
 
 pub(super) fn tea() -> RoomId {
     RoomId::public("tea")
@@ -46,13 +48,13 @@ pub(super) fn invite(nick: &str) -> InviteUser {
 }
 
 /// The updates of one kind that a session has received since the last call.
-pub(super) fn updates<T: Tell>(world: &mut World, id: SessionId) -> Vec<T> {
+pub(super) fn updates<T: FeatureUpdate>(world: &mut World, id: SessionId) -> Vec<T> {
     let read = |item: &Item| if let Item::Fact(update) = item { T::read(update) } else { None };
     world.take(id).iter().filter_map(|item| read(item)).collect()
 }
 
 /// Why the session's last request was refused, if it was.
-fn outcome(world: &mut World, id: SessionId) -> Result<(), Why> {
+fn outcome(world: &mut World, id: SessionId) -> Result<(), ErrorReason> {
     let items = world.take(id);
     let detail = items.iter().find_map(|item| match &**item {
         Item::Fact(update) => RefusalDetail::read(update),
@@ -68,39 +70,43 @@ fn tries(
     world: &mut World,
     id: SessionId,
     make_request: impl FnOnce(RequestId) -> Request,
-) -> Result<(), Why> {
+) -> Result<(), ErrorReason> {
     let request = make_request(world.request());
     world.submit(id, request);
     outcome(world, id)
 }
 
-pub(super) fn execute(world: &mut World, id: SessionId, feature: &impl Feature) -> Result<(), Why> {
+pub(super) fn execute(
+    world: &mut World,
+    id: SessionId,
+    feature: &impl Feature,
+) -> Result<(), ErrorReason> {
     tries(world, id, |request| numbered_request(request.0, feature))
 }
 
-pub(super) fn sets(world: &mut World, id: SessionId, mode: RoomMode) -> Result<(), Why> {
+pub(super) fn sets(world: &mut World, id: SessionId, mode: RoomMode) -> Result<(), ErrorReason> {
     execute(world, id, &SetRoomMode { room: "tea".into(), mode })
 }
 
-pub(super) fn joins(world: &mut World, id: SessionId, key: &str) -> Result<(), Why> {
+pub(super) fn joins(world: &mut World, id: SessionId, key: &str) -> Result<(), ErrorReason> {
     execute(world, id, &JoinRoom { room: "tea".into(), key: key.into(), last: 0 })
 }
 
-fn opens(world: &mut World, id: SessionId, mode: Mode) -> Result<(), Why> {
+fn opens(world: &mut World, id: SessionId, mode: Mode) -> Result<(), ErrorReason> {
     tries(world, id, |request| Open { request, room: "tea".into(), last: 5, mode }.into())
 }
 
-fn leaves(world: &mut World, id: SessionId) -> Result<(), Why> {
+fn leaves(world: &mut World, id: SessionId) -> Result<(), ErrorReason> {
     tries(world, id, |request| Close { request, room: "tea".into(), mode: CloseMode::Leave }.into())
 }
 
-fn posts(world: &mut World, id: SessionId) -> Result<(), Why> {
+fn posts(world: &mut World, id: SessionId) -> Result<(), ErrorReason> {
     let mid = world.request().0.into();
     world.send_message(id, room("tea"), mid, "hello");
     outcome(world, id)
 }
 
-fn sets_topic(world: &mut World, id: SessionId) -> Result<(), Why> {
+fn sets_topic(world: &mut World, id: SessionId) -> Result<(), ErrorReason> {
     let text = Some("milk".into());
     tries(world, id, |request| Topic { request, room: "tea".into(), text }.into())
 }
@@ -131,10 +137,10 @@ fn populated_room() -> (World, [SessionId; 3]) {
 #[test]
 fn outsider_can_neither_read_nor_post_past_key_or_mask() {
     let banned = mask(MaskList::Bans, "E?e", true);
-    for (mode, code) in [(key(), Why::WrongKey), (banned, Why::Banned)] {
+    for (mode, code) in [(key(), ErrorReason::WrongKey), (banned, ErrorReason::Banned)] {
         let (mut world, [ann, bob, eve]) = populated_room();
         let world = &mut world;
-        assert_eq!(sets(world, bob, mode.clone()), Err(Why::OpsOnly));
+        assert_eq!(sets(world, bob, mode.clone()), Err(ErrorReason::OpsOnly));
         assert_eq!(sets(world, ann, mode), Ok(()));
         assert!(world.transcript(eve).iter().any(|line| line.starts_with("out of tea: ann")));
         let name = || "tea".to_owned();
@@ -152,7 +158,7 @@ fn outsider_can_neither_read_nor_post_past_key_or_mask() {
             execute(world, eve, &GetFileTickets::new(tea(), Vec::new())),
         ];
         assert_eq!(attempts, [Err(code); 9]);
-        assert_eq!([eve, bob].map(|id| posts(world, id)), [Err(Why::CannotWrite), Ok(())]);
+        assert_eq!([eve, bob].map(|id| posts(world, id)), [Err(ErrorReason::CannotWrite), Ok(())]);
     }
 }
 
@@ -171,7 +177,7 @@ fn key_admits_and_is_shown_only_to_members() {
     let topic = modes(&mut world, eve).topic.unwrap();
     assert_eq!((topic.text.as_str(), topic.by.as_deref()), ("milk", Some("ann")));
     leaves(&mut world, eve).unwrap();
-    assert_eq!(joins(&mut world, eve, ""), Err(Why::WrongKey));
+    assert_eq!(joins(&mut world, eve, ""), Err(ErrorReason::WrongKey));
 }
 
 #[test]
@@ -181,11 +187,11 @@ fn invalid_values_are_refused() {
     let keys = keys.map(|key| RoomMode::Key(Some(key.into())));
     let masks = ["", "a b", &"a".repeat(199)].map(|text| mask(MaskList::Bans, text, true));
     for mode in keys.into_iter().chain(masks).chain([RoomMode::Limit(Some(0))]) {
-        assert_eq!(sets(&mut world, ann, mode.clone()), Err(Why::Invalid), "{mode:?}");
+        assert_eq!(sets(&mut world, ann, mode.clone()), Err(ErrorReason::Invalid), "{mode:?}");
     }
     let voice = |nick: &str| RoomMode::Voice(nick.into(), true);
-    assert_eq!(sets(&mut world, ann, voice("eve")), Err(Why::PersonNotIn));
-    assert_eq!(sets(&mut world, ann, voice("nobody")), Err(Why::NoSuchPerson));
+    assert_eq!(sets(&mut world, ann, voice("eve")), Err(ErrorReason::PersonNotIn));
+    assert_eq!(sets(&mut world, ann, voice("nobody")), Err(ErrorReason::NoSuchPerson));
 }
 
 #[test]
@@ -193,22 +199,22 @@ fn only_moderators_invitation_gets_past_key_and_limit_and_only_once() {
     let (mut world, [ann, bob, eve]) = populated_room();
     let world = &mut world;
     sets(world, ann, RoomMode::Limit(Some(2))).unwrap();
-    assert_eq!(joins(world, eve, ""), Err(Why::RoomFull));
+    assert_eq!(joins(world, eve, ""), Err(ErrorReason::RoomFull));
     sets(world, ann, key()).unwrap();
-    assert_eq!(execute(world, eve, &invite("eve")), Err(Why::NotIn));
-    assert_eq!(execute(world, bob, &invite("ann")), Err(Why::PersonIn));
+    assert_eq!(execute(world, eve, &invite("eve")), Err(ErrorReason::NotIn));
+    assert_eq!(execute(world, bob, &invite("ann")), Err(ErrorReason::PersonIn));
     assert_eq!(execute(world, bob, &invite("eve")), Ok(()));
-    assert_eq!(joins(world, eve, "hardtack"), Err(Why::RoomFull));
+    assert_eq!(joins(world, eve, "hardtack"), Err(ErrorReason::RoomFull));
     assert_eq!(execute(world, ann, &invite("eve")), Ok(()));
     let request = numbered_request(world.request().0, &ListInvitedRooms);
     world.submit(eve, request);
     assert_eq!(updates::<InvitedRooms>(world, eve), [InvitedRooms(vec!["tea".into()])]);
     assert_eq!(opens(world, eve, Mode::Join), Ok(()));
     leaves(world, eve).unwrap();
-    assert_eq!(joins(world, eve, ""), Err(Why::WrongKey));
+    assert_eq!(joins(world, eve, ""), Err(ErrorReason::WrongKey));
     sets(world, ann, RoomMode::Private(true)).unwrap();
-    assert_eq!(execute(world, bob, &invite("eve")), Err(Why::OpsOnly));
-    assert_eq!(execute(world, eve, &invite("eve")), Err(Why::NotIn));
+    assert_eq!(execute(world, bob, &invite("eve")), Err(ErrorReason::OpsOnly));
+    assert_eq!(execute(world, eve, &invite("eve")), Err(ErrorReason::NotIn));
 }
 
 #[test]
@@ -218,13 +224,13 @@ fn ban_mask_silences_members_without_privileges_and_never_locks_out_moderators()
     for mode in [mask(MaskList::Bans, "*", true), key(), RoomMode::Limit(Some(1))] {
         sets(world, ann, mode).unwrap();
     }
-    assert_eq!([ann, bob].map(|id| posts(world, id)), [Ok(()), Err(Why::CannotWrite)]);
+    assert_eq!([ann, bob].map(|id| posts(world, id)), [Ok(()), Err(ErrorReason::CannotWrite)]);
     sets(world, ann, RoomMode::Voice("bob".into(), true)).unwrap();
     assert_eq!(posts(world, bob), Ok(()));
     leaves(world, ann).unwrap();
     assert_eq!(joins(world, ann, ""), Ok(()));
     let admit = AdmitUser { room: tea(), whom: UserRef::Nick("eve".into()) };
-    assert_eq!(execute(world, ann, &admit), Err(Why::Conflict));
+    assert_eq!(execute(world, ann, &admit), Err(ErrorReason::Conflict));
     sets(world, ann, mask(MaskList::BanExceptions, "eve", true)).unwrap();
     execute(world, ann, &admit).unwrap();
     assert_eq!((joins(world, eve, ""), posts(world, eve)), (Ok(()), Ok(())));
@@ -252,10 +258,13 @@ fn invitation_mask_opens_private_room_only_to_matching_names() {
     sets(world, ann, RoomMode::Private(true)).unwrap();
     sets(world, ann, mask(MaskList::Invited, "eve!*@*", true)).unwrap();
     let impostor = user(world, "eve!x");
-    assert_eq!([impostor, eve].map(|id| joins(world, id, "")), [Err(Why::ByInvitation), Ok(())]);
+    assert_eq!(
+        [impostor, eve].map(|id| joins(world, id, "")),
+        [Err(ErrorReason::ByInvitation), Ok(())]
+    );
     leaves(world, eve).unwrap();
     sets(world, ann, mask(MaskList::Invited, "EVE", false)).unwrap();
-    assert_eq!(joins(world, eve, ""), Err(Why::ByInvitation));
+    assert_eq!(joins(world, eve, ""), Err(ErrorReason::ByInvitation));
 }
 
 #[test]
@@ -278,7 +287,7 @@ fn full_list_accepts_mask_after_one_is_removed() {
     let (mut world, [ann, ..]) = populated_room();
     let nth = |n: usize, on| mask(MaskList::Bans, &format!("spam{n}"), on);
     (0..MASKS_MAX).for_each(|n| sets(&mut world, ann, nth(n, true)).unwrap());
-    assert_eq!(sets(&mut world, ann, nth(MASKS_MAX, true)), Err(Why::Full));
+    assert_eq!(sets(&mut world, ann, nth(MASKS_MAX, true)), Err(ErrorReason::Full));
     sets(&mut world, ann, nth(0, false)).unwrap();
     assert_eq!(sets(&mut world, ann, nth(MASKS_MAX, true)), Ok(()));
 }
@@ -292,12 +301,15 @@ fn posting_restrictions_are_independent_and_agree_with_writers() {
     sets(world, ann, RoomMode::Moderated(true)).unwrap();
     let both = modes(world, ann);
     assert_eq!(both.modes, [RoomMode::Moderated(true), RoomMode::MembersOnly(true)]);
-    assert_eq!((both.rules.writers, posts(world, bob)), (Writers::Ops, Err(Why::CannotWrite)));
+    assert_eq!(
+        (both.rules.writers, posts(world, bob)),
+        (Writers::Ops, Err(ErrorReason::CannotWrite))
+    );
     sets(world, ann, RoomMode::Voice("bob".into(), true)).unwrap();
     assert_eq!((modes(world, eve).voiced, posts(world, bob)), (vec!["bob".into()], Ok(())));
     sets(world, ann, RoomMode::Moderated(false)).unwrap();
     assert_eq!(modes(world, ann).rules.writers, Writers::Members);
-    assert_eq!(posts(world, eve), Err(Why::CannotWrite));
+    assert_eq!(posts(world, eve), Err(ErrorReason::CannotWrite));
     sets(world, ann, RoomMode::MembersOnly(false)).unwrap();
     assert_eq!((modes(world, eve).welcomes_outsiders, posts(world, eve)), (true, Ok(())));
     execute(world, ann, &writers(Some(Writers::Registered))).unwrap();
@@ -326,7 +338,10 @@ fn locked_topic_is_for_moderators_only() {
     let (mut world, [ann, bob, _]) = populated_room();
     sets(&mut world, ann, RoomMode::TopicLocked(true)).unwrap();
     sets(&mut world, ann, RoomMode::Voice("bob".into(), true)).unwrap();
-    assert_eq!([bob, ann].map(|id| sets_topic(&mut world, id)), [Err(Why::OpsOnly), Ok(())]);
+    assert_eq!(
+        [bob, ann].map(|id| sets_topic(&mut world, id)),
+        [Err(ErrorReason::OpsOnly), Ok(())]
+    );
 }
 
 #[test]
@@ -336,10 +351,14 @@ fn founder_can_step_down_and_resume() {
     let moderator = |nick: &str, on| RoomMode::Moderator(nick.into(), on);
     sets(world, ann, moderator("bob", true)).unwrap();
     sets(world, ann, RoomMode::TopicLocked(true)).unwrap();
-    assert_eq!(sets(world, bob, moderator("ann", false)), Err(Why::OpsOnly));
+    assert_eq!(sets(world, bob, moderator("ann", false)), Err(ErrorReason::OpsOnly));
     sets(world, ann, moderator("ann", false)).unwrap();
-    assert_eq!([sets(world, ann, key()), sets_topic(world, ann)], [Err(Why::OpsOnly); 2]);
-    assert_eq!(execute(world, bob, &ban("ann")), Err(Why::Forbidden), "ann is still the founder");
+    assert_eq!([sets(world, ann, key()), sets_topic(world, ann)], [Err(ErrorReason::OpsOnly); 2]);
+    assert_eq!(
+        execute(world, bob, &ban("ann")),
+        Err(ErrorReason::Forbidden),
+        "ann is still the founder"
+    );
     let room = "tea".into();
     let nick = "ann".into();
     tries(world, ann, |request| Role { request, room, nick, rank: Rank::Op }.into()).unwrap();

@@ -24,7 +24,7 @@ use crate::chat::features::timeline::conversations::{ConversationsUpdate, Follow
 use crate::chat::features::timeline::pins::{ListPins, Pin, PinnedMessages, Place};
 use crate::chat::features::timeline::search::{Search, SearchResults};
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Feature, Kick, ListRooms, Nick, Tell, Topic};
+use crate::chat::features::{Feature, FeatureUpdate, Kick, ListRooms, Nick, Topic};
 use crate::chat::sessions::tests::admin::owner::{once, pass, submit};
 use crate::chat::sessions::tests::messaging::attention::{Team, User, plain, tea};
 use crate::chat::sessions::tests::world::*;
@@ -60,12 +60,12 @@ fn response(team: &mut Team, by: User, request: &impl Feature) -> String {
 }
 
 /// The updates of one kind that a user receives within the next two seconds.
-fn soon<T: Tell>(team: &mut Team, user: User) -> Vec<T> {
+fn soon<T: FeatureUpdate>(team: &mut Team, user: User) -> Vec<T> {
     team.world.pass_ms(2000);
     team.updates(user)
 }
 
-fn query<T: Tell>(team: &mut Team, by: User, request: &impl Feature) -> T {
+fn query<T: FeatureUpdate>(team: &mut Team, by: User, request: &impl Feature) -> T {
     let id = team.world.request();
     team.world.submit(by.session, numbered_request(id.0, request));
     soon(team, by).pop().expect("an update")

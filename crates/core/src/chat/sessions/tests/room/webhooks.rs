@@ -15,7 +15,7 @@ use crate::chat::features::room::webhooks::{
 };
 use crate::chat::features::timeline::annotations::DeleteMessage;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{Feature, History, Kick, Role, Tell};
+use crate::chat::features::{Feature, FeatureUpdate, History, Kick, Role};
 use crate::chat::sessions::messages::webhook::WEBHOOK_BURST;
 use crate::chat::sessions::request::rate_limit::URGENT_BURST;
 use crate::chat::sessions::tests::admin::owner::{once, owned, submit};
@@ -26,7 +26,7 @@ use crate::io::Input;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::attention::RoomMention;
 use crate::types::event::{Identity, Rank};
-use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId, Slot};
+use crate::types::id::{AccountId, Mid, RequestId, RoomId, ServerName, SessionId};
 use crate::types::push::{Authority, PushSettings, Subscription};
 use crate::types::secret::Secret;
 use crate::types::time::Key;
@@ -42,12 +42,12 @@ fn ops() -> RoomId {
 
 pub(super) fn set_origins(world: &mut World, origins: &[Option<&str>]) {
     let server = |(n, origin): (usize, &Option<&str>)| {
-        (Slot::new(format!("s{}", n + 1)).unwrap(), origin.map(str::to_owned))
+        (ServerName::new(format!("s{}", n + 1)).unwrap(), origin.map(str::to_owned))
     };
     world.input(Input::WebAddresses(origins.iter().enumerate().map(server).collect()));
 }
 
-pub(super) fn update_of<T: Tell>(
+pub(super) fn update_of<T: FeatureUpdate>(
     world: &mut World,
     id: SessionId,
     mid: u64,
@@ -115,7 +115,7 @@ impl Setup {
         let event = &shown.line.event;
         (
             Identity { room: event.room, account: event.actor, mid: event.mid },
-            event.besides().mentions,
+            event.trailing_fields().mentions,
         )
     }
 

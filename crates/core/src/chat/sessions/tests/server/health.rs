@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::chat::features::Tell as _;
+use crate::chat::features::FeatureUpdate as _;
 use crate::chat::features::admin::health::{GetHealth, HealthReport};
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::sessions::tests::admin::owner::owned;

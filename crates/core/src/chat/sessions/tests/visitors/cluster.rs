@@ -8,7 +8,7 @@ use crate::chat::features::account::gateway::{Quit, StartGateway, Synchronize};
 use crate::chat::features::members::activity::{RoomEntered, UserChange, UserChanged};
 use crate::chat::features::members::lookup::Privileges;
 use crate::chat::features::members::profile::Profile;
-use crate::chat::features::{Feature, Nick, Open, Tell};
+use crate::chat::features::{Feature, FeatureUpdate, Nick, Open};
 use crate::chat::rooms::Rooms;
 use crate::chat::sessions::tests::transcript::show;
 use crate::chat::sessions::tests::world::guest;
@@ -237,7 +237,7 @@ impl Cluster {
         self.take(client).iter().filter_map(describe).collect()
     }
 
-    pub(super) fn updates<T: Tell>(&mut self, client: Client) -> Vec<T> {
+    pub(super) fn updates<T: FeatureUpdate>(&mut self, client: Client) -> Vec<T> {
         let read = |item: &Arc<Item>| {
             if let Item::Fact(update) = &**item { T::read(update) } else { None }
         };

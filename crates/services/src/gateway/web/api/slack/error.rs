@@ -1,6 +1,6 @@
 //! Slack's errors. A permanent one has the status 200.
 
-use chatty_core::session::Why;
+use chatty_core::session::ErrorReason;
 use chatty_runtime::gateway::local::Rejection;
 use hyper::StatusCode;
 use hyper::header::RETRY_AFTER;
@@ -54,7 +54,7 @@ impl SlackError {
 
 impl From<ApiError> for SlackError {
     fn from(error: ApiError) -> Self {
-        let is = |why: Why| error.code == why.word();
+        let is = |reason: ErrorReason| error.code == reason.word();
         let code = match error.status {
             StatusCode::TOO_MANY_REQUESTS => {
                 return Self(ApiError { code: "ratelimited", ..error });
@@ -67,11 +67,11 @@ impl From<ApiError> for SlackError {
             StatusCode::REQUEST_TIMEOUT => "request_timeout",
             StatusCode::PAYLOAD_TOO_LARGE => "msg_too_long",
             StatusCode::BAD_REQUEST | StatusCode::LENGTH_REQUIRED => "invalid_arguments",
-            _ if is(Why::NoSuchRoom) => "channel_not_found",
-            _ if is(Why::NoSuchPerson) => "user_not_found",
-            _ if is(Why::NameTaken) => "name_taken",
-            _ if is(Why::PersonIn) => "already_in_channel",
-            _ if is(Why::NotIn) => "not_in_channel",
+            _ if is(ErrorReason::NoSuchRoom) => "channel_not_found",
+            _ if is(ErrorReason::NoSuchPerson) => "user_not_found",
+            _ if is(ErrorReason::NameTaken) => "name_taken",
+            _ if is(ErrorReason::PersonIn) => "already_in_channel",
+            _ if is(ErrorReason::NotIn) => "not_in_channel",
             StatusCode::NOT_FOUND => "message_not_found",
             _ => "restricted_action",
         };

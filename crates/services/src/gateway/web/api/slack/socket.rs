@@ -6,12 +6,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use chatty_core::chat::features::Tell as _;
+use chatty_core::chat::features::FeatureUpdate as _;
 use chatty_core::chat::features::apps::{
     AppSocket, INTERACTION_MS, Interaction, InteractionInput, SaveAppSocket,
 };
 use chatty_core::id::AccountId;
-use chatty_core::session::{Item, Line, Moved, Shown, Why};
+use chatty_core::session::{ErrorReason, Item, Line, Moved, Shown};
 use chatty_runtime::gateway::local::{LocalSession, Rejection};
 use futures_util::{SinkExt as _, StreamExt as _};
 use hyper::http::request::Parts;
@@ -293,7 +293,7 @@ impl<'a> Socket<'a> {
     async fn on_item(&mut self, item: Result<Item, Rejection>) -> Result<(), SlackError> {
         match item {
             // A save was refused, so the next pong repeats it.
-            Err(rejection) if rejection.cause == Why::Busy => self.has_news = true,
+            Err(rejection) if rejection.cause == ErrorReason::Busy => self.has_news = true,
             Err(rejection) => return Err(rejection.into()),
             Ok(Item::Leaving(_)) => return Err(closed("the server is handing over its clients")),
             Ok(Item::Moved(Moved { from, .. })) if self.cursor.covers(from.event()) => {}

@@ -20,7 +20,7 @@ impl Device {
 
     fn compared(&mut self, is_changed: &[bool]) {
         let request = self.app.reads.remove(0);
-        self.app.item(Item::Fact(ChangedRanges::new(is_changed.to_vec()).to_fact()));
+        self.app.item(ChangedRanges::new(is_changed.to_vec()).to_item());
         self.app.item(Item::Done(Plain { request }));
         self.app.pass(200);
     }

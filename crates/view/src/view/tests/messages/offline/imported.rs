@@ -20,8 +20,8 @@ fn old(at: u64, author: AccountId, text: &str) -> Sent {
 
 fn list(app: &mut TestFrontEnd, name: &str, state: DirectState) {
     let room = RoomId::public(name);
-    app.item(Item::Fact(GroupMembers::new(room, vec![(identity(), "chef".into())]).to_fact()));
-    app.item(Item::Fact(ImportedDirect::new(room, state).to_fact()));
+    app.item(Item::Fact(GroupMembers::new(room, vec![(identity(), "chef".into())]).to_raw()));
+    app.item(ImportedDirect::new(room, state).to_item());
     app.receive_listing(Listing { newest: None, ..listed(name, 0, 0) });
 }
 
@@ -60,7 +60,7 @@ fn history_is_part_of_the_direct_conversation() {
     app.updates(&lines[0], edited(1, "back then"));
     app.updates(&lines[1], Annotations::deleted());
     assert_eq!(app.texts(), ["back then"]);
-    app.item(Item::Fact(Settings { settings: vec![Setting::Ignored(COOK)] }.to_fact()));
+    app.item(Settings { settings: vec![Setting::Ignored(COOK)] }.to_item());
     assert!(app.texts().is_empty());
 }
 
@@ -76,7 +76,7 @@ fn history_is_cached_until_the_assignment_is_corrected() {
     let mut online = with_history(&lines);
     assert!(online.stores("secret"));
     let gone = vec![RoomId::public("old")];
-    online.app.item(Item::Fact(ConversationsUpdate { gone, ..Default::default() }.to_fact()));
+    online.app.item(ConversationsUpdate { gone, ..Default::default() }.to_item());
     assert!(online.app.texts().is_empty() && !online.stores("secret"));
 }
 

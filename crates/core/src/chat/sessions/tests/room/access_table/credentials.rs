@@ -26,7 +26,7 @@ use crate::chat::features::timeline::files::FileTickets;
 use crate::chat::import::rooms::ImportedUser;
 use crate::chat::sessions::tests::connect::accounts::devices;
 use crate::types::file_ticket::FileTicket;
-use crate::types::id::{AccountId, Slot};
+use crate::types::id::{AccountId, ServerName};
 use crate::types::push::{PushSettings, Subscription};
 use crate::wire::session::Attach;
 
@@ -266,7 +266,7 @@ pub(super) const SECRETS: &[SingleUse] = &[
         ],
         create: |it| {
             it.world.input(Input::WebAddresses(vec![(
-                Slot::new("s1").unwrap(),
+                ServerName::new("s1").unwrap(),
                 Some("https://chat.example".into()),
             )]));
             let created: CreatedWebhook =
