@@ -24,7 +24,7 @@ mod events;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_core::client::{Client, Config, Conn, Journal, Note, Roam, Ticket};
+use chatty_core::client::{Client, Config, Conn, Journal, JournalRecord, Roam, Ticket};
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RequestId, RoomId};
 use chatty_core::rng::Rng;
@@ -149,7 +149,7 @@ pub(crate) struct SimUser {
     running: bool,
     /// The persisted journal, and the batches being written.
     journal: Option<Journal>,
-    writing: Vec<(u64, Vec<Note>)>,
+    writing: Vec<(u64, Vec<JournalRecord>)>,
     /// How long the client takes per item, and until when.
     pub(crate) slow: (u64, Time),
     /// By when it has repeated the last request that a server was too busy for, and has the response.

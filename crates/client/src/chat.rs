@@ -468,7 +468,7 @@ fn unexpected_answer() -> Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use chatty_protocol::client::Note;
+    use chatty_protocol::client::JournalRecord;
     use chatty_protocol::id::Mid;
     use chatty_protocol::session::Level;
 
@@ -477,9 +477,9 @@ mod tests {
         let message = |nth| {
             let to = Target::Nick("bob".into());
             let text = "hello".into();
-            Note::Said { nth, to, text, level: Level::Stored }
+            JournalRecord::Said { nth, to, text, level: Level::Stored }
         };
-        let named = Note::Named { nth: 1, mid: Mid::new(1) };
+        let named = JournalRecord::Named { nth: 1, mid: Mid::new(1) };
         let journal: Journal = [message(1), named, message(2)].into_iter().collect();
         assert_eq!(drafts(&journal), BTreeSet::from([Ticket::restored(2)]));
     }

@@ -1,7 +1,7 @@
 //! The outbox file, which persists a client's messages until they are replicated.
 //!
 //! A header identifies the file and its cluster. It is followed by frames, each a batch of records
-//! ([`chatty_protocol::client::Note`]) with a checksum over its offset and bytes. Each frame is fsynced
+//! ([`chatty_protocol::client::JournalRecord`]) with a checksum over its offset and bytes. Each frame is fsynced
 //! before the next is written, so a crash can only tear the last one. That frame is dropped, and
 //! nothing that it recorded has left the process. An invalid frame before a valid one is
 //! corruption, and the file is rejected, because losing an ID from the middle could post a message
@@ -17,7 +17,7 @@ use std::io::{self, Read as _, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use chatty_protocol::client::{Journal, Note};
+use chatty_protocol::client::{Journal, JournalRecord};
 use ring::digest::{SHA256, digest};
 
 use crate::cluster::Cluster;
@@ -178,7 +178,7 @@ impl OutboxFile {
     ///
     /// # Errors
     /// The I/O error. The file may or may not hold the records then: see [`Self::give_up`].
-    pub fn append(&mut self, notes: Vec<Note>) -> io::Result<()> {
+    pub fn append(&mut self, notes: Vec<JournalRecord>) -> io::Result<()> {
         let frame = frame(self.length, &notes)?;
         for note in notes {
             self.contents.apply(note);
@@ -261,8 +261,8 @@ fn header(cluster: &[u8; 32]) -> Vec<u8> {
     bytes
 }
 
-fn frame(at: u64, notes: &Vec<Note>) -> io::Result<Vec<u8>> {
-    frame_of(at, &Note::encode(notes))
+fn frame(at: u64, notes: &Vec<JournalRecord>) -> io::Result<Vec<u8>> {
+    frame_of(at, &JournalRecord::encode(notes))
 }
 
 /// Wraps encoded records in a frame for this file offset.
@@ -333,7 +333,7 @@ fn read(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, Outbo
 
 /// Returns the frame at this offset and the offset of the next, or `None` if there is no valid
 /// frame.
-fn frame_at(bytes: &[u8], at: usize) -> Option<(Vec<Note>, usize)> {
+fn frame_at(bytes: &[u8], at: usize) -> Option<(Vec<JournalRecord>, usize)> {
     let rest = bytes.get(at..)?.strip_prefix(MARKER)?;
     let (length, rest) = rest.split_first_chunk::<4>()?;
     let (stored_checksum, rest) = rest.split_first_chunk::<CHECKSUM_BYTES>()?;
@@ -341,7 +341,7 @@ fn frame_at(bytes: &[u8], at: usize) -> Option<(Vec<Note>, usize)> {
     if checksum(&[&(at as u64).to_le_bytes(), length, body]) != *stored_checksum {
         return None;
     }
-    Some((Note::decode(body)?, at + FRAME_HEAD_BYTES + body.len()))
+    Some((JournalRecord::decode(body)?, at + FRAME_HEAD_BYTES + body.len()))
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use chatty_protocol::client::{
-    self, ClientEvent, Conn, Failure, Input, Journal, Note, Output, Roam, Timing,
+    self, ClientEvent, Conn, Failure, Input, Journal, JournalRecord, Output, Roam, Timing,
 };
 use chatty_protocol::features::cause::Cause;
 use chatty_protocol::id::RequestId;
@@ -168,7 +168,7 @@ impl Machine {
         if let Some(journal) = journal.as_mut().filter(|journal| journal.account().is_none())
             && let Some(token) = Token::unverified(&token)
         {
-            journal.apply(Note::Account(token.account));
+            journal.apply(JournalRecord::Account(token.account));
         }
         let client = client::Config {
             seeds: pages.clone(),

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use chatty_protocol::client::{Journal, Note};
+use chatty_protocol::client::{Journal, JournalRecord};
 
 /// How far a saved outbox goes.
 #[derive(Clone, Copy, Debug, Default)]
@@ -32,7 +32,7 @@ impl StoredOutbox {
         Self { journal, latest: Versions::default(), last_save: 0, saving: BTreeMap::new() }
     }
 
-    pub(crate) fn apply(&mut self, batch: u64, notes: Vec<Note>) {
+    pub(crate) fn apply(&mut self, batch: u64, notes: Vec<JournalRecord>) {
         notes.into_iter().for_each(|note| self.journal.apply(note));
         self.latest.messages = batch;
     }
@@ -62,20 +62,22 @@ impl StoredOutbox {
 pub(crate) fn merge_journals(left: &[Vec<u8>]) -> Journal {
     let mut all = Journal::default();
     let mut nth = 0;
-    for notes in left.iter().filter_map(|bytes| Note::decode(bytes)) {
+    for notes in left.iter().filter_map(|bytes| JournalRecord::decode(bytes)) {
         let mut one: Journal = notes.into_iter().collect();
         if one.is_empty() || (all.account().is_some() && all.account() != one.account()) {
             one = one.into_unowned();
         }
-        one.account().into_iter().for_each(|account| all.apply(Note::Account(account)));
+        one.account().into_iter().for_each(|account| all.apply(JournalRecord::Account(account)));
         for note in one.notes() {
             match note {
-                Note::Said { to, text, level, .. } => {
+                JournalRecord::Said { to, text, level, .. } => {
                     nth += 1;
-                    all.apply(Note::Said { nth, to, text, level });
+                    all.apply(JournalRecord::Said { nth, to, text, level });
                 }
-                Note::Named { mid, .. } => all.apply(Note::Named { nth, mid }),
-                Note::Account(_) | Note::Meant { .. } | Note::Done { .. } => {}
+                JournalRecord::Named { mid, .. } => all.apply(JournalRecord::Named { nth, mid }),
+                JournalRecord::Account(_)
+                | JournalRecord::Meant { .. }
+                | JournalRecord::Done { .. } => {}
             }
         }
     }
@@ -84,7 +86,7 @@ pub(crate) fn merge_journals(left: &[Vec<u8>]) -> Journal {
 
 /// Encodes a journal for storage.
 pub(crate) fn encode(journal: &Journal) -> Vec<u8> {
-    Note::encode(&journal.notes())
+    JournalRecord::encode(&journal.notes())
 }
 
 #[cfg(test)]
@@ -98,11 +100,11 @@ mod tests {
         let said = texts.iter().zip(1..).flat_map(|(text, nth)| {
             let to = Target::Room("deck".into());
             let level = Level::Stored;
-            let said = Note::Said { nth, to, text: (*text).to_owned(), level };
-            [said, Note::Named { nth, mid: Mid::new(nth.into()) }]
+            let said = JournalRecord::Said { nth, to, text: (*text).to_owned(), level };
+            [said, JournalRecord::Named { nth, mid: Mid::new(nth.into()) }]
         });
-        let account = Note::Account(AccountId::new(account));
-        Note::encode(&std::iter::once(account).chain(said).collect())
+        let account = JournalRecord::Account(AccountId::new(account));
+        JournalRecord::encode(&std::iter::once(account).chain(said).collect())
     }
 
     fn texts(journal: &Journal) -> Vec<&str> {

@@ -60,7 +60,9 @@ pub use config::{Config, Roam, Timing};
 pub use io::{
     Attached, ClientEvent, Command, Conn, Failure, Input, LostWhy, MessageState, Output, Ticket,
 };
-pub use journal::{Journal, Note, Waiting};
+#[doc(hidden)]
+pub use journal::JournalRecord as Note;
+pub use journal::{Journal, JournalRecord, Waiting};
 pub use outbox::{DRAFTS_MAX, WINDOW_MAX};
 pub use reasons::Refusals;
 #[doc(hidden)]

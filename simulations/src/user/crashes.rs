@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use chatty_core::client::{Input, Journal, Note, Ticket};
+use chatty_core::client::{Input, Journal, JournalRecord, Ticket};
 use chatty_core::id::RoomId;
 use chatty_core::session::{Level, Target};
 
@@ -13,7 +13,7 @@ use crate::world::{Action, World};
 
 impl World {
     /// Starts a journal write, which takes a random time.
-    pub(super) fn write_journal(&mut self, p: usize, batch: u64, notes: Vec<Note>) {
+    pub(super) fn write_journal(&mut self, p: usize, batch: u64, notes: Vec<JournalRecord>) {
         self.users[p].writing.push((batch, notes));
         let micros = 100 + self.randomness.of(RandomStream::Client(p)).below(5000);
         let life = self.users[p].crashes;

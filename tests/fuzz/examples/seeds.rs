@@ -5,7 +5,7 @@
 
 use std::path::PathBuf;
 
-use chatty_core::client::Note;
+use chatty_core::client::JournalRecord;
 use chatty_core::event::{Body, CHAIN_START, Event, Msg};
 use chatty_core::id::{AccountId, ClusterId, Log, Mid, Origin, RoomId, ServerId, ServerName};
 use chatty_core::session::{Level, Target};
@@ -136,14 +136,15 @@ impl Seeds {
         self.keep("client_files", client.as_bytes());
         let stored = format!("{{\"account\":\"{}\",\"token\":\"00ff\"}}", AccountId::new(1));
         self.keep("client_files", stored.as_bytes());
-        let note = Note::Said {
+        let note = JournalRecord::Said {
             nth: 1,
             to: Target::Room("lobby".into()),
             text: "hello".into(),
             level: Level::Stored,
         };
-        let named = Note::Named { nth: 1, mid: Mid::at(5, 6) };
-        let notes = Note::encode(&vec![Note::Account(AccountId::new(1)), note, named]);
+        let named = JournalRecord::Named { nth: 1, mid: Mid::at(5, 6) };
+        let notes =
+            JournalRecord::encode(&vec![JournalRecord::Account(AccountId::new(1)), note, named]);
         self.keep("client_files", &notes);
         let mut outbox = vec![0, 0, u8::try_from(notes.len()).expect("short notes")];
         outbox.extend(&notes);

@@ -5,7 +5,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use chatty_client::identity::Kept;
 use chatty_client::{Cluster, outbox};
-use chatty_core::client::{Journal, Note};
+use chatty_core::client::{Journal, JournalRecord};
 use chatty_core::config::Timing;
 use chatty_net::pki::Validity;
 use chatty_net::{Authority, Fingerprint, Identity, check_validity};
@@ -71,8 +71,8 @@ pub(crate) fn client_files(bytes: &[u8]) {
             }
         }
     }
-    if let Some(notes) = Note::decode(bytes) {
-        assert_eq!(Note::decode(&Note::encode(&notes)).as_ref(), Some(&notes));
+    if let Some(notes) = JournalRecord::decode(bytes) {
+        assert_eq!(JournalRecord::decode(&JournalRecord::encode(&notes)).as_ref(), Some(&notes));
         let journal: Journal = notes.into_iter().collect();
         let again: Journal = journal.notes().into_iter().collect();
         assert_eq!(again, journal, "the fewest notes say the same");

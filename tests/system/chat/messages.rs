@@ -5,7 +5,7 @@ mod released;
 
 use chatty_client::outbox::OutboxFile;
 use chatty_client::{Cluster, Level, Target};
-use chatty_core::client::Note;
+use chatty_core::client::JournalRecord;
 use chatty_tests::{LONG, Tail, TestCluster, TestUser, eventually, texts};
 use serde_json::{Value, json};
 
@@ -218,8 +218,8 @@ fn shared_id_is_refused_until_the_author_is_given() {
     let servers = Cluster::open(cluster.dir().to_str().unwrap()).unwrap();
     let to = Target::Room(ROOM.into());
     let text = "by bob".into();
-    let sent = Note::Said { nth: 1, to, text, level: Level::Stored };
-    let named = Note::Named { nth: 1, mid: id.parse().unwrap() };
+    let sent = JournalRecord::Said { nth: 1, to, text, level: Level::Stored };
+    let named = JournalRecord::Named { nth: 1, mid: id.parse().unwrap() };
     OutboxFile::open(&file, &servers).unwrap().append(vec![sent, named]).unwrap();
     bob.ok(&["send", ROOM, "--stdin", "--outbox", file.to_str().unwrap()]);
     let history = ann.ok(&["history", ROOM]);

@@ -6,7 +6,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use chatty_protocol::client::{Journal, Note};
+use chatty_protocol::client::{Journal, JournalRecord};
 use chatty_protocol::id::AccountId;
 
 use crate::private_files;
@@ -70,7 +70,7 @@ fn update(path: &Path, before: &Journal, after: &Journal) -> io::Result<()> {
     shared.update_restrictions(before, after);
 
     if shared != Journal::default() {
-        private_files::write(path, &Note::encode(&shared.notes()))
+        private_files::write(path, &JournalRecord::encode(&shared.notes()))
     } else if path.exists() {
         std::fs::remove_file(path)
     } else {
@@ -80,7 +80,7 @@ fn update(path: &Path, before: &Journal, after: &Journal) -> io::Result<()> {
 
 /// An unreadable file counts as empty. The restrictions are still on their server.
 fn read(path: &Path) -> Journal {
-    let notes = std::fs::read(path).ok().and_then(|bytes| Note::decode(&bytes));
+    let notes = std::fs::read(path).ok().and_then(|bytes| JournalRecord::decode(&bytes));
     notes.into_iter().flatten().collect::<Journal>().into_unowned()
 }
 

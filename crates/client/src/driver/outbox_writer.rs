@@ -1,7 +1,7 @@
 //! Writes journal records to the outbox in batches. The next batch accumulates while one is being
 //! written.
 
-use chatty_protocol::client::Note;
+use chatty_protocol::client::JournalRecord;
 use tokio::task::JoinHandle;
 
 use crate::outbox::OutboxFile;
@@ -11,7 +11,7 @@ pub(super) struct OutboxWriter {
     /// The file, unless it is being written.
     file: Option<OutboxFile>,
     writing: Option<Writing>,
-    notes: Vec<Note>,
+    notes: Vec<JournalRecord>,
     /// The number of the newest batch in `notes`.
     upto: u64,
 }
@@ -27,7 +27,7 @@ impl OutboxWriter {
     }
 
     /// Writes a batch, now or together with the following ones.
-    pub(super) fn enqueue(&mut self, batch: u64, notes: Vec<Note>) {
+    pub(super) fn enqueue(&mut self, batch: u64, notes: Vec<JournalRecord>) {
         self.notes.extend(notes);
         self.upto = batch;
         self.start_write();

@@ -5,7 +5,7 @@
 //! lookup key, so it is written as a message that was sent and completed at once, which every
 //! version of chatty skips.
 
-use chatty_protocol::client::{Journal, Note};
+use chatty_protocol::client::{Journal, JournalRecord};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::{Level, Target};
 
@@ -31,8 +31,8 @@ pub(super) struct Contents {
 }
 
 impl Contents {
-    pub(super) fn apply(&mut self, note: Note) {
-        if let Note::Said { nth: OWNER_RECORD, to: Target::Nick(nick), text, .. } = &note
+    pub(super) fn apply(&mut self, note: JournalRecord) {
+        if let JournalRecord::Said { nth: OWNER_RECORD, to: Target::Nick(nick), text, .. } = &note
             && nick.is_empty()
         {
             self.found_by = Some(text.clone());
@@ -41,13 +41,13 @@ impl Contents {
     }
 
     /// The minimal equivalent records.
-    pub(super) fn notes(&self) -> Vec<Note> {
+    pub(super) fn notes(&self) -> Vec<JournalRecord> {
         let mut notes = Vec::new();
         if let (None, Some(found_by)) = (self.journal.account(), &self.found_by) {
             let to = Target::Nick(String::new());
             let text = found_by.clone();
-            notes.push(Note::Said { nth: OWNER_RECORD, to, text, level: Level::Stored });
-            notes.push(Note::Done { nth: OWNER_RECORD });
+            notes.push(JournalRecord::Said { nth: OWNER_RECORD, to, text, level: Level::Stored });
+            notes.push(JournalRecord::Done { nth: OWNER_RECORD });
         }
         notes.extend(self.journal.notes());
         notes
@@ -73,7 +73,7 @@ impl Contents {
             return Err(taken.journal.messages().len());
         }
         if let Some(account) = owner.account {
-            taken.journal.apply(Note::Account(account));
+            taken.journal.apply(JournalRecord::Account(account));
         }
         taken.found_by = Some(owner.found_by.clone());
         Ok(taken)

@@ -35,24 +35,24 @@ impl Drop for Folder {
     }
 }
 
-fn sent(nth: u64) -> Note {
+fn sent(nth: u64) -> JournalRecord {
     let to = Target::Room("lobby".into());
     let text = format!("text {nth}");
-    Note::Said { nth, to, text, level: Level::Replicated }
+    JournalRecord::Said { nth, to, text, level: Level::Replicated }
 }
 
-fn named(nth: u64) -> Note {
-    Note::Named { nth, mid: Mid::new(u128::from(nth) << 80) }
+fn named(nth: u64) -> JournalRecord {
+    JournalRecord::Named { nth, mid: Mid::new(u128::from(nth) << 80) }
 }
 
 /// Batches as a client writes them.
-fn batches() -> Vec<Vec<Note>> {
+fn batches() -> Vec<Vec<JournalRecord>> {
     vec![
-        vec![Note::Account(AccountId::new(7)), sent(1), named(1)],
+        vec![JournalRecord::Account(AccountId::new(7)), sent(1), named(1)],
         vec![sent(2), sent(3)],
-        vec![named(2), named(3), Note::Done { nth: 1 }],
+        vec![named(2), named(3), JournalRecord::Done { nth: 1 }],
         vec![sent(4), named(4)],
-        vec![Note::Done { nth: 3 }],
+        vec![JournalRecord::Done { nth: 3 }],
     ]
 }
 
@@ -167,10 +167,10 @@ fn completed_messages_do_not_grow_file() {
     for nth in 0..500 {
         let to = Target::Room("lobby".into());
         let text = text.clone();
-        let note = Note::Said { nth, to, text, level: Level::Stored };
+        let note = JournalRecord::Said { nth, to, text, level: Level::Stored };
         outbox.append(vec![note, named(nth)]).unwrap();
         if nth >= 3 {
-            outbox.append(vec![Note::Done { nth: nth - 3 }]).unwrap();
+            outbox.append(vec![JournalRecord::Done { nth: nth - 3 }]).unwrap();
         }
         let length = std::fs::metadata(folder.file()).unwrap().len();
         assert!(length <= REWRITE_BYTES_MIN, "{length} bytes after {nth}");
@@ -221,7 +221,7 @@ fn empty_outbox_can_be_claimed_by_anyone() {
     let bob = owner(None, "nick bob");
     let mut outbox = OutboxFile::open_for(&folder.file(), &cluster('a'), &ann).unwrap();
     outbox.append(vec![sent(1), named(1)]).unwrap();
-    outbox.append(vec![Note::Done { nth: 1 }]).unwrap();
+    outbox.append(vec![JournalRecord::Done { nth: 1 }]).unwrap();
     drop(outbox);
     append_message(&folder.file(), &bob);
     let error = OutboxFile::open_for(&folder.file(), &cluster('a'), &ann).unwrap_err();

@@ -207,7 +207,7 @@ impl Rooms {
             .filter(|approver| *approver != GUEST_DEVICE);
         let mut chain = approvers.chain([device]);
         if self.is_app(account, device) {
-            DeviceScope::App
+            DeviceScope::Limited
         } else if chain.all(|link| self.has(registers::device(account, link))) {
             DeviceScope::Full
         } else {

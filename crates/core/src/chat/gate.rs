@@ -271,11 +271,11 @@ fn outside_scope(scope: Scope, device: DeviceScope, allowed: Scopes) -> Refusal 
         Scope::Guest | Scope::Login => {
             text!("devices-need-login", "register first, to use your account on other devices")
         }
-        Scope::App if device == DeviceScope::Unknown => text!(
+        Scope::Limited if device == DeviceScope::Unknown => text!(
             "login-not-here",
             "this server has not received your login yet; try again later, or log in again"
         ),
-        Scope::App => access::limited_login(),
+        Scope::Limited => access::limited_login(),
     };
     (ErrorReason::Forbidden, reason)
 }

@@ -400,8 +400,8 @@ fn foreign_token_is_distinguished_from_other_rejections() {
 fn foreign_outbox_does_not_lock_user_out() {
     let to = Target::Room("deck".into());
     let text = "anchor is out".to_owned();
-    let sent = Note::Said { nth: 1, to, text, level: Level::Stored };
-    let outbox = Note::encode(&vec![Note::Account(AccountId::new(2)), sent]);
+    let sent = JournalRecord::Said { nth: 1, to, text, level: Level::Stored };
+    let outbox = JournalRecord::encode(&vec![JournalRecord::Account(AccountId::new(2)), sent]);
     let page = Page { outbox, ..Page::default() }.open();
     assert!(matches!(page.ended, Some(EndReason::Refused(_))), "{:?}", page.ended);
     assert_eq!(page.close().open().screen()["connection"], "connected");

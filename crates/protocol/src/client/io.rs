@@ -8,7 +8,7 @@ use crate::types::time::Key;
 use crate::types::translatable::{Arg, ToArg};
 use crate::wire::session::{Code, Item, Level, Line, RawUpdate, Request, RoomClosed, Target};
 
-use super::journal::Note;
+use super::journal::JournalRecord;
 use super::request::{Answer, ClientRequest};
 
 /// Identifies a dial and the resulting connection. Never reused.
@@ -102,7 +102,7 @@ pub enum Output {
     Hangup(Conn),
     /// Append these records to the journal and report `Kept` or `Unkept`. Only emitted with a
     /// journal.
-    Keep(u64, Vec<Note>),
+    Keep(u64, Vec<JournalRecord>),
     /// Deliver an event to the application.
     Emit(ClientEvent),
     /// Deliver a feature update to the application. Only subscribers receive such updates.

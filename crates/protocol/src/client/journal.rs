@@ -1,6 +1,6 @@
 //! The client's journal, which lets unsent messages survive a restart.
 //!
-//! The state machine emits records ([`Note`]) and sends no message before its text and id are
+//! The state machine emits records ([`JournalRecord`]) and sends no message before its text and id are
 //! persisted. A client that restarts with those records ([`Journal`]) resends unreplicated messages
 //! under the same ids, so no server accepts one twice. The driver does the file I/O.
 
@@ -25,7 +25,7 @@ const NTH_MAX: u64 = 1 << 48;
 /// A journal record. Messages are numbered in submission order, and a number is not reused while
 /// its message is pending.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Note {
+pub enum JournalRecord {
     /// The account that owns the messages.
     Account(AccountId),
     /// A message was submitted.
@@ -60,7 +60,7 @@ pub enum Note {
     },
 }
 
-impl Note {
+impl JournalRecord {
     /// Encodes records as bytes.
     pub fn encode(notes: &Vec<Self>) -> Vec<u8> {
         let mut bytes = Vec::new();
@@ -120,19 +120,22 @@ const RESTRICTION_PREFIX: &str = "\0restriction ";
 /// A restriction that no longer needs to be carried is recorded likewise, with its encoded key.
 const RESTRICTION_END_PREFIX: &str = "\0restriction-end ";
 
-pub(super) fn restriction_notes(restriction: &UnreplicatedRestriction) -> [Note; 2] {
+pub(super) fn restriction_notes(restriction: &UnreplicatedRestriction) -> [JournalRecord; 2] {
     disguise(RESTRICTION_PREFIX, restriction)
 }
 
-pub(super) fn restriction_end_notes(key: Key) -> [Note; 2] {
+pub(super) fn restriction_end_notes(key: Key) -> [JournalRecord; 2] {
     disguise(RESTRICTION_END_PREFIX, &key)
 }
 
 /// Records a value as a message. The second record keeps versions before 0.6.0 from sending the first.
-fn disguise(prefix: &str, value: &impl Serialize) -> [Note; 2] {
+fn disguise(prefix: &str, value: &impl Serialize) -> [JournalRecord; 2] {
     let encoded = hex::encode(&crate::types::to_bytes(value));
     let to = Target::Room(format!("{prefix}{encoded}"));
-    [Note::Said { nth: 0, to, text: String::new(), level: Level::Stored }, Note::Done { nth: 0 }]
+    [
+        JournalRecord::Said { nth: 0, to, text: String::new(), level: Level::Stored },
+        JournalRecord::Done { nth: 0 },
+    ]
 }
 
 fn disguised_in<T: DeserializeOwned>(prefix: &str, to: &Target) -> Option<T> {
@@ -140,7 +143,7 @@ fn disguised_in<T: DeserializeOwned>(prefix: &str, to: &Target) -> Option<T> {
     postcard::from_bytes(&hex::decode(name.strip_prefix(prefix)?)?).ok()
 }
 
-/// [`Note`] can't grow, so a message with extras is recorded as one to a room whose name is this
+/// [`JournalRecord`] can't grow, so a message with extras is recorded as one to a room whose name is this
 /// prefix, followed by the encoded recipient and extras. No real name contains a control character.
 const EXTRAS_PREFIX: &str = "\0extras ";
 
@@ -175,10 +178,10 @@ fn extras_in(to: &Target) -> Option<(Target, Extras)> {
 
 impl Journal {
     /// Applies a record. Records about messages that are not pending are ignored.
-    pub fn apply(&mut self, note: Note) {
+    pub fn apply(&mut self, note: JournalRecord) {
         match note {
-            Note::Account(account) => self.account = Some(account),
-            Note::Said { nth, mut to, text, level } => {
+            JournalRecord::Account(account) => self.account = Some(account),
+            JournalRecord::Said { nth, mut to, text, level } => {
                 if let Some(restriction) = disguised_in(RESTRICTION_PREFIX, &to) {
                     return self.add_restriction(restriction);
                 }
@@ -197,17 +200,17 @@ impl Journal {
                 }
                 self.messages.insert(nth, Waiting { to, text, level, mid: None });
             }
-            Note::Named { nth, mid } => {
+            JournalRecord::Named { nth, mid } => {
                 if let Some(message) = self.messages.get_mut(&nth) {
                     message.mid = Some(mid);
                 }
             }
-            Note::Meant { nth, account } => {
+            JournalRecord::Meant { nth, account } => {
                 if let Some(message) = self.messages.get_mut(&nth) {
                     message.to = Target::Account(account);
                 }
             }
-            Note::Done { nth } => {
+            JournalRecord::Done { nth } => {
                 self.messages.remove(&nth);
                 self.rooms.remove(&nth);
                 self.extras.remove(&nth);
@@ -251,13 +254,14 @@ impl Journal {
     }
 
     /// The shortest list of records that reproduces this state.
-    pub fn notes(&self) -> Vec<Note> {
-        let mut notes: Vec<Note> = self.account.map(Note::Account).into_iter().collect();
+    pub fn notes(&self) -> Vec<JournalRecord> {
+        let mut notes: Vec<JournalRecord> =
+            self.account.map(JournalRecord::Account).into_iter().collect();
         for (nth, message) in &self.messages {
             let Waiting { to, text, level, mid } = message.clone();
             let to = journal_target(&to, self.room(*nth), &self.extras(*nth));
-            notes.push(Note::Said { nth: *nth, to, text, level });
-            notes.extend(mid.map(|mid| Note::Named { nth: *nth, mid }));
+            notes.push(JournalRecord::Said { nth: *nth, to, text, level });
+            notes.extend(mid.map(|mid| JournalRecord::Named { nth: *nth, mid }));
         }
         notes.extend(self.restrictions().flat_map(|restriction| restriction_notes(&restriction)));
         notes
@@ -294,8 +298,8 @@ impl Journal {
     }
 }
 
-impl FromIterator<Note> for Journal {
-    fn from_iter<I: IntoIterator<Item = Note>>(notes: I) -> Self {
+impl FromIterator<JournalRecord> for Journal {
+    fn from_iter<I: IntoIterator<Item = JournalRecord>>(notes: I) -> Self {
         let mut journal = Self::default();
         for note in notes {
             journal.apply(note);
@@ -309,10 +313,10 @@ mod tests {
     use super::*;
     use crate::types::content::Kind;
 
-    fn submitted(nth: u64) -> Note {
+    fn submitted(nth: u64) -> JournalRecord {
         let to = Target::Nick("bob".into());
         let text = format!("text {nth}");
-        Note::Said { nth, to, text, level: Level::Stored }
+        JournalRecord::Said { nth, to, text, level: Level::Stored }
     }
 
     #[test]
@@ -330,29 +334,33 @@ mod tests {
         let all = [
             submitted(1),
             submitted(2),
-            Note::Account(account),
-            Note::Named { nth: 1, mid: Mid::new(5) },
-            Note::Named { nth: 9, mid: Mid::new(6) },
+            JournalRecord::Account(account),
+            JournalRecord::Named { nth: 1, mid: Mid::new(5) },
+            JournalRecord::Named { nth: 9, mid: Mid::new(6) },
             submitted(3),
-            Note::Done { nth: 2 },
-            Note::Meant { nth: 3, account },
-            Note::Done { nth: 9 },
+            JournalRecord::Done { nth: 2 },
+            JournalRecord::Meant { nth: 3, account },
+            JournalRecord::Done { nth: 9 },
         ];
         let journal: Journal = all.into_iter().collect();
-        let meant = Note::Said {
+        let meant = JournalRecord::Said {
             nth: 3,
             to: Target::Account(account),
             text: "text 3".into(),
             level: Level::Stored,
         };
-        let fewest =
-            [Note::Account(account), submitted(1), Note::Named { nth: 1, mid: Mid::new(5) }, meant];
+        let fewest = [
+            JournalRecord::Account(account),
+            submitted(1),
+            JournalRecord::Named { nth: 1, mid: Mid::new(5) },
+            meant,
+        ];
         assert_eq!(journal.notes(), fewest);
         assert_eq!(journal.notes().into_iter().collect::<Journal>(), journal);
         assert_eq!((journal.account(), journal.is_empty()), (Some(account), false));
         assert!(Journal::default().is_empty());
-        let bytes = Note::encode(&journal.notes());
-        assert_eq!(Note::decode(&bytes), Some(fewest.to_vec()));
-        assert_eq!(Note::decode(&bytes[1..]), None);
+        let bytes = JournalRecord::encode(&journal.notes());
+        assert_eq!(JournalRecord::decode(&bytes), Some(fewest.to_vec()));
+        assert_eq!(JournalRecord::decode(&bytes[1..]), None);
     }
 }

@@ -21,7 +21,7 @@ use crate::types::time::{Key, Time};
 use crate::wire::session::{Code, Level, Send, Sent, Target};
 
 use super::io::{Failure, Ticket};
-use super::journal::{Note, journal_target};
+use super::journal::{JournalRecord, journal_target};
 use super::room_ref::{RoomRef, encode_target};
 use journaling::{JournalQueue, Journaling};
 pub(super) use retry::RejectedMessage;
@@ -222,7 +222,7 @@ impl Outbox {
         if self.notes.wanted == Journaling::Yes {
             let to = journal_target(&to, room, &extras);
             let text = text.clone();
-            self.notes.open.push(Note::Said { nth, to, text, level: wanted });
+            self.notes.open.push(JournalRecord::Said { nth, to, text, level: wanted });
             self.notes.waits.submitted.push(ticket);
         }
         self.drafts.push_back(OutboxMessage {
@@ -249,14 +249,14 @@ impl Outbox {
             draft.extras.kind.unwrap_or_else(|| Kind::of_form(&draft.text)).mark_for(&text);
         draft.text.clone_from(&text);
         let to = journal_target(&draft.to, draft.room, &draft.extras);
-        self.notes.add(|| Note::Said { nth: draft.nth, to, text, level: draft.wanted });
+        self.notes.add(|| JournalRecord::Said { nth: draft.nth, to, text, level: draft.wanted });
     }
 
     /// Removes a draft.
     pub(super) fn withdraw(&mut self, ticket: Ticket) {
         let at = self.drafts.iter().position(|draft| draft.ticket == ticket);
         if let Some(draft) = at.and_then(|at| self.drafts.remove(at)) {
-            self.notes.add(|| Note::Done { nth: draft.nth });
+            self.notes.add(|| JournalRecord::Done { nth: draft.nth });
         }
     }
 
@@ -292,7 +292,7 @@ impl Outbox {
         self.unanswered += 1;
         match self.notes.wanted {
             Journaling::Yes => {
-                self.notes.open.push(Note::Named { nth, mid });
+                self.notes.open.push(JournalRecord::Named { nth, mid });
                 self.notes.waits.named.push(mid);
             }
             Journaling::No => {
@@ -321,7 +321,7 @@ impl Outbox {
         self.unsent.remove(&mid);
         self.postponed.remove(&mid);
         let message = self.retained.remove(&mid)?;
-        self.notes.add(|| Note::Done { nth: message.nth });
+        self.notes.add(|| JournalRecord::Done { nth: message.nth });
         Some(message)
     }
 
@@ -343,8 +343,8 @@ impl Outbox {
         if is_newly_bound && sent.level < Level::Replicated {
             let OutboxMessage { nth, wanted: level, .. } = *message;
             let to = journal_target(&message.to, message.room, &message.extras);
-            self.notes.add(|| Note::Said { nth, to, text: message.text.clone(), level });
-            self.notes.add(|| Note::Named { nth, mid });
+            self.notes.add(|| JournalRecord::Said { nth, to, text: message.text.clone(), level });
+            self.notes.add(|| JournalRecord::Named { nth, mid });
         }
         self.reached(mid, sent.level, sent.replicas)
     }
@@ -404,7 +404,7 @@ impl Outbox {
         {
             message.to = Target::Account(account);
             let nth = message.nth;
-            self.notes.add(|| Note::Meant { nth, account });
+            self.notes.add(|| JournalRecord::Meant { nth, account });
         }
     }
 

@@ -13,7 +13,7 @@ use crate::types::id::{AccountId, EventId, Mid};
 use crate::types::message::{
     Annotations, MessageAction, MessageRef, MessageUpdate, SECOND_UPDATE, UPDATE, UpdateCause,
 };
-use crate::types::note::Note;
+use crate::types::note::MessageNote;
 use crate::types::time::Key;
 
 /// The feature number of annotations.
@@ -99,7 +99,7 @@ impl Event {
         let (action, root) = match kind {
             AnnotationKind::Edit { .. } => (Some(MessageAction::Edited), None),
             AnnotationKind::Tombstone { root } => (Some(MessageAction::Deleted), root),
-            AnnotationKind::Reaction { emoji, .. } if Note::is_name(&emoji) => (None, None),
+            AnnotationKind::Reaction { emoji, .. } if MessageNote::is_name(&emoji) => (None, None),
             AnnotationKind::Reaction { emoji, added } => {
                 (Some(MessageAction::Reacted { emoji, added }), None)
             }

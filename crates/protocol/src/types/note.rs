@@ -32,7 +32,7 @@ pub struct PagePreview {
 /// Something that is added to a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub enum Note {
+pub enum MessageNote {
     /// A user's choices in a poll: see [`Poll::allows`](super::poll::Poll::allows). Their latest vote before the poll
     /// was closed counts.
     ///
@@ -44,7 +44,10 @@ pub enum Note {
     Preview(Option<PagePreview>),
 }
 
-impl Note {
+#[doc(hidden)]
+pub use MessageNote as Note;
+
+impl MessageNote {
     /// The annotation that stores it in format 7, where reactions can't displace a vote or a closing.
     pub fn to_lasting_annotation(&self) -> AnnotationKind {
         let emoji = match self {

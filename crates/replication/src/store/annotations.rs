@@ -30,10 +30,10 @@ use super::View;
 use super::execute_query::entry_at;
 use super::register::{Register, RegisterKey};
 use chatty_protocol::features::timeline::polls::VOTERS_NAMED;
-use chatty_protocol::types::note::Note;
+use chatty_protocol::types::note::MessageNote;
 
 /// How many emoji are remembered for each user and message, including removed ones. The oldest are
-/// dropped. See [`Note::share_limit`].
+/// dropped. See [`MessageNote::share_limit`].
 const EMOJI_PER_USER_MAX: usize = 64;
 
 /// What is stored about an annotated message.
@@ -112,7 +112,7 @@ impl AnnotationRecord {
         let account = new.account;
         let key = new.key;
         let is_same = |held: &StoredReaction| {
-            held.account == account && Note::compete(&held.emoji, &new.emoji)
+            held.account == account && MessageNote::compete(&held.emoji, &new.emoji)
         };
         let mut lost = Vec::new();
         if let Some(at) = self.reactions.iter().position(is_same) {
@@ -127,7 +127,7 @@ impl AnnotationRecord {
         self.reactions.insert(at, new);
         let is_rival = |held: &StoredReaction| {
             held.account == account
-                && (Note::share_limit(&held.emoji, &name) || bug!(ReactionsDisplaceNotes))
+                && (MessageNote::share_limit(&held.emoji, &name) || bug!(ReactionsDisplaceNotes))
         };
         let own = || self.reactions.iter().enumerate().filter(|(_, held)| is_rival(held));
         if let Some((oldest, _)) = own().rev().nth(EMOJI_PER_USER_MAX)
@@ -265,8 +265,9 @@ impl<'a, V: View> AnnotationReader<'a, V> {
     /// different ones, so only the earliest are shown, and acknowledgements.
     fn reactions(&mut self, stored: &[StoredReaction]) -> Result<Vec<Reaction>, V::Error> {
         let mut groups: Vec<(&str, Vec<(AccountId, &str)>)> = Vec::new();
-        for reaction in
-            stored.iter().filter(|reaction| reaction.added && !Note::is_name(&reaction.emoji))
+        for reaction in stored
+            .iter()
+            .filter(|reaction| reaction.added && !MessageNote::is_name(&reaction.emoji))
         {
             if self.erasure(reaction.account)?.is_some() {
                 continue;

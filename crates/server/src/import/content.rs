@@ -9,7 +9,7 @@ use chatty_core::chat::imported_messages::{ImportedMessage, ImportedNote};
 use chatty_core::id::AccountId;
 use chatty_core::types::content::{Content, Kind, forward_text};
 use chatty_core::types::extension::Extensions;
-use chatty_core::types::note::{Note, PagePreview};
+use chatty_core::types::note::{MessageNote, PagePreview};
 use chatty_core::types::poll::Poll;
 use chatty_core::types::summary::shorten;
 use chatty_core::types::{call, message_link};
@@ -43,7 +43,7 @@ pub(super) fn notes(
             }
         }
         let vote = |voter: &String| {
-            let note = Note::Vote(choices.remove(voter)?, 0);
+            let note = MessageNote::Vote(choices.remove(voter)?, 0);
             Some(ImportedNote {
                 account: AccountId::imported(source, voter),
                 nick: catalog.users.get(voter)?.name.clone(),
@@ -51,7 +51,7 @@ pub(super) fn notes(
             })
         };
         notes.extend(votes.iter().flatten().filter_map(vote).take(REACTIONS_MAX));
-        notes.extend(closed.then(|| by_author(Note::Close)));
+        notes.extend(closed.then(|| by_author(MessageNote::Close)));
     }
     if let Some(page) = &additions.preview
         && message.text.contains(&page.link)
@@ -63,7 +63,7 @@ pub(super) fn notes(
             line(&page.title),
             line(&page.description),
         );
-        notes.push(by_author(Note::Preview(Some(page))));
+        notes.push(by_author(MessageNote::Preview(Some(page))));
     }
     notes
 }

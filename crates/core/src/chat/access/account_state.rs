@@ -41,7 +41,9 @@ impl Inactivity {
     /// Whether it stops the account's credentials of this scope, and what they receive.
     pub(crate) const fn stops(self, scope: Scope) -> bool {
         match scope {
-            Scope::Anonymous | Scope::Visitor | Scope::Guest | Scope::Login | Scope::App => true,
+            Scope::Anonymous | Scope::Visitor | Scope::Guest | Scope::Login | Scope::Limited => {
+                true
+            }
             Scope::ApiToken | Scope::Bot | Scope::PostingBot => !matches!(self, Self::LacksFactor),
             // A room's alerts must not stop because someone has left or is on holiday.
             Scope::Webhook => matches!(self, Self::Suspended | Self::RefusedByProvider),

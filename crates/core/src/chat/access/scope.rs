@@ -21,7 +21,7 @@ pub(crate) enum Scope {
     /// A device that logged in with the password or at the provider, or that such a device approved.
     Login,
     /// An app password or an IRC certificate.
-    App,
+    Limited,
     ApiToken,
     /// The token of an app.
     Bot,
@@ -37,7 +37,7 @@ impl Scope {
             Self::Guest | Self::Login => true,
             Self::Anonymous
             | Self::Visitor
-            | Self::App
+            | Self::Limited
             | Self::ApiToken
             | Self::Bot
             | Self::PostingBot
@@ -113,7 +113,7 @@ impl Credential {
             DeviceScope::Full if self.is_of_guest(account) => Scope::Guest,
             DeviceScope::Full => Scope::Login,
             DeviceScope::Unknown if bug!(UnknownDeviceIsFull) => Scope::Login,
-            DeviceScope::App | DeviceScope::Unknown => Scope::App,
+            DeviceScope::Limited | DeviceScope::Unknown => Scope::Limited,
         }
     }
 }

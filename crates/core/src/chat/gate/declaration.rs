@@ -31,7 +31,7 @@ impl Scopes {
     /// For administering, and for managing logins.
     pub(crate) const FULL: Self = Self::LOGIN.and(Scope::Guest);
     /// For what would outlast a visitor.
-    pub(crate) const ACCOUNT: Self = Self::FULL.and(Scope::App);
+    pub(crate) const ACCOUNT: Self = Self::FULL.and(Scope::Limited);
     pub(crate) const CHAT: Self = Self::ACCOUNT.and(Scope::Visitor);
     /// For what the HTTP API offers.
     pub(crate) const API: Self = Self::CHAT.and(Scope::ApiToken).and(Scope::Bot);

@@ -12,7 +12,7 @@ const SCOPES: [(Scope, &str); 8] = [
     (Scope::Visitor, "visitor"),
     (Scope::Guest, "guest"),
     (Scope::Login, "login"),
-    (Scope::App, "app"),
+    (Scope::Limited, "app"),
     (Scope::ApiToken, "API"),
     (Scope::Bot, "bot"),
     (Scope::PostingBot, "posting bot"),

@@ -24,7 +24,7 @@ use crate::types::id::{AccountId, EventId, Mid};
 use crate::types::message::EditTrailer;
 use crate::types::message::{Extras, MessageDetails};
 use crate::types::message_style::Manner;
-use crate::types::note::Note;
+use crate::types::note::MessageNote;
 use crate::types::time::{Hlc, Now};
 use crate::types::{first_sixteen, to_bytes};
 use crate::wire::session::{Line, check_text};
@@ -81,7 +81,7 @@ pub struct ImportedMessage {
 pub struct ImportedNote {
     pub account: AccountId,
     pub nick: String,
-    pub note: Note,
+    pub note: MessageNote,
 }
 
 impl ImportedMessage {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use super::{Outbox, OutboxMessage};
 use crate::client::io::Ticket;
-use crate::client::journal::{Journal, Note, journal_target};
+use crate::client::journal::{Journal, JournalRecord, journal_target};
 use crate::types::id::{AccountId, Mid};
 use crate::types::time::Time;
 
@@ -16,7 +16,7 @@ use crate::types::time::Time;
 #[derive(Clone, Debug, Default)]
 pub(super) struct JournalQueue {
     pub(super) wanted: Journaling,
-    pub(super) open: Vec<Note>,
+    pub(super) open: Vec<JournalRecord>,
     /// The messages that wait for the records in `open`.
     pub(super) waits: AwaitingFlush,
     /// The messages that wait for batches given to the driver, by batch number.
@@ -41,7 +41,7 @@ pub(super) struct AwaitingFlush {
 }
 
 impl JournalQueue {
-    pub(super) fn add(&mut self, note: impl FnOnce() -> Note) {
+    pub(super) fn add(&mut self, note: impl FnOnce() -> JournalRecord) {
         if self.wanted == Journaling::Yes {
             self.open.push(note());
         }
@@ -66,14 +66,14 @@ impl Outbox {
         for (theirs, message) in journal.messages() {
             self.last_nth += 1;
             let nth = self.last_nth;
-            self.notes.add(|| Note::Said {
+            self.notes.add(|| JournalRecord::Said {
                 nth,
                 to: journal_target(&message.to, journal.room(*theirs), &journal.extras(*theirs)),
                 text: message.text.clone(),
                 level: message.level,
             });
             if let Some(mid) = message.mid {
-                self.notes.add(|| Note::Named { nth, mid });
+                self.notes.add(|| JournalRecord::Named { nth, mid });
             }
             self.insert(at, nth, journal, *theirs);
             tickets.push(Ticket::restored(nth));
@@ -103,18 +103,18 @@ impl Outbox {
     }
 
     pub(in crate::client) fn note_account(&mut self, account: AccountId) {
-        self.notes.add(|| Note::Account(account));
+        self.notes.add(|| JournalRecord::Account(account));
     }
 
     /// Adds records that no message waits for.
-    pub(in crate::client) fn add_notes(&mut self, notes: impl IntoIterator<Item = Note>) {
+    pub(in crate::client) fn add_notes(&mut self, notes: impl IntoIterator<Item = JournalRecord>) {
         for note in notes {
             self.notes.add(|| note);
         }
     }
 
     /// Takes the next batch of records, with its number.
-    pub(in crate::client) fn take_notes(&mut self) -> Option<(u64, Vec<Note>)> {
+    pub(in crate::client) fn take_notes(&mut self) -> Option<(u64, Vec<JournalRecord>)> {
         let notes = &mut self.notes;
         if notes.open.is_empty() {
             return None;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::*;
-use crate::client::{Journal, Note};
+use crate::client::{Journal, JournalRecord};
 use crate::features::timeline::files::SendFile;
 use crate::types::file::{Attachment, PieceHashes};
 use crate::types::message::{Extras, MessageRef, Reply};
@@ -22,7 +22,7 @@ fn attach(client: &mut Client) -> Conn {
 }
 
 /// The journal batches emitted and the messages sent.
-fn left(client: &mut Client) -> (Vec<(u64, Vec<Note>)>, Vec<Send>) {
+fn left(client: &mut Client) -> (Vec<(u64, Vec<JournalRecord>)>, Vec<Send>) {
     let mut notes = Vec::new();
     let mut sends = Vec::new();
     for output in drain(client) {
@@ -44,15 +44,17 @@ fn message_waits_until_text_and_id_are_journaled() {
     let mut client = keeping(Journal::default());
     attach(&mut client);
     let (notes, _) = left(&mut client);
-    assert_eq!(notes, [(1, vec![Note::Account(ME)])]);
+    assert_eq!(notes, [(1, vec![JournalRecord::Account(ME)])]);
 
     send_text(&mut client, 5, "hello");
     let (notes, sends) = left(&mut client);
     assert_eq!(sends, [], "not on disk yet");
     let [(2, noted)] = notes.as_slice() else { panic!("{notes:?}") };
     let (to, text) = lobby("hello");
-    let [note, Note::Named { nth: 1, mid }] = noted.as_slice() else { panic!("{noted:?}") };
-    assert_eq!(*note, Note::Said { nth: 1, to, text, level: Level::Stored });
+    let [note, JournalRecord::Named { nth: 1, mid }] = noted.as_slice() else {
+        panic!("{noted:?}")
+    };
+    assert_eq!(*note, JournalRecord::Said { nth: 1, to, text, level: Level::Stored });
 
     client.handle(at(2), Input::Kept(1));
     assert_eq!(left(&mut client).1, [], "another batch");
@@ -88,10 +90,13 @@ fn message_leaves_journal_only_when_replicated() {
     let send = left(&mut client).1.pop().unwrap();
     client.handle(at(3), Input::Item(conn, sent(&send, Level::Stored)));
     let stored = left(&mut client).0;
-    assert!(!stored.iter().any(|(_, notes)| notes.contains(&Note::Done { nth: 1 })), "{stored:?}");
+    assert!(
+        !stored.iter().any(|(_, notes)| notes.contains(&JournalRecord::Done { nth: 1 })),
+        "{stored:?}"
+    );
     let mids = vec![(send.mid, 2)];
     client.handle(at(4), Input::Item(conn, Item::Replicated(Replicated { mids })));
-    assert_eq!(left(&mut client).0, [(4, vec![Note::Done { nth: 1 }])]);
+    assert_eq!(left(&mut client).0, [(4, vec![JournalRecord::Done { nth: 1 }])]);
 }
 
 #[test]
@@ -128,8 +133,9 @@ fn restored_message_keeps_its_file_its_parent_and_its_id() {
     let extras = Extras::new(reply, Some(file.clone()));
     client.send_with(at(1), Ticket(5), (to.clone(), text.clone(), Level::Stored), extras);
     let notes: Vec<_> = left(&mut client).0.into_iter().flat_map(|(_, notes)| notes).collect();
-    let journal: Journal = Note::decode(&Note::encode(&notes)).unwrap().into_iter().collect();
-    let Some(Note::Named { mid, .. }) = notes.last().cloned() else { panic!("{notes:?}") };
+    let journal: Journal =
+        JournalRecord::decode(&JournalRecord::encode(&notes)).unwrap().into_iter().collect();
+    let Some(JournalRecord::Named { mid, .. }) = notes.last().cloned() else { panic!("{notes:?}") };
 
     let mut client = keeping(journal.notes().into_iter().collect());
     client.handle_timeout(at(0));
@@ -150,16 +156,16 @@ fn restored_messages_are_sent_first_with_their_ids() {
     let second = Mid::at(CLOCK_MS - 80, 2);
     let submitted = |nth, text| {
         let (to, text) = lobby(text);
-        Note::Said { nth, to, text, level: Level::Replicated }
+        JournalRecord::Said { nth, to, text, level: Level::Replicated }
     };
     let notes = [
-        Note::Account(ME),
+        JournalRecord::Account(ME),
         submitted(1, "one"),
         submitted(2, "two"),
         submitted(4, "four"),
-        Note::Named { nth: 1, mid: first },
-        Note::Named { nth: 2, mid: second },
-        Note::Done { nth: 1 },
+        JournalRecord::Named { nth: 1, mid: first },
+        JournalRecord::Named { nth: 2, mid: second },
+        JournalRecord::Done { nth: 1 },
     ];
     let mut client = keeping(notes.into_iter().collect());
     send_text(&mut client, 5, "five");
@@ -170,7 +176,10 @@ fn restored_messages_are_sent_first_with_their_ids() {
         [(second, "two")]
     );
     let (batch, noted) = notes.last().unwrap();
-    assert!(noted.iter().any(|note| matches!(note, Note::Named { nth: 4, .. })), "{noted:?}");
+    assert!(
+        noted.iter().any(|note| matches!(note, JournalRecord::Named { nth: 4, .. })),
+        "{noted:?}"
+    );
     client.handle(at(2), Input::Kept(*batch));
     let rest = left(&mut client).1;
     let texts: Vec<_> = rest.iter().map(|send| send.text.as_str()).collect();
@@ -189,8 +198,8 @@ fn restored_messages_are_sent_first_with_their_ids() {
 #[test]
 fn messages_of_another_account_are_never_sent() {
     let (to, text) = lobby("secret");
-    let note = Note::Said { nth: 1, to, text, level: Level::Replicated };
-    let notes = [Note::Account(AccountId::new(8)), note];
+    let note = JournalRecord::Said { nth: 1, to, text, level: Level::Replicated };
+    let notes = [JournalRecord::Account(AccountId::new(8)), note];
     let mut client = keeping(notes.into_iter().collect());
     attach(&mut client);
     let outputs = drain(&mut client);
@@ -226,14 +235,15 @@ fn journaled_message_has_one_id_across_crashes() {
     let mut resent = 0;
     for seed in 0..300 {
         let mut rng = Rng::new(seed);
-        let mut disk: Vec<Vec<Note>> = Vec::new();
+        let mut disk: Vec<Vec<JournalRecord>> = Vec::new();
         let mut taken: BTreeMap<String, BTreeSet<Mid>> = BTreeMap::new();
         let mut safe: BTreeSet<String> = BTreeSet::new();
         let mut sent_count = 0;
         let mut now = 0;
-        let restart = |disk: &[Vec<Note>]| keeping(disk.iter().flatten().cloned().collect());
+        let restart =
+            |disk: &[Vec<JournalRecord>]| keeping(disk.iter().flatten().cloned().collect());
         let mut client = restart(&disk);
-        let mut writing: VecDeque<(u64, Vec<Note>)> = VecDeque::new();
+        let mut writing: VecDeque<(u64, Vec<JournalRecord>)> = VecDeque::new();
         let mut wire: VecDeque<(Conn, Send)> = VecDeque::new();
         let mut texts: BTreeMap<Ticket, String> = BTreeMap::new();
         // While no server answers, a message gets no id. The id is journaled separately later.
@@ -354,8 +364,8 @@ fn journaled_message_has_one_id_across_crashes() {
 fn out_of_range_message_numbers_are_rejected() {
     for (nth, is_valid) in [(1 << 48, true), ((1 << 48) + 1, false), (u64::MAX, false)] {
         let (to, text) = lobby("one");
-        let notes = vec![Note::Said { nth, to, text, level: Level::Stored }];
-        let read = Note::decode(&Note::encode(&notes));
+        let notes = vec![JournalRecord::Said { nth, to, text, level: Level::Stored }];
+        let read = JournalRecord::decode(&JournalRecord::encode(&notes));
         assert_eq!(read.is_some(), is_valid, "{nth}");
         let mut client = keeping(read.into_iter().flatten().collect());
         send_text(&mut client, 5, "two");
@@ -368,15 +378,15 @@ fn new_ids_follow_restored_ones_despite_early_request() {
     // Generated from a server clock that was half a second ahead.
     let before = Mid::at(CLOCK_MS + 500, 1);
     let (to, text) = lobby("one");
-    let submitted = Note::Said { nth: 1, to, text, level: Level::Stored };
+    let submitted = JournalRecord::Said { nth: 1, to, text, level: Level::Stored };
     let mut client =
-        keeping([submitted, Note::Named { nth: 1, mid: before }].into_iter().collect());
+        keeping([submitted, JournalRecord::Named { nth: 1, mid: before }].into_iter().collect());
     submit(&mut client, 0, 4, ClientRequest::Nick { nick: "anna".into() });
     attach(&mut client);
     send_text(&mut client, 5, "two");
     let (notes, _) = left(&mut client);
     let named = notes.iter().flat_map(|(_, notes)| notes).find_map(|note| match note {
-        Note::Named { nth: 2, mid } => Some(*mid),
+        JournalRecord::Named { nth: 2, mid } => Some(*mid),
         _ => None,
     });
     assert!(named > Some(before), "{named:?}");

@@ -1,7 +1,7 @@
 //! Logging in with a password or by approval.
 
 use super::*;
-use crate::client::{Journal, Note};
+use crate::client::{Journal, JournalRecord};
 use crate::features::Feature as _;
 use crate::features::account::approval::AwaitApproval;
 use crate::features::account::check_name::CheckName;
@@ -129,7 +129,7 @@ fn login_is_refused_while_message_is_unreplicated() {
 
 #[test]
 fn login_is_refused_with_message_queued_before_first_attach() {
-    let journal = Some([Note::Account(ME)].into_iter().collect());
+    let journal = Some([JournalRecord::Account(ME)].into_iter().collect());
     let mut client = Client::new(Config { journal, ..config() }, 1);
     send_text(&mut client, 1, "hello");
     assert!(client.log_in(at(2), login()).is_err());
@@ -147,9 +147,9 @@ fn journal_of(account: Option<AccountId>) -> Journal {
     let to = Target::Room("lobby".into());
     let text = "hello".to_owned();
     let level = Level::Stored;
-    let note = Note::Said { nth: 1, to, text, level };
-    let named = Note::Named { nth: 1, mid: Mid::at(CLOCK_MS, 1) };
-    account.map(Note::Account).into_iter().chain([note, named]).collect()
+    let note = JournalRecord::Said { nth: 1, to, text, level };
+    let named = JournalRecord::Named { nth: 1, mid: Mid::at(CLOCK_MS, 1) };
+    account.map(JournalRecord::Account).into_iter().chain([note, named]).collect()
 }
 
 /// Bob logs in on a client with that journal.

@@ -182,8 +182,10 @@ fn expired_message_is_rejected_permanently() {
     let mid = Mid::at(CLOCK_MS - 3_600_000, 1);
     let to = Target::Room("lobby".into());
     let text = "old".to_owned();
-    let notes =
-        [Note::Said { nth: 1, to, text, level: Level::Stored }, Note::Named { nth: 1, mid }];
+    let notes = [
+        JournalRecord::Said { nth: 1, to, text, level: Level::Stored },
+        JournalRecord::Named { nth: 1, mid },
+    ];
     let journal = Some(notes.into_iter().collect());
     let mut client = Client::new(Config { journal, ..config() }, 1);
     client.handle_timeout(at(0));
@@ -199,7 +201,7 @@ fn expired_message_is_rejected_permanently() {
         matches!(output, Output::Emit(ClientEvent::Failed { failure: Failure::Unsure(..), .. }))
     };
     assert!(outputs.iter().any(reported), "{outputs:?}");
-    let done = vec![Note::Done { nth: 1 }];
+    let done = vec![JournalRecord::Done { nth: 1 }];
     assert!(
         outputs.iter().any(|output| matches!(output, Output::Keep(_, notes) if *notes == done))
     );

@@ -231,7 +231,7 @@ fn another_users_kick_at_an_older_server_holds_messages_back_until_it_is_replica
 }
 
 /// What a client leaves behind if it ends while its message relies on a restriction.
-fn journal_with_restriction() -> Vec<Note> {
+fn journal_with_restriction() -> Vec<JournalRecord> {
     let mut client = Client::new(Config { journal: Some(Journal::default()), ..config() }, 1);
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
@@ -267,7 +267,7 @@ fn restriction_outlasts_a_restart_with_its_messages() {
 #[test]
 fn restriction_outlasts_a_restart_without_messages_until_a_server_has_it() {
     let mut journal = Journal::from_iter(journal_with_restriction());
-    journal.apply(Note::Done { nth: 1 });
+    journal.apply(JournalRecord::Done { nth: 1 });
     let mut journal = journal.into_unowned();
 
     let mut client = Client::new(Config { journal: Some(journal.clone()), ..config() }, 2);

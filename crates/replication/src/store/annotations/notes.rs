@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::message::{Edit, Reaction};
-use chatty_protocol::types::note::{Note, Notes};
+use chatty_protocol::types::note::{MessageNote, Notes};
 
 use super::{AnnotationReader, StoredReaction};
 use crate::store::View;
@@ -15,19 +15,23 @@ impl<V: View> AnnotationReader<'_, V> {
         stored: &[StoredReaction],
         edit: Option<&Edit>,
     ) -> Result<Notes, V::Error> {
-        let all =
-            || stored.iter().filter_map(|reaction| Some((reaction, Note::parse(&reaction.emoji)?)));
-        let closed = all().filter(|(_, note)| *note == Note::Close).map(|(by, _)| by.key).min();
+        let all = || {
+            stored
+                .iter()
+                .filter_map(|reaction| Some((reaction, MessageNote::parse(&reaction.emoji)?)))
+        };
+        let closed =
+            all().filter(|(_, note)| *note == MessageNote::Close).map(|(by, _)| by.key).min();
         let mut notes = Notes::default();
         let mut latest = BTreeMap::new();
         for (by, note) in all() {
             match note {
-                Note::Vote(..)
+                MessageNote::Vote(..)
                     if closed.is_some_and(|closed| closed < by.key) && !bug!(LateVoteCounts) => {}
-                Note::Vote(choices, _) if self.erasure(by.account)?.is_none() => {
+                MessageNote::Vote(choices, _) if self.erasure(by.account)?.is_none() => {
                     latest.insert(by.account, (by.mid, choices, by.nick.as_str()));
                 }
-                Note::Preview(page) => {
+                MessageNote::Preview(page) => {
                     notes.preview = page
                         .filter(|page| edit.is_none_or(|edit| edit.text.contains(&page.link)))
                         .map(Box::new);

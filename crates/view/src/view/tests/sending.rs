@@ -1,11 +1,12 @@
 //! Outgoing messages and drafts.
 
-use chatty_protocol::client::Note;
+use chatty_protocol::client::JournalRecord;
 use chatty_protocol::features::moderation::removed::{Rejoin, Removed};
 use chatty_protocol::features::room::naming::DELETED_REASON;
 use chatty_protocol::session::{IDS_SINCE, Moved, by_id};
 
 use super::*;
+use crate::conversations::PAGE;
 
 #[test]
 fn message_reaches_account_despite_nick_change() {
@@ -118,7 +119,7 @@ fn message_restored_after_crash_waits_in_its_group() {
     let group = RoomId::new(77);
     let to = Target::Room(by_id(group, "ann-bob"));
     let text = "soup?".into();
-    let left = Note::Said { nth: 1, to, text, level: Level::Stored };
+    let left = JournalRecord::Said { nth: 1, to, text, level: Level::Stored };
     let client = ClientConfig { journal: Some([left].into_iter().collect()), ..Default::default() };
     let view = View::new(Config { client, seed: 1, landing: "lobby".into(), kept: vec![] });
     let list = view.snapshot(&Viewport::new(0, None)).conversations.into_iter();
@@ -169,7 +170,7 @@ fn restored_message_has_sender_and_recipient_names() {
     front_end.pass(2000);
     let to = Target::Account(COOK);
     let text = "soup?".into();
-    let left = Note::Said { nth: 1, to, text, level: Level::Stored };
+    let left = JournalRecord::Said { nth: 1, to, text, level: Level::Stored };
     let client = ClientConfig { journal: Some([left].into_iter().collect()), ..Default::default() };
     let config = Config { client, seed: 1, landing: "lobby".into(), kept: front_end.saved };
     let mut view = View::new(config);
@@ -290,8 +291,10 @@ fn a_reply_that_was_resent_first_moves_below_its_question_when_their_server_retu
         let to = Target::Room("deck".into());
         let text = "soup?".into();
         let mid = resent[0].line.event.mid;
-        let notes =
-            [Note::Said { nth: 1, to, text, level: Level::Stored }, Note::Named { nth: 1, mid }];
+        let notes = [
+            JournalRecord::Said { nth: 1, to, text, level: Level::Stored },
+            JournalRecord::Named { nth: 1, mid },
+        ];
         let client = ClientConfig {
             servers: front_end.view.client().servers(),
             journal: Some(notes.into_iter().collect()),

@@ -25,7 +25,7 @@ const SOURCES_MAX: usize = 16;
 
 impl FeatureHandler for AddCertificate {
     const ACCESS: Access<Self> = Access::new(
-        Scopes::LOGIN.and(Scope::App),
+        Scopes::LOGIN.and(Scope::Limited),
         Needs::Nothing,
         Audit::One(&[AuditAction::CertificateAdded]),
     );
@@ -73,6 +73,6 @@ pub(crate) fn log_in(
     let device = certificate.device();
     rooms.login_candidates(name).into_iter().find_map(|account| {
         let claims = rooms.claims_of(account, device)?;
-        Some(logged_in(node, account, claims, DeviceScope::App))
+        Some(logged_in(node, account, claims, DeviceScope::Limited))
     })
 }

@@ -87,7 +87,7 @@ fn authorize_revocation(
 ) -> Result<(), Refusal> {
     let rooms = context.rooms();
     let account = context.account();
-    let is_certificate = rooms.device_scope(account, request.device) == DeviceScope::App
+    let is_certificate = rooms.device_scope(account, request.device) == DeviceScope::Limited
         && rooms
             .device(account, request.device)
             .is_some_and(|(_, device)| device.name.starts_with(DEVICE_PREFIX));

@@ -17,7 +17,7 @@ use crate::types::event::Identity;
 use crate::types::id::AccountId;
 use crate::types::id::Mid;
 use crate::types::message::MessageDetails;
-use crate::types::note::{Note, Notes};
+use crate::types::note::{MessageNote, Notes};
 use crate::wire::session::{ErrorReason, Item};
 
 /// A poll's state. `None` means that the request runs again after a disk read.
@@ -35,7 +35,7 @@ fn find_poll(
 /// Writes a closing in the author's name, so that it outlasts a moderator's account.
 fn close(context: &mut RequestContext<'_>, poll: Identity, mid: Mid) -> Result<(), Refusal> {
     context.check_annotation(poll.room)?;
-    let closing = format::annotation(context.chat, context.node, context.now, &Note::Close);
+    let closing = format::annotation(context.chat, context.node, context.now, &MessageNote::Close);
     context.annotate_as(poll.account, mid, poll, closing)
 }
 
@@ -69,7 +69,8 @@ fn withdraw_imported_votes(
     for identity in
         context.rooms().identities_of(context.account()).filter(has_voted).collect::<Vec<_>>()
     {
-        let none = format::annotation(context.chat, context.node, context.now, &Note::Vote(0, id));
+        let none =
+            format::annotation(context.chat, context.node, context.now, &MessageNote::Vote(0, id));
         context.annotate_as(identity, context.mid.unwrap_or_default(), poll, none)?;
     }
     Ok(())
@@ -115,7 +116,7 @@ impl FeatureHandler for Vote {
                 context.chat,
                 context.node,
                 context.now,
-                &Note::Vote(self.choices, id),
+                &MessageNote::Vote(self.choices, id),
             );
             context.annotate(self.message, vote)
         }

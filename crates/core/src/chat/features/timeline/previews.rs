@@ -12,7 +12,7 @@ use crate::node::setting_table::{LINK_PREVIEWS, PREVIOUS_NAME, PUBLIC_NAME};
 use crate::text;
 use crate::types::event::Identity;
 use crate::types::id::Mid;
-use crate::types::note::Note;
+use crate::types::note::MessageNote;
 pub use crate::types::note::PagePreview;
 use crate::types::text::{MentionMatcher, Span, spans};
 use crate::types::time::{Hlc, Now};
@@ -77,7 +77,7 @@ pub(crate) fn store(
 ) {
     if are_on(node) && node.writable().is_ok() {
         let actor = (request.message.account, Mid::new(request.cause.bits().saturating_add(1)));
-        let note = (request.message, Note::Preview(Some(page)).to_annotation());
+        let note = (request.message, MessageNote::Preview(Some(page)).to_annotation());
         _ = chat.append_annotation(node, now, Hlc::default(), actor, note, |_| Vec::new());
     }
 }
@@ -101,7 +101,7 @@ pub(super) fn on_edit(
             message.account,
             earlier,
             message,
-            Note::Preview(None).to_annotation(),
+            MessageNote::Preview(None).to_annotation(),
         )?;
     }
     request(context.chat, context.node, message, text, mid);
@@ -129,7 +129,7 @@ impl FeatureHandler for RemovePreview {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         match find(context, self.message)? {
-            Some(_) => context.annotate(self.message, Note::Preview(None).to_annotation()),
+            Some(_) => context.annotate(self.message, MessageNote::Preview(None).to_annotation()),
             None => Ok(()),
         }
     }

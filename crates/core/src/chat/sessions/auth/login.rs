@@ -109,7 +109,7 @@ impl Chat {
         for account in self.rooms.login_candidates(&login.name) {
             let claims = self.rooms.claims_of(account, app_passwords::device_of(&login.password));
             if let Some(claims) = claims.filter(|_| with_code.change.is_none()) {
-                let response = logged_in(node, account, claims, DeviceScope::App);
+                let response = logged_in(node, account, claims, DeviceScope::Limited);
                 self.answer(node, id, response.to_item());
                 return Ok(());
             }

@@ -16,7 +16,7 @@ use crate::types::content::Kind;
 use crate::types::event::{BODY_BYTES_MAX, Identity};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::message::EditTrailer;
-use crate::types::note::Note;
+use crate::types::note::MessageNote;
 use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::ErrorReason;
 
@@ -69,7 +69,7 @@ impl Chat {
         trailer: impl FnOnce(usize) -> Vec<u8>,
     ) -> Result<Key, Refusal> {
         let room = message.room;
-        if matches!(&kind, AnnotationKind::Reaction { emoji, .. } if Note::is_name(emoji)) {
+        if matches!(&kind, AnnotationKind::Reaction { emoji, .. } if MessageNote::is_name(emoji)) {
             self.begin_using_plans(node, now)?;
         }
         self.begin_using_annotations(node, now, account)?;

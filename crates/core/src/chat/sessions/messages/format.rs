@@ -8,7 +8,7 @@ use crate::types::annotation::AnnotationKind;
 use crate::types::content::Kind;
 use crate::types::extension::Extensions;
 use crate::types::id::AccountId;
-use crate::types::note::Note;
+use crate::types::note::MessageNote;
 use crate::types::time::Now;
 use crate::wire::session::ErrorReason;
 
@@ -45,7 +45,7 @@ pub(crate) fn annotation(
     chat: &mut Chat,
     node: &mut Node,
     now: Now,
-    note: &Note,
+    note: &MessageNote,
 ) -> AnnotationKind {
     if begin_format_7(chat, node, now) {
         note.to_lasting_annotation()
