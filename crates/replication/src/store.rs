@@ -1,5 +1,5 @@
 //! The storage model: what a disk holds, what a write does and how queries are answered. These are
-//! pure functions over a [`View`], so the database and the simulator's disk share every rule.
+//! pure functions over a [`StoreReader`], so the database and the simulator's disk share every rule.
 //!
 //! An event and everything derived from it (timeline entry, message identity, register, checksum)
 //! are rows of one atomic, fsynced batch. The alias rule lives here: of all events with one message
@@ -12,7 +12,7 @@ pub mod audit;
 pub mod deleted_accounts;
 pub mod files;
 pub mod imports;
-pub mod plans;
+pub mod scheduled;
 pub mod redact;
 pub mod register;
 pub mod salvage;
@@ -21,7 +21,7 @@ pub mod search;
 mod execute_query;
 pub mod expiring;
 mod count;
-mod plan;
+mod write_batch;
 mod query;
 mod selection;
 mod feature_versions;
@@ -53,9 +53,11 @@ pub use chain::ChainVerifier;
 pub use count::RetentionCount;
 pub use execute_query::answer;
 pub use feature_versions::FeatureVersions;
-pub use plan::plan;
 pub use query::{Query, Rows};
+#[doc(hidden)]
+pub use scheduled as plans;
 pub use selection::Selection;
+pub use write_batch::plan;
 
 /// An event of a log, with its hash chain value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -211,7 +213,7 @@ pub struct Committed {
     pub activity: BTreeSet<(AccountId, RoomId)>,
     /// The users whose reminders or scheduled messages have changed.
     pub plans: BTreeSet<AccountId>,
-    /// The earliest position that was added to the list of due notifications: see [`plans::PlanQuery::Due`].
+    /// The earliest position that was added to the list of due notifications: see [`scheduled::PlanQuery::Due`].
     pub first_alert: Option<Key>,
 }
 
@@ -346,7 +348,7 @@ pub enum Row {
 }
 
 /// The lookups that a store provides. They see everything written by earlier batches.
-pub trait View {
+pub trait StoreReader {
     /// Why a look-up failed.
     type Error;
 
@@ -472,8 +474,11 @@ pub trait View {
     ///
     /// # Errors
     /// The read failed.
-    fn name(&self, server_name: &ServerName) -> Result<Option<NameHolder>, Self::Error>;
+    fn slot(&self, server_name: &ServerName) -> Result<Option<NameHolder>, Self::Error>;
 }
+
+#[doc(hidden)]
+pub use StoreReader as View;
 
 /// The state that a server loads from disk at startup.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]

@@ -28,7 +28,7 @@ mod recent_ids;
 mod decode_row;
 mod encoding;
 mod tables;
-mod view;
+mod snapshot_reader;
 mod writes;
 
 use std::cell::RefCell;
@@ -59,6 +59,7 @@ pub use startup::{OpenedStore, check_readable, open_for_run, open_to_read};
 use crate::system::files;
 use crate::system::wall_clock::unix_ms;
 
+use crate::store::snapshot_reader::SnapshotReader;
 use encoding::{
     FORMAT, name_holder_key, name_holder_value, read_disk, read_health, read_log, read_name_holder,
     read_register, read_register_key, read_sum, read_time, tag,
@@ -67,7 +68,6 @@ use integrity::high_water::HighWaterMark;
 use purge::Purger;
 use recent_ids::RecentIds;
 use tables::{Tables, store_error};
-use view::SnapshotView;
 use writes::Writes;
 
 /// The open database, or nothing while it cannot be opened again after a failed write.
@@ -170,7 +170,7 @@ impl FjallStore {
         let tables = Tables::open(folder, stagger)?;
         let heads = read_heads(&tables)?;
         check_heads(&tables, &heads)?;
-        let recent_ids = RecentIds::after(SnapshotView::now(&tables).newest_mid_ms()?).into();
+        let recent_ids = RecentIds::after(SnapshotReader::now(&tables).newest_mid_ms()?).into();
         let (high_water, before) = HighWaterMark::open(folder)?;
         // New entries in a folder are durable only once the folder is synced, and the database does
         // not do that for its keyspaces.
@@ -455,7 +455,7 @@ impl Store for FjallStore {
         self.check_minimum_space()?;
         let heads = self.heads_after(batch)?;
         let (rows, done) = with_tables(&self.shared, |tables| {
-            plan(&SnapshotView::for_writing(tables, &self.recent_ids), batch)
+            plan(&SnapshotReader::for_writing(tables, &self.recent_ids), batch)
         })?;
         self.write(PendingWrite { heads, rows, done })
     }
@@ -520,9 +520,9 @@ impl FjallReader {
     #[doc(hidden)]
     pub fn with_view<T>(
         &self,
-        run: impl FnOnce(&SnapshotView<'_>) -> Result<T, StoreError>,
+        run: impl FnOnce(&SnapshotReader<'_>) -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
-        with_tables(&self.shared, |tables| run(&SnapshotView::now(tables)))
+        with_tables(&self.shared, |tables| run(&SnapshotReader::now(tables)))
     }
 }
 
@@ -532,7 +532,7 @@ impl Reader for FjallReader {
             let step = |tables: &Tables| integrity::table_files::step(tables, (*keyspace, *table));
             return with_tables(&self.shared, step).map(Rows::Scrubbed);
         }
-        let mut rows = self.with_view(|view| answer(view, query))?;
+        let mut rows = self.with_view(|snapshot| answer(snapshot, query))?;
         if let Rows::Scrubbed(step) = &mut rows {
             step.next.get_or_insert(ScrubPosition::Table(0, 0));
         }
@@ -586,9 +586,9 @@ fn read_heads(tables: &Tables) -> Result<BTreeMap<Log, LoadedLog>, StoreError> {
 /// Checks that each log is as long as its head says. When the database drops the end of a broken
 /// journal, it keeps the tables flushed meanwhile, so only some of a message's rows may survive.
 fn check_heads(tables: &Tables, heads: &BTreeMap<Log, LoadedLog>) -> Result<(), StoreError> {
-    let view = SnapshotView::now(tables);
+    let snapshot = SnapshotReader::now(tables);
     for log in repair::rebuild::logs(tables) {
-        let last = view.last_of(log)?;
+        let last = snapshot.last_of(log)?;
         let upto = heads.get(&log).map_or(0, |head| head.upto);
         if last != upto {
             let reason = format!("log {log} has {last} events, but its head says {upto}");

@@ -12,7 +12,7 @@ use chatty_core::chat::features::room::export_details::{ExportDetails, ExportedU
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, EventId, RoomId};
 use chatty_core::session::{Line, PAGE_LINES_MAX, ServerState};
-use chatty_core::store::{self, Query, Rows, Selection, StoreError, View as _};
+use chatty_core::store::{self, Query, Rows, Selection, StoreError, StoreReader as _};
 use chatty_core::time::Key;
 use chatty_core::types::audit::AuditAction;
 use chatty_core::types::file::{Attachment, Part};
@@ -96,15 +96,15 @@ fn read_image(
     id: ImageId,
 ) -> Result<Option<Vec<u8>>, StoreError> {
     let Some(EventId { log, seq }) = event else { return Ok(None) };
-    let entries = reader.with_view(|view| view.events(log, seq, seq, 1))?;
+    let entries = reader.with_view(|snapshot| snapshot.events(log, seq, seq, 1))?;
     Ok(entries.first().and_then(|entry| entry.event.image(id)))
 }
 
 fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, StoreError> {
     let selection = Selection::After { key, limit: PAGE_LINES_MAX };
     let query = Query::Select { room, selection, within: reader.durable().borrow().clone().into() };
-    reader.with_view(|view| {
-        let Rows::Page(messages, more) = store::answer(view, &query)? else {
+    reader.with_view(|snapshot| {
+        let Rows::Page(messages, more) = store::answer(snapshot, &query)? else {
             return Err(StoreError::Corrupt("a selection did not yield a page".into()));
         };
         let with_reactors = |entry: Line| {
@@ -113,7 +113,8 @@ fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, Store
             let message = entry
                 .identity()
                 .filter(|_| reactions.any(|reaction| reaction.count() > reaction.users.len()));
-            let record = message.map(|message| view.annotations(&message)).transpose()?.flatten();
+            let record =
+                message.map(|message| snapshot.annotations(&message)).transpose()?.flatten();
             let reactors = record.unwrap_or_default().reactions.into_iter();
             Ok((entry, reactors.map(|reaction| (reaction.account, reaction.nick)).collect()))
         };

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use chatty_core::id::Log;
-use chatty_core::store::{Entry, StoreError, View as _};
+use chatty_core::store::{Entry, StoreError, StoreReader as _};
 use chatty_core::vector::Vector;
 use chatty_runtime::store::FjallReader;
 use serde::{Deserialize, Serialize};
@@ -38,9 +38,9 @@ impl Cursor {
     /// Whether a database has exactly the events that precede this position. After a restore, a
     /// repair or a rollback, it may have fewer or different ones.
     pub(crate) fn is_valid_in(&self, store: &FjallReader) -> Result<bool, StoreError> {
-        store.with_view(|view| {
+        store.with_view(|snapshot| {
             for (log, (upto, chain)) in &self.logs {
-                if view
+                if snapshot
                     .events(*log, *upto, *upto, 1)?
                     .first()
                     .is_none_or(|event| event.chain != *chain)
@@ -77,7 +77,8 @@ impl Follower {
             return Ok(Vec::new());
         };
         let from = next(&log);
-        let entries = self.store.with_view(|view| view.events(log, from, upto, STEP_BYTES))?;
+        let entries =
+            self.store.with_view(|snapshot| snapshot.events(log, from, upto, STEP_BYTES))?;
         let missing = || StoreError::Corrupt(format!("event {from} of log {log} is missing"));
         let last = entries.last().ok_or_else(missing)?;
         self.cursor.logs.insert(log, (last.event.seq, last.chain));

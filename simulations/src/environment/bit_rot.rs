@@ -10,7 +10,7 @@ use chatty_core::event::Event;
 use chatty_core::id::{EventId, Log};
 use chatty_core::kit::InterceptedDisk;
 use chatty_core::rng::Rng;
-use chatty_core::store::{Batch, Committed, Entry, Query, Rows, View, answer, plan};
+use chatty_core::store::{Batch, Committed, Entry, Query, Rows, StoreReader, answer, plan};
 
 use crate::environment::disk::Disk;
 
@@ -98,7 +98,7 @@ impl Disk {
         Ok(self.commit(batch))
     }
 
-    fn corrupted_view(&self, reads: CorruptRead) -> impl View<Error = String> {
+    fn corrupted_view(&self, reads: CorruptRead) -> impl StoreReader<Error = String> {
         let events = move |entries: Vec<Entry>| self.rot.read(entries, reads);
         InterceptedDisk { disk: self, events }
     }

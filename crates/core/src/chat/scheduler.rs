@@ -15,7 +15,7 @@ use crate::chat::servers::readiness::Readiness;
 use crate::chat::sessions::request::disk_reads::PendingReads;
 use crate::io::{Output, Severity};
 use crate::node::Node;
-use crate::store::plans::{FoundPlans, PlanQuery};
+use crate::store::scheduled::{FoundPlans, PlanQuery};
 use crate::store::{Committed, Query, Rows};
 use crate::types::id::ReadToken;
 use crate::types::time::{Hlc, Key, Now, Time};

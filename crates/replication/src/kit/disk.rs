@@ -19,7 +19,7 @@ use crate::store::files::FileRow;
 use crate::store::register::{Register, RegisterKey};
 use crate::store::{
     Batch, Committed, Entry, LoadedLog, LoadedState, NameHolder, Query, RoomChecksum, Row, Rows,
-    SavedTime, Successor, View, answer, plan,
+    SavedTime, StoreReader, Successor, answer, plan,
 };
 
 /// The contents of a disk. Tests inspect and corrupt its rows.
@@ -204,7 +204,7 @@ impl Disk {
     }
 }
 
-impl View for Disk {
+impl StoreReader for Disk {
     type Error = Infallible;
 
     fn events(
@@ -331,7 +331,7 @@ fn infallible<T, E>(read: Result<T, Infallible>) -> Result<T, E> {
     Ok(read)
 }
 
-impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> View for InterceptedDisk<'_, F> {
+impl<E, F: Fn(Vec<Entry>) -> Result<Vec<Entry>, E>> StoreReader for InterceptedDisk<'_, F> {
     type Error = E;
 
     fn events(&self, log: Log, from: u64, to: u64, max: usize) -> Result<Vec<Entry>, E> {

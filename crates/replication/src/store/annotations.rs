@@ -26,7 +26,7 @@ use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::session::Line;
 use serde::{Deserialize, Serialize};
 
-use super::View;
+use super::StoreReader;
 use super::execute_query::entry_at;
 use super::register::{Register, RegisterKey};
 use chatty_protocol::features::timeline::polls::VOTERS_NAMED;
@@ -103,7 +103,12 @@ impl AnnotationRecord {
                 Some((held_mid, held_key)) if !beats(mid, key, held_mid, held_key) => {
                     vec![(key, held_key)]
                 }
-                _ => self.edit.replace((mid, key)).map(|(_, lost)| (lost, key)).collect::<Vec<_>>(),
+                _ => self
+                    .edit
+                    .replace((mid, key))
+                    .map(|(_, lost)| (lost, key))
+                    .into_iter()
+                    .collect::<Vec<_>>(),
             },
         }
     }
@@ -156,8 +161,8 @@ impl AnnotationRecord {
 }
 
 /// Looks up the current state of messages, including the changes of a batch that is being planned.
-pub struct AnnotationReader<'a, V> {
-    view: &'a V,
+pub struct AnnotationReader<'a, S> {
+    store: &'a S,
     /// The records that the batch changes.
     changed: BTreeMap<Identity, AnnotationRecord>,
     /// The batch's edits.
@@ -167,11 +172,11 @@ pub struct AnnotationReader<'a, V> {
     voters_named: usize,
 }
 
-impl<'a, V: View> AnnotationReader<'a, V> {
+impl<'a, S: StoreReader> AnnotationReader<'a, S> {
     /// Reads what is on a disk.
-    pub const fn new(view: &'a V) -> Self {
+    pub const fn new(store: &'a S) -> Self {
         Self {
-            view,
+            store,
             changed: BTreeMap::new(),
             edits: BTreeMap::new(),
             erased: BTreeMap::new(),
@@ -183,28 +188,28 @@ impl<'a, V: View> AnnotationReader<'a, V> {
         Self { voters_named: VOTERS_NAMED, ..self }
     }
 
-    fn record(&self, message: &Identity) -> Result<Option<AnnotationRecord>, V::Error> {
+    fn record(&self, message: &Identity) -> Result<Option<AnnotationRecord>, S::Error> {
         match self.changed.get(message) {
             Some(record) => Ok(Some(record.clone())),
-            None => self.view.annotations(message),
+            None => self.store.annotations(message),
         }
     }
 
     /// The event that deleted all of an account's messages.
-    pub(super) fn erasure(&mut self, account: AccountId) -> Result<Option<Key>, V::Error> {
+    pub(super) fn erasure(&mut self, account: AccountId) -> Result<Option<Key>, S::Error> {
         let entry = match self.erased.entry(account) {
             btree_map::Entry::Occupied(known) => return Ok(*known.get()),
             btree_map::Entry::Vacant(entry) => entry,
         };
         let register = RegisterKey::Feature(ERASED_ACCOUNT, RoomId::cluster(), account.bits());
-        Ok(*entry.insert(self.view.register(&register)?.as_ref().and_then(Register::winner)))
+        Ok(*entry.insert(self.store.register(&register)?.as_ref().and_then(Register::winner)))
     }
 
     /// The event that deleted a message, alone or with its author's account.
     ///
     /// # Errors
     /// The read failed.
-    pub fn deletion(&mut self, message: &Identity) -> Result<Option<Key>, V::Error> {
+    pub fn deletion(&mut self, message: &Identity) -> Result<Option<Key>, S::Error> {
         let tombstone = self.record(message)?.and_then(|record| record.tombstone);
         Ok(tombstone.or(self.erasure(message.account)?))
     }
@@ -213,7 +218,7 @@ impl<'a, V: View> AnnotationReader<'a, V> {
     ///
     /// # Errors
     /// The read failed.
-    pub fn annotations(&mut self, message: &Identity) -> Result<Option<Annotations>, V::Error> {
+    pub fn annotations(&mut self, message: &Identity) -> Result<Option<Annotations>, S::Error> {
         if self.erasure(message.account)?.is_some() {
             return Ok(Some(Annotations::deleted()));
         }
@@ -233,7 +238,7 @@ impl<'a, V: View> AnnotationReader<'a, V> {
         ))
     }
 
-    fn count_replies(&mut self, record: &AnnotationRecord) -> Result<u32, V::Error> {
+    fn count_replies(&mut self, record: &AnnotationRecord) -> Result<u32, S::Error> {
         let mut replies: u32 = 0;
         for (account, count) in &record.replies {
             if self.erasure(*account)?.is_none() {
@@ -244,26 +249,26 @@ impl<'a, V: View> AnnotationReader<'a, V> {
     }
 
     /// The number of replies in a message's thread, even if the message was deleted.
-    pub(super) fn reply_count(&mut self, message: &Identity) -> Result<u32, V::Error> {
+    pub(super) fn reply_count(&mut self, message: &Identity) -> Result<u32, S::Error> {
         self.record(message)?.map_or(Ok(0), |record| self.count_replies(&record))
     }
 
     /// The users who have replies in a message's thread.
-    pub(super) fn repliers(&self, message: &Identity) -> Result<BTreeSet<AccountId>, V::Error> {
+    pub(super) fn repliers(&self, message: &Identity) -> Result<BTreeSet<AccountId>, S::Error> {
         Ok(self.record(message)?.unwrap_or_default().replies.into_keys().collect())
     }
 
-    fn edit(&self, key: Key) -> Result<Option<Edit>, V::Error> {
+    fn edit(&self, key: Key) -> Result<Option<Edit>, S::Error> {
         let event = match self.edits.get(&key) {
             Some(event) => Some(Arc::clone(event)),
-            None => entry_at(self.view, key)?.map(|entry| entry.event),
+            None => entry_at(self.store, key)?.map(|entry| entry.event),
         };
         Ok(event.and_then(|event| event.edit()))
     }
 
     /// Groups reactions by emoji. Servers that could not reach each other may have accepted too many
     /// different ones, so only the earliest are shown, and acknowledgements.
-    fn reactions(&mut self, stored: &[StoredReaction]) -> Result<Vec<Reaction>, V::Error> {
+    fn reactions(&mut self, stored: &[StoredReaction]) -> Result<Vec<Reaction>, S::Error> {
         let mut groups: Vec<(&str, Vec<(AccountId, &str)>)> = Vec::new();
         for reaction in stored
             .iter()
@@ -288,7 +293,7 @@ impl<'a, V: View> AnnotationReader<'a, V> {
     ///
     /// # Errors
     /// The read failed.
-    pub fn current(&mut self, entry: Line) -> Result<Line, V::Error> {
+    pub fn current(&mut self, entry: Line) -> Result<Line, S::Error> {
         let Some(message) = entry.event.subject() else { return Ok(entry) };
         Ok(match self.annotations(&message)? {
             Some(annotations) => entry.refreshed(&annotations),
@@ -297,13 +302,13 @@ impl<'a, V: View> AnnotationReader<'a, V> {
     }
 
     /// A message as it was sent, or the update that reports its deletion.
-    pub(super) fn find(&mut self, message: &Identity) -> Result<Option<Line>, V::Error> {
+    pub(super) fn find(&mut self, message: &Identity) -> Result<Option<Line>, S::Error> {
         if !message.is_of_change()
             && let Some(key) = self.deletion(message)?
         {
             let event = MessageUpdate::new(*message, Annotations::deleted()).to_event(UPDATE, key);
             return Ok(Some(Line { origin: key.origin, event }));
         }
-        self.view.keys(message)?.first().map_or(Ok(None), |key| entry_at(self.view, *key))
+        self.store.keys(message)?.first().map_or(Ok(None), |key| entry_at(self.store, *key))
     }
 }

@@ -12,8 +12,8 @@ use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
 
 use super::execute_query::{cutoff_ms, entry_at};
-use super::plan::{ERASED_MAX, Plan};
-use super::{Entry, Row, View, is_before_cutoff, timeline};
+use super::write_batch::{ERASED_MAX, WriteBatch};
+use super::{Entry, Row, StoreReader, is_before_cutoff, timeline};
 
 /// The maximum number of records that one query examines.
 const SCANNED_MAX: usize = 5000;
@@ -57,18 +57,18 @@ impl AuditQuery {
                 .is_none_or(|(room, moderated)| moderated.contains(&room))
     }
 
-    pub(super) fn answer<V: View>(&self, view: &V) -> Result<FoundRecords, V::Error> {
-        let cutoff = cutoff_ms(view, AUDIT_ROOM)?;
-        let keys = view.keys_before(timeline::audit(), self.before, SCANNED_MAX)?;
+    pub(super) fn answer<S: StoreReader>(&self, store: &S) -> Result<FoundRecords, S::Error> {
+        let cutoff = cutoff_ms(store, AUDIT_ROOM)?;
+        let keys = store.keys_before(timeline::audit(), self.before, SCANNED_MAX)?;
         let mut found =
             FoundRecords { records: Vec::new(), next: keys.get(SCANNED_MAX - 1).copied() };
         let is_durable = |key: &Key| self.within.covers(key.event());
         for key in keys.into_iter().filter(is_durable) {
             if let Some((identity, record)) =
-                entry_at(view, key)?.and_then(|entry| entry.event.audit_record())
+                entry_at(store, key)?.and_then(|entry| entry.event.audit_record())
                 && self.matches(&record)
                 && !is_before_cutoff(identity.mid, cutoff)
-                && view.keys(&identity)?.into_iter().find(is_durable) == Some(key)
+                && store.keys(&identity)?.into_iter().find(is_durable) == Some(key)
             {
                 if found.records.len() == self.limit {
                     found.next = found.records.last().map(|(last, ..)| *last);
@@ -81,9 +81,9 @@ impl AuditQuery {
     }
 }
 
-impl<V: View> Plan<'_, V> {
+impl<S: StoreReader> WriteBatch<'_, S> {
     /// Indexes an event if it is a record.
-    pub(super) fn audit(&mut self, entry: &Entry) -> Result<(), V::Error> {
+    pub(super) fn audit(&mut self, entry: &Entry) -> Result<(), S::Error> {
         let Some((identity, _)) = entry.event.audit_record() else { return Ok(()) };
         self.rows.push(Row::AddToTimeline(timeline::audit(), entry.event.key(entry.log.origin)));
         self.remember(identity, entry, ERASED_MAX)

@@ -10,16 +10,16 @@
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::time::Key;
 
-use super::plan::Plan;
-use super::{Compacted, Compaction, Successor, View};
+use super::write_batch::WriteBatch;
+use super::{Compacted, Compaction, StoreReader, Successor};
 
 /// How many writes one step scans.
 const COMPACTION_STEP: usize = 256;
 
-impl<V: View> Plan<'_, V> {
+impl<S: StoreReader> WriteBatch<'_, S> {
     /// Erases some writes whose winners are now replicated.
-    pub(super) fn compact(&mut self, tidy: &Compaction) -> Result<Compacted, V::Error> {
-        let found = self.view.superseded(tidy.after, COMPACTION_STEP)?;
+    pub(super) fn compact(&mut self, tidy: &Compaction) -> Result<Compacted, S::Error> {
+        let found = self.store.superseded(tidy.after, COMPACTION_STEP)?;
         let last = found.last().map(|(key, _)| *key).filter(|_| found.len() == COMPACTION_STEP);
         for (key, successor) in found {
             if self.superseded.contains_key(&key) {
@@ -28,7 +28,7 @@ impl<V: View> Plan<'_, V> {
             let winner = match successor {
                 // The current winner may have superseded the write that superseded this one.
                 Successor::Register(register) => {
-                    let winner = match self.view.register(&register)? {
+                    let winner = match self.store.register(&register)? {
                         Some(held) => held.winner(),
                         // The register was removed with the account that wrote it.
                         None => match self.event(key)? {

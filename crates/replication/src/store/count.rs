@@ -14,7 +14,7 @@ use chatty_protocol::bugs::bug;
 use chatty_protocol::types::id::{Mid, RoomId};
 use chatty_protocol::types::time::Key;
 
-use super::View;
+use super::StoreReader;
 use super::execute_query::entry_at;
 use crate::store::timeline::Timeline;
 
@@ -83,12 +83,12 @@ impl RetentionCount {
 }
 
 /// Runs one step of a count.
-pub(super) fn advance<V: View>(
-    view: &V,
+pub(super) fn advance<S: StoreReader>(
+    store: &S,
     room: RoomId,
     mut count: RetentionCount,
-) -> Result<RetentionCount, V::Error> {
-    let keys = Timeline::whole(room).before(view, count.below, STEP_KEYS)?;
+) -> Result<RetentionCount, S::Error> {
+    let keys = Timeline::whole(room).before(store, count.below, STEP_KEYS)?;
     count.is_finished = keys.len() < STEP_KEYS;
     for key in keys {
         let newest_ms = key.hlc.ms().saturating_add(count.ahead_ms);
@@ -96,7 +96,7 @@ pub(super) fn advance<V: View>(
             count.is_finished = true;
             break;
         }
-        if let Some(entry) = entry_at(view, key)? {
+        if let Some(entry) = entry_at(store, key)? {
             count.take(entry.event.mid, key);
         }
         count.below = key;

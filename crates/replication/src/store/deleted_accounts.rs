@@ -10,9 +10,9 @@ use chatty_protocol::types::annotation::ERASED_ACCOUNT;
 use chatty_protocol::types::id::{AccountId, RoomId};
 use chatty_protocol::types::time::Key;
 
-use super::plan::Plan;
 use super::register::{Register, RegisterKey};
-use super::{Row, Successor, View};
+use super::write_batch::WriteBatch;
+use super::{Row, StoreReader, Successor};
 
 /// The feature number of the registers that delete an account and keep its messages. They are in
 /// the cluster's room, about the account, and the first write wins.
@@ -60,22 +60,22 @@ pub fn data_subject(register: &RegisterKey, value: &Register) -> Option<AccountI
 ///
 /// # Errors
 /// A read failed.
-pub fn is_discarded<V: View>(
-    view: &V,
+pub fn is_discarded<S: StoreReader>(
+    store: &S,
     register: &RegisterKey,
     value: &Register,
-) -> Result<bool, V::Error> {
+) -> Result<bool, S::Error> {
     for deletion in data_subject(register, value).into_iter().flat_map(deletion_registers) {
-        if view.register(&deletion)?.is_some() {
+        if store.register(&deletion)?.is_some() {
             return Ok(true);
         }
     }
     Ok(false)
 }
 
-impl<V: View> Plan<'_, V> {
+impl<S: StoreReader> WriteBatch<'_, S> {
     /// An event that deleted the account.
-    pub(super) fn account_deletion(&mut self, account: AccountId) -> Result<Option<Key>, V::Error> {
+    pub(super) fn account_deletion(&mut self, account: AccountId) -> Result<Option<Key>, S::Error> {
         for register in deletion_registers(account) {
             if let Some(held) = self.register(register)? {
                 return Ok(held.winner());
@@ -90,7 +90,7 @@ impl<V: View> Plan<'_, V> {
         &mut self,
         register: &RegisterKey,
         value: &Register,
-    ) -> Result<bool, V::Error> {
+    ) -> Result<bool, S::Error> {
         let Some(account) = data_subject(register, value).filter(|_| !bug!(DeletedAccountWrites))
         else {
             return Ok(false);
@@ -105,7 +105,7 @@ impl<V: View> Plan<'_, V> {
         &mut self,
         account: AccountId,
         deletion: Key,
-    ) -> Result<(), V::Error> {
+    ) -> Result<(), S::Error> {
         let mut registers = vec![RegisterKey::Nick(account)];
         for feature in PERSONAL_FEATURES {
             registers.extend(self.feature_registers(feature, RoomId::own(account))?);

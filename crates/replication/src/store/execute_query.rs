@@ -12,7 +12,7 @@ use chatty_protocol::wire::session::Line;
 use super::annotations::AnnotationReader;
 use super::selection::{entries_of, select, select_merged};
 use super::timeline::{self, Timeline};
-use super::{Query, Rows, View, activity, count, cutoff_of, is_retained, search};
+use super::{Query, Rows, StoreReader, activity, count, cutoff_of, is_retained, search};
 use crate::store::register::RegisterKey;
 use crate::store::scrub;
 
@@ -27,41 +27,41 @@ const URGENT_STEPS_MAX: usize = 64;
 ///
 /// # Errors
 /// Any error of the view.
-pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
+pub fn answer<S: StoreReader>(store: &S, query: &Query) -> Result<Rows, S::Error> {
     Ok(match query {
         Query::Events { log, from, to, bytes_max } => {
-            Rows::Events(view.events(*log, *from, *to, *bytes_max)?)
+            Rows::Events(store.events(*log, *from, *to, *bytes_max)?)
         }
         Query::Page { room, before, limit, within } => {
             let (entries, more) =
-                page(view, *room, Timeline::whole(*room), *before, *limit, |key| {
+                page(store, *room, Timeline::whole(*room), *before, *limit, |key| {
                     within.covers(key.event())
                 })?;
             Rows::Page(entries, more)
         }
-        Query::Lines(messages) => Rows::Page(entries_of(view, messages.iter().copied())?, false),
+        Query::Lines(messages) => Rows::Page(entries_of(store, messages.iter().copied())?, false),
         Query::Select { room, selection, within } => {
-            let (entries, more) = select(view, *room, selection, within)?;
+            let (entries, more) = select(store, *room, selection, within)?;
             Rows::Page(entries, more)
         }
         Query::SelectMerged { room, earlier, selection, within } => {
-            let (entries, more) = select_merged(view, *room, earlier, selection, within)?;
+            let (entries, more) = select_merged(store, *room, earlier, selection, within)?;
             Rows::Page(entries, more)
         }
-        Query::Activity(query) => Rows::Activity(Box::new(activity::answer(view, query)?)),
-        Query::Plans(query) => Rows::Plans(Box::new(query.answer(view)?)),
+        Query::Activity(query) => Rows::Activity(Box::new(activity::answer(store, query)?)),
+        Query::Plans(query) => Rows::Plans(Box::new(query.answer(store)?)),
         Query::Voters(message) => {
-            let mut annotations = AnnotationReader::new(view).naming_voters();
+            let mut annotations = AnnotationReader::new(store).naming_voters();
             let entries =
-                entries_of(view, [*message])?.into_iter().map(|entry| annotations.current(entry));
+                entries_of(store, [*message])?.into_iter().map(|entry| annotations.current(entry));
             Rows::Page(entries.collect::<Result<_, _>>()?, false)
         }
-        Query::Audit(query) => Rows::Audit(query.answer(view)?),
-        Query::Urgent { since_ms, within } => urgent(view, *since_ms, within)?,
-        Query::Search(query) => Rows::Searched(search::scan(view, query)?),
+        Query::Audit(query) => Rows::Audit(query.answer(store)?),
+        Query::Urgent { since_ms, within } => urgent(store, *since_ms, within)?,
+        Query::Search(query) => Rows::Searched(search::scan(store, query)?),
         Query::Since { cursor, within, rooms, scan_max, bytes_max } => {
             let news = if bug!(ImportReplayed) { &**within } else { &within.without_imports() };
-            since(view, cursor, news, rooms, *scan_max, *bytes_max)?
+            since(store, cursor, news, rooms, *scan_max, *bytes_max)?
         }
         Query::Waiting { account, rooms, within, limit, bytes_max, scan_max } => {
             let mut left = QueryBudget { keys: *scan_max, bytes: *bytes_max };
@@ -71,7 +71,7 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
             for (nth, (room, seen)) in rooms.iter().enumerate() {
                 let unseen = |key: Key| within.covers(key.event()) && !seen.covers(key.event());
                 let of = QueryBudget { keys: share(left.keys, nth), bytes: share(left.bytes, nth) };
-                let found = newest(view, *room, unseen, *limit, of, &mut left)?;
+                let found = newest(store, *room, unseen, *limit, of, &mut left)?;
                 let others = found.lines.into_iter().filter(|entry| entry.event.actor != *account);
                 waiting.extend(others);
                 cut.extend(found.cut_above.map(|key| (*room, key)));
@@ -79,39 +79,41 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
             waiting.sort_by_key(Line::key);
             Rows::Waiting(waiting, cut)
         }
-        Query::Scrub { at, within, rooms } => Rows::Scrubbed(scrub::step(view, at, within, rooms)?),
-        Query::Expiring { rooms, before_ms } => {
-            Rows::Expiring(super::expiring::count(view, rooms, *before_ms)?)
+        Query::Scrub { at, within, rooms } => {
+            Rows::Scrubbed(scrub::step(store, at, within, rooms)?)
         }
-        Query::Count { room, count } => Rows::Counted(count::advance(view, *room, count.clone())?),
-        Query::Message(identity) => Rows::Message(AnnotationReader::new(view).find(identity)?),
+        Query::Expiring { rooms, before_ms } => {
+            Rows::Expiring(super::expiring::count(store, rooms, *before_ms)?)
+        }
+        Query::Count { room, count } => Rows::Counted(count::advance(store, *room, count.clone())?),
+        Query::Message(identity) => Rows::Message(AnnotationReader::new(store).find(identity)?),
     })
 }
 
 /// A room's retention cutoff in Unix milliseconds.
-pub(super) fn cutoff_ms<V: View>(view: &V, room: RoomId) -> Result<u64, V::Error> {
-    Ok(cutoff_of(view.register(&RegisterKey::Floor(room))?.as_ref()))
+pub(super) fn cutoff_ms<S: StoreReader>(store: &S, room: RoomId) -> Result<u64, S::Error> {
+    Ok(cutoff_of(store.register(&RegisterKey::Floor(room))?.as_ref()))
 }
 
-pub(super) fn entry_at<V: View>(view: &V, key: Key) -> Result<Option<Line>, V::Error> {
-    let entries = view.events(key.event().log, key.seq, key.seq, 1)?;
+pub(super) fn entry_at<S: StoreReader>(store: &S, key: Key) -> Result<Option<Line>, S::Error> {
+    let entries = store.events(key.event().log, key.seq, key.seq, 1)?;
     Ok(entries.into_iter().next().map(|e| Line { origin: key.origin, event: e.event }))
 }
 
 /// The newest urgent messages and open alerts, and whether open alerts were left out.
-fn urgent<V: View>(view: &V, since_ms: u64, within: &Vector) -> Result<Rows, V::Error> {
+fn urgent<S: StoreReader>(store: &S, since_ms: u64, within: &Vector) -> Result<Rows, S::Error> {
     let mut messages = Vec::new();
     let mut alerts = Vec::new();
     let mut below = Key::MAX;
     for _ in 0..URGENT_STEPS_MAX {
-        let mut keys = view.keys_before(timeline::urgent(), below, URGENT_MAX)?;
+        let mut keys = store.keys_before(timeline::urgent(), below, URGENT_MAX)?;
         keys.retain(|key| key.hlc.ms() >= since_ms);
         let Some(oldest) = keys.last() else { break };
         below = *oldest;
         for key in keys.into_iter().filter(|key| within.covers(key.event())) {
-            let message = entry_at(view, key)?.and_then(|entry| entry.identity());
+            let message = entry_at(store, key)?.and_then(|entry| entry.identity());
             for entry in
-                entries_of(view, message)?.into_iter().filter(|entry| !entry.event.is_update())
+                entries_of(store, message)?.into_iter().filter(|entry| !entry.event.is_update())
             {
                 if !entry.event.is_alert() {
                     messages.extend(Some(entry).filter(|_| messages.len() < URGENT_MAX));
@@ -131,16 +133,16 @@ fn urgent<V: View>(view: &V, since_ms: u64, within: &Vector) -> Result<Rows, V::
 /// Returns up to `limit` entries before `before` that `fits` accepts, oldest first, and whether
 /// there may be more. It scans at most ten times `limit` keys to bound the work. A message that has
 /// just moved to a key that does not fit yet is shown at its old key.
-pub(super) fn page<V: View>(
-    view: &V,
+pub(super) fn page<S: StoreReader>(
+    store: &S,
     room: RoomId,
     timeline: Timeline,
     before: Key,
     limit: usize,
     fits: impl Fn(Key) -> bool,
-) -> Result<(Vec<Line>, bool), V::Error> {
-    let cutoff = cutoff_ms(view, room)?;
-    let mut annotations = AnnotationReader::new(view);
+) -> Result<(Vec<Line>, bool), S::Error> {
+    let cutoff = cutoff_ms(store, room)?;
+    let mut annotations = AnnotationReader::new(store);
     let is_shown = |entry: &Line| {
         entry.event.room == room && !entry.event.is_update() && is_retained(&entry.event, cutoff)
     };
@@ -150,7 +152,7 @@ pub(super) fn page<V: View>(
         if entries.len() >= limit {
             break;
         }
-        let keys = timeline.before(view, below, limit)?;
+        let keys = timeline.before(store, below, limit)?;
         let end = keys.len() < limit;
         for key in keys {
             if entries.len() >= limit {
@@ -159,10 +161,10 @@ pub(super) fn page<V: View>(
                 return Ok((entries, true));
             }
             below = key;
-            let here = if fits(key) { Some(key) } else { previous_key(view, key, &fits)? };
+            let here = if fits(key) { Some(key) } else { previous_key(store, key, &fits)? };
             if let Some(key) = here.filter(|key| *key < before)
-                && let Some(entry) = entry_at(view, key)?
-                && timeline.shows(view, &entry, cutoff)?
+                && let Some(entry) = entry_at(store, key)?
+                && timeline.shows(store, &entry, cutoff)?
             {
                 entries.extend(Some(annotations.current(entry)?).filter(is_shown));
             }
@@ -172,20 +174,20 @@ pub(super) fn page<V: View>(
             return Ok((entries, false));
         }
     }
-    let more = !timeline.before(view, below, 1)?.is_empty();
+    let more = !timeline.before(store, below, 1)?.is_empty();
     entries.sort_by_key(Line::key);
     Ok((entries, more))
 }
 
 /// The key that a message had before it moved to `position`: its smallest key that fits.
-fn previous_key<V: View>(
-    view: &V,
+fn previous_key<S: StoreReader>(
+    store: &S,
     position: Key,
     fits: impl Fn(Key) -> bool,
-) -> Result<Option<Key>, V::Error> {
-    let identity = entry_at(view, position)?.and_then(|entry| entry.identity());
+) -> Result<Option<Key>, S::Error> {
+    let identity = entry_at(store, position)?.and_then(|entry| entry.identity());
     let Some(identity) = identity else { return Ok(None) };
-    Ok(view.keys(&identity)?.into_iter().find(|key| fits(*key)))
+    Ok(store.keys(&identity)?.into_iter().find(|key| fits(*key)))
 }
 
 /// How much a query may still scan and return.
@@ -207,21 +209,21 @@ const KEYS_STEP: usize = 256;
 /// The newest entries of a room that `fits` accepts, up to `limit` and the room's share of bytes.
 /// One entry may exceed that share if the total budget allows. The scan stops at the room's share
 /// of keys. The first page of the room's history shows the rest.
-fn newest<V: View>(
-    view: &V,
+fn newest<S: StoreReader>(
+    store: &S,
     room: RoomId,
     fits: impl Fn(Key) -> bool,
     limit: usize,
     share: QueryBudget,
     left: &mut QueryBudget,
-) -> Result<RoomEntries, V::Error> {
+) -> Result<RoomEntries, S::Error> {
     let mut found = RoomEntries { lines: Vec::new(), cut_above: None };
     let mut fitting = Vec::new();
     let mut below = Key::MAX;
     let mut keys_left = share.keys;
     while fitting.len() < limit && keys_left > 0 {
         let step = KEYS_STEP.min(keys_left);
-        let keys = Timeline::whole(room).before(view, below, step)?;
+        let keys = Timeline::whole(room).before(store, below, step)?;
         keys_left -= keys.len().min(keys_left);
         left.keys -= keys.len().min(left.keys);
         let end = keys.len() < step;
@@ -233,13 +235,13 @@ fn newest<V: View>(
     }
     fitting.truncate(limit);
     let mut bytes = 0;
-    let mut annotations = AnnotationReader::new(view);
+    let mut annotations = AnnotationReader::new(store);
     for key in &fitting {
         if left.bytes == 0 || bytes >= share.bytes {
             found.cut_above = fitting.last().copied();
             break;
         }
-        if let Some(entry) = entry_at(view, *key)? {
+        if let Some(entry) = entry_at(store, *key)? {
             let entry = annotations.current(entry)?;
             bytes += entry.event.cost();
             left.bytes = left.bytes.saturating_sub(entry.event.cost());
@@ -249,39 +251,39 @@ fn newest<V: View>(
     Ok(found)
 }
 
-fn since<V: View>(
-    view: &V,
+fn since<S: StoreReader>(
+    store: &S,
     cursor: &Vector,
     within: &Vector,
     rooms: &BTreeSet<RoomId>,
     scan_max: usize,
     bytes_max: usize,
-) -> Result<Rows, V::Error> {
+) -> Result<Rows, S::Error> {
     if within.ahead_of(cursor) > scan_max as u64 {
-        return too_far(view, cursor, within);
+        return too_far(store, cursor, within);
     }
     let mut cutoffs: BTreeMap<RoomId, u64> = BTreeMap::new();
     for room in rooms {
-        cutoffs.insert(*room, cutoff_ms(view, *room)?);
+        cutoffs.insert(*room, cutoff_ms(store, *room)?);
     }
     let is_current =
         |event: &Event| cutoffs.get(&event.room).is_some_and(|ms| is_retained(event, *ms));
-    let mut annotations = AnnotationReader::new(view);
+    let mut annotations = AnnotationReader::new(store);
     let mut timeline_entries = Vec::new();
     let mut bytes = 0;
     for (log, upto) in within.iter() {
         // The cursor comes from a client and is untrusted.
         let mut from = cursor.upto(log).saturating_add(1);
         while from <= upto {
-            let entries = view.events(log, from, upto, SCAN_BYTES)?;
+            let entries = store.events(log, from, upto, SCAN_BYTES)?;
             let Some(last) = entries.last() else { break };
             from = last.event.seq.saturating_add(1);
             for entry in entries.into_iter().filter(|entry| is_current(&entry.event)) {
                 let timeline_entry = Line { origin: log.origin, event: entry.event };
-                if bug!(CursorAsPosition) && is_below(view, cursor, &timeline_entry)? {
+                if bug!(CursorAsPosition) && is_below(store, cursor, &timeline_entry)? {
                     continue;
                 }
-                if is_delivered_as_alias(view, cursor, within, &timeline_entry)? {
+                if is_delivered_as_alias(store, cursor, within, &timeline_entry)? {
                     continue;
                 }
                 let mut events = timeline_entry.event.updates(timeline_entry.key());
@@ -296,7 +298,7 @@ fn since<V: View>(
                 }
             }
             if bytes > bytes_max {
-                return too_far(view, cursor, within);
+                return too_far(store, cursor, within);
             }
         }
     }
@@ -305,13 +307,13 @@ fn since<V: View>(
 }
 
 /// Returns a key below which nothing is missing.
-fn too_far<V: View>(view: &V, cursor: &Vector, within: &Vector) -> Result<Rows, V::Error> {
+fn too_far<S: StoreReader>(store: &S, cursor: &Vector, within: &Vector) -> Result<Rows, S::Error> {
     // Timestamps increase within a log, so its first missing event bounds all the others.
     let mut least = Key::MAX;
     for (log, upto) in within.iter() {
         let next = cursor.upto(log).saturating_add(1);
         if next <= upto
-            && let Some(entry) = view.events(log, next, next, 1)?.first()
+            && let Some(entry) = store.events(log, next, next, 1)?.first()
         {
             least = least.min(entry.event.key(log.origin));
         }
@@ -320,9 +322,13 @@ fn too_far<V: View>(view: &V, cursor: &Vector, within: &Vector) -> Result<Rows, 
 }
 
 /// Whether an entry sorts before some event of a cursor.
-fn is_below<V: View>(view: &V, cursor: &Vector, timeline_entry: &Line) -> Result<bool, V::Error> {
+fn is_below<S: StoreReader>(
+    store: &S,
+    cursor: &Vector,
+    timeline_entry: &Line,
+) -> Result<bool, S::Error> {
     for (log, upto) in cursor.iter() {
-        let newest = view.events(log, upto, upto, 1)?;
+        let newest = store.events(log, upto, upto, 1)?;
         if newest.iter().any(|entry| timeline_entry.key() < entry.event.key(log.origin)) {
             return Ok(true);
         }
@@ -332,16 +338,16 @@ fn is_below<V: View>(view: &V, cursor: &Vector, timeline_entry: &Line) -> Result
 
 /// Whether a client with this cursor already has the message under another key, or will receive it
 /// under a smaller one.
-fn is_delivered_as_alias<V: View>(
-    view: &V,
+fn is_delivered_as_alias<S: StoreReader>(
+    store: &S,
     cursor: &Vector,
     within: &Vector,
     entry: &Line,
-) -> Result<bool, V::Error> {
+) -> Result<bool, S::Error> {
     let Some(identity) = entry.identity() else { return Ok(false) };
     let key = entry.key();
     let was_delivered = |other: &Key| {
         cursor.covers(other.event()) || (*other < key && within.covers(other.event()))
     };
-    Ok(view.keys(&identity)?.iter().filter(|other| **other != key).any(was_delivered))
+    Ok(store.keys(&identity)?.iter().filter(|other| **other != key).any(was_delivered))
 }

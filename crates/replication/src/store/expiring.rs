@@ -7,7 +7,7 @@ use chatty_protocol::types::id::RoomId;
 use chatty_protocol::types::time::{Hlc, Key};
 use chatty_protocol::types::translatable::Text;
 
-use super::View;
+use super::StoreReader;
 use crate::store::timeline::Timeline;
 
 /// How many keys are scanned at most.
@@ -63,11 +63,11 @@ impl Expiring {
 }
 
 /// See [`Query::Expiring`](super::Query::Expiring).
-pub(super) fn count<V: View>(
-    view: &V,
+pub(super) fn count<S: StoreReader>(
+    store: &S,
     rooms: &[(RoomId, u64)],
     before_ms: u64,
-) -> Result<Expiring, V::Error> {
+) -> Result<Expiring, S::Error> {
     let mut total = Expiring::default();
     let mut budget = KEYS_MAX;
     let before = Key { hlc: Hlc::at_ms(before_ms), ..Key::MIN };
@@ -75,7 +75,7 @@ pub(super) fn count<V: View>(
         let old = if before_ms == 0 {
             0
         } else {
-            Timeline::whole(*room).before(view, before, budget)?.len()
+            Timeline::whole(*room).before(store, before, budget)?.len()
         };
         budget = budget.saturating_sub(old);
         let messages = (old as u64).max(*excess);

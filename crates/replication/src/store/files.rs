@@ -10,7 +10,7 @@ use chatty_protocol::wire::session::Line;
 
 use super::annotations::AnnotationReader;
 use super::register::{Register, RegisterKey};
-use super::{View, is_before_cutoff};
+use super::{StoreReader, is_before_cutoff};
 
 /// The row of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
@@ -37,12 +37,12 @@ pub enum FileLookup {
 ///
 /// # Errors
 /// A read failed.
-pub fn look_up<V: View>(view: &V, message: &Identity) -> Result<FileLookup, V::Error> {
-    let mut annotations = AnnotationReader::new(view);
+pub fn look_up<S: StoreReader>(store: &S, message: &Identity) -> Result<FileLookup, S::Error> {
+    let mut annotations = AnnotationReader::new(store);
     if let Some(key) = annotations.deletion(message)? {
         return Ok(FileLookup::Deleted(key.event()));
     }
-    if let Some(Register::Floor { ms, key }) = view.register(&RegisterKey::Floor(message.room))?
+    if let Some(Register::Floor { ms, key }) = store.register(&RegisterKey::Floor(message.room))?
         && is_before_cutoff(message.mid, ms)
     {
         return Ok(FileLookup::Deleted(key.event()));

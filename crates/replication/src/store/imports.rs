@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::annotations::{AnnotationReader, StoredReaction};
 use super::execute_query::cutoff_ms;
 use super::timeline::thread_only;
-use super::{View, is_before_cutoff};
+use super::{StoreReader, is_before_cutoff};
 
 /// How many of a room's newest messages are examined to see whether it is in use.
 const RECENT_MESSAGES: usize = 10_000;
@@ -50,16 +50,22 @@ impl ImportOutcome {
 ///
 /// # Errors
 /// A read failed.
-pub fn look_up<V: View>(view: &V, message: &Identity) -> Result<Option<ImportOutcome>, V::Error> {
-    Ok(if AnnotationReader::new(view).deletion(message)?.is_some() && !bug!(DeletedImportedAgain) {
-        Some(ImportOutcome::Deleted)
-    } else if is_before_cutoff(message.mid, cutoff_ms(view, message.room)?) {
-        Some(ImportOutcome::Expired)
-    } else if view.keys(message)?.is_empty() {
-        None
-    } else {
-        Some(ImportOutcome::Present)
-    })
+pub fn look_up<S: StoreReader>(
+    store: &S,
+    message: &Identity,
+) -> Result<Option<ImportOutcome>, S::Error> {
+    Ok(
+        if AnnotationReader::new(store).deletion(message)?.is_some() && !bug!(DeletedImportedAgain)
+        {
+            Some(ImportOutcome::Deleted)
+        } else if is_before_cutoff(message.mid, cutoff_ms(store, message.room)?) {
+            Some(ImportOutcome::Expired)
+        } else if store.keys(message)?.is_empty() {
+            None
+        } else {
+            Some(ImportOutcome::Present)
+        },
+    )
 }
 
 /// The current state of a message that an earlier import wrote.
@@ -81,15 +87,15 @@ pub struct StoredImport {
 
 impl StoredImport {
     #[doc(hidden)]
-    pub fn read<V: View>(view: &V, message: &Identity) -> Result<Option<Self>, V::Error> {
-        let mut reader = AnnotationReader::new(view);
+    pub fn read<S: StoreReader>(store: &S, message: &Identity) -> Result<Option<Self>, S::Error> {
+        let mut reader = AnnotationReader::new(store);
         let Some(entry) = reader.find(message)? else { return Ok(None) };
         let Some(original) = entry.event.text() else { return Ok(None) };
         let details = entry.event.details();
         let edit = reader.annotations(message)?.and_then(|state| state.edit);
         let text =
             edit.as_ref().map_or_else(|| details.caption(original), |edit| &edit.text).to_owned();
-        let record = view.annotations(message)?.unwrap_or_default();
+        let record = store.annotations(message)?.unwrap_or_default();
         let is_edited_by_user = record.edit.is_some_and(|(_, key)| !key.origin.is_import());
         Ok(Some(Self { text, details, edit, is_edited_by_user, reactions: record.reactions }))
     }
@@ -97,16 +103,16 @@ impl StoredImport {
 
 /// Whether an account was deleted with its messages and reactions.
 #[doc(hidden)]
-pub fn is_erased<V: View>(view: &V, account: AccountId) -> Result<bool, V::Error> {
-    Ok(AnnotationReader::new(view).erasure(account)?.is_some())
+pub fn is_erased<S: StoreReader>(store: &S, account: AccountId) -> Result<bool, S::Error> {
+    Ok(AnnotationReader::new(store).erasure(account)?.is_some())
 }
 
 /// Whether any of a room's recent messages was posted here, and not imported.
 ///
 /// # Errors
 /// A read failed.
-pub fn is_in_use<V: View>(view: &V, room: RoomId) -> Result<bool, V::Error> {
-    let mut keys = view.keys_before(room, Key::MAX, RECENT_MESSAGES)?;
-    keys.extend(view.keys_before(thread_only(room), Key::MAX, RECENT_MESSAGES)?);
+pub fn is_in_use<S: StoreReader>(store: &S, room: RoomId) -> Result<bool, S::Error> {
+    let mut keys = store.keys_before(room, Key::MAX, RECENT_MESSAGES)?;
+    keys.extend(store.keys_before(thread_only(room), Key::MAX, RECENT_MESSAGES)?);
     Ok(keys.iter().any(|key| !key.origin.is_import()))
 }

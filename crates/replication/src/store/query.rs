@@ -12,7 +12,7 @@ use chatty_protocol::wire::session::Line;
 use super::activity::{ActivityQuery, FoundActivity};
 use super::audit::{AuditQuery, FoundRecords};
 use super::expiring::Expiring;
-use super::plans::{FoundPlans, PlanQuery};
+use super::scheduled::{FoundPlans, PlanQuery};
 use super::search::{Found, SearchQuery};
 use super::{Entry, RetentionCount, Selection, scrub};
 

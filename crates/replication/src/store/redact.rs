@@ -10,7 +10,7 @@ use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
 
 use super::register::{Register, RegisterKey};
-use super::{Entry, Successor, View, is_before_cutoff};
+use super::{Entry, StoreReader, Successor, is_before_cutoff};
 
 /// Finds the events that a copy doesn't need, because it also has what deleted them.
 #[derive(Debug)]
@@ -25,8 +25,8 @@ impl<'a> Redactor<'a> {
     ///
     /// # Errors
     /// A read failed.
-    pub fn new<V: View>(view: &V, copied: &'a Vector) -> Result<Self, V::Error> {
-        let queue = view.superseded(None, usize::MAX)?.into_iter();
+    pub fn new<S: StoreReader>(store: &S, copied: &'a Vector) -> Result<Self, S::Error> {
+        let queue = store.superseded(None, usize::MAX)?.into_iter();
         let queued =
             queue.filter(|(_, by)| matches!(by, Successor::Event(by) if copied.covers(*by)));
         Ok(Self { copied, queued: queued.map(|(key, _)| key.event()).collect() })
@@ -36,7 +36,7 @@ impl<'a> Redactor<'a> {
     ///
     /// # Errors
     /// A read failed.
-    pub fn redact<V: View>(&self, view: &V, entry: Entry) -> Result<Arc<Event>, V::Error> {
+    pub fn redact<S: StoreReader>(&self, store: &S, entry: Entry) -> Result<Arc<Event>, S::Error> {
         let Entry { log, event, .. } = entry;
         // A flag may hold a scheduled message.
         if self.queued.contains(&event.id(log)) && event.flag().is_some() {
@@ -52,8 +52,8 @@ impl<'a> Redactor<'a> {
         let erasure =
             RegisterKey::Feature(ERASED_ACCOUNT, RoomId::cluster(), message.account.bits());
         let is_deleted = self.queued.contains(&event.id(log))
-            || view.register(&erasure)?.as_ref().and_then(Register::winner).is_some_and(is_copied)
-            || match view.register(&RegisterKey::Floor(message.room))? {
+            || store.register(&erasure)?.as_ref().and_then(Register::winner).is_some_and(is_copied)
+            || match store.register(&RegisterKey::Floor(message.room))? {
                 Some(Register::Floor { ms, key }) => {
                     is_copied(key) && is_before_cutoff(message.mid, ms)
                 }

@@ -10,7 +10,7 @@ use chatty_protocol::types::time::Key;
 use super::annotations::AnnotationReader;
 use super::deleted_accounts::is_discarded;
 use super::register::{Register, RegisterKey, write_of};
-use super::{Entry, View};
+use super::{Entry, StoreReader};
 use chatty_protocol::types::flag::Flag;
 
 /// What a damaged database knows beyond the events that were kept.
@@ -46,7 +46,7 @@ impl<F: Fn(&Identity) -> bool> DamagedState<F> {
     ///
     /// # Errors
     /// A read failed.
-    pub fn is_missing<V: View>(&self, now: &V, entry: &Entry) -> Result<bool, V::Error> {
+    pub fn is_missing<S: StoreReader>(&self, now: &S, entry: &Entry) -> Result<bool, S::Error> {
         let event = &entry.event;
         if let Some(message) = event.identity().or_else(|| Some(event.audit_record()?.0)) {
             return Ok(now.keys(&message)?.is_empty()
@@ -91,7 +91,7 @@ impl<F: Fn(&Identity) -> bool> DamagedState<F> {
     /// If a register was written several times, only the winning write counts, because the others
     /// would be newer than it once rewritten. For first-write-wins registers, such as a room's
     /// creator, an existing value precedes anything that is rewritten.
-    fn is_write_missing<V: View>(&self, now: &V, entry: &Entry) -> Result<bool, V::Error> {
+    fn is_write_missing<S: StoreReader>(&self, now: &S, entry: &Entry) -> Result<bool, S::Error> {
         let Some((key, value)) = write_of(entry.log, &entry.event) else { return Ok(false) };
         let won = self.winners.get(&key).is_none_or(|won| won.winner() == value.winner());
         if !won || matches!(key, RegisterKey::Log(_) | RegisterKey::Floor(_)) {
@@ -110,9 +110,9 @@ impl<F: Fn(&Identity) -> bool> DamagedState<F> {
 ///
 /// # Errors
 /// A read failed.
-pub fn is_gone<V: View>(view: &V, message: &Identity) -> Result<bool, V::Error> {
-    Ok(is_expired(message, view.register(&RegisterKey::Floor(message.room))?.as_ref())
-        || AnnotationReader::new(view).deletion(message)?.is_some())
+pub fn is_gone<S: StoreReader>(store: &S, message: &Identity) -> Result<bool, S::Error> {
+    Ok(is_expired(message, store.register(&RegisterKey::Floor(message.room))?.as_ref())
+        || AnnotationReader::new(store).deletion(message)?.is_some())
 }
 
 fn is_expired(message: &Identity, cutoff: Option<&Register>) -> bool {

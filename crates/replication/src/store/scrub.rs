@@ -17,7 +17,7 @@ use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
 
 use crate::store::timeline::Timeline;
-use crate::store::{ChainVerifier, RoomChecksum, View, entry_hash};
+use crate::store::{ChainVerifier, RoomChecksum, StoreReader, entry_hash};
 
 /// The maximum bytes of events read in one step, not counting its last event.
 pub const STEP_BYTES: usize = 256 * 1024;
@@ -104,29 +104,29 @@ fn first_room(rooms: &[RoomId]) -> Option<ScrubPosition> {
 ///
 /// # Errors
 /// Damage that the disk itself detects.
-pub fn step<V: View>(
-    view: &V,
+pub fn step<S: StoreReader>(
+    store: &S,
     at: &ScrubPosition,
     within: &Arc<Vector>,
     rooms: &[RoomId],
-) -> Result<ScrubStep, V::Error> {
+) -> Result<ScrubStep, S::Error> {
     match at {
-        ScrubPosition::Log(log, from, chain) => log_step(view, *log, *from, *chain, within, rooms),
-        ScrubPosition::Room(at) => room_step(view, *at, rooms),
+        ScrubPosition::Log(log, from, chain) => log_step(store, *log, *from, *chain, within, rooms),
+        ScrubPosition::Room(at) => room_step(store, *at, rooms),
         ScrubPosition::Table(..) | ScrubPosition::File(..) => Ok(ScrubStep::default()),
     }
 }
 
-fn log_step<V: View>(
-    view: &V,
+fn log_step<S: StoreReader>(
+    store: &S,
     log: Log,
     from: u64,
     chain: u64,
     within: &Arc<Vector>,
     rooms: &[RoomId],
-) -> Result<ScrubStep, V::Error> {
+) -> Result<ScrubStep, S::Error> {
     let upto = within.upto(log);
-    let entries = view.events(log, from, upto, STEP_BYTES)?;
+    let entries = store.events(log, from, upto, STEP_BYTES)?;
     let mut piece = ScrubStep::default();
     let mut walk = ChainVerifier { next: from, chain };
     for entry in &entries {
@@ -152,10 +152,14 @@ fn log_step<V: View>(
     Ok(piece)
 }
 
-fn room_step<V: View>(view: &V, at: RoomPosition, rooms: &[RoomId]) -> Result<ScrubStep, V::Error> {
+fn room_step<S: StoreReader>(
+    store: &S,
+    at: RoomPosition,
+    rooms: &[RoomId],
+) -> Result<ScrubStep, S::Error> {
     let RoomPosition { room, mut after, mut found } = at;
     let mut piece = ScrubStep::default();
-    let keys = Timeline::whole(room).after(view, after, STEP_KEYS)?;
+    let keys = Timeline::whole(room).after(store, after, STEP_KEYS)?;
     let mut all = keys.len() < STEP_KEYS;
     let mut bytes = 0;
     for key in keys {
@@ -163,7 +167,7 @@ fn room_step<V: View>(view: &V, at: RoomPosition, rooms: &[RoomId]) -> Result<Sc
             all = false;
             break;
         }
-        let entries = view.events(key.event().log, key.seq, key.seq, 1)?;
+        let entries = store.events(key.event().log, key.seq, key.seq, 1)?;
         let Some(entry) = entries.first().filter(|entry| entry.event.key(key.origin) == key) else {
             piece.damage = Some(format!("room {room} has no event for its timeline entry {key}"));
             return Ok(piece);
@@ -176,7 +180,7 @@ fn room_step<V: View>(view: &V, at: RoomPosition, rooms: &[RoomId]) -> Result<Sc
         piece.next = Some(ScrubPosition::Room(RoomPosition { room, after, found }));
         return Ok(piece);
     }
-    let sum = view.sum(room)?;
+    let sum = store.sum(room)?;
     if sum != found && !bug!(BlindScrub) {
         let reason = format!(
             "room {room} has {} timeline entries, but its summary says {}; or one of them differs",

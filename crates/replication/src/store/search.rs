@@ -18,7 +18,7 @@ use chatty_protocol::wire::session::Line;
 
 use super::annotations::AnnotationReader;
 use super::execute_query::{cutoff_ms, entry_at};
-use super::{Entry, View, is_retained};
+use super::{Entry, StoreReader, is_retained};
 use crate::store::timeline::Timeline;
 
 /// The maximum number of messages that one scan reads.
@@ -84,17 +84,17 @@ pub struct Found {
 }
 
 /// Reads messages in their current state.
-pub struct CurrentMessages<'a, V> {
-    view: &'a V,
-    annotations: AnnotationReader<'a, V>,
+pub struct CurrentMessages<'a, S> {
+    store: &'a S,
+    annotations: AnnotationReader<'a, S>,
     /// The retention cutoffs looked up so far.
     cutoffs: BTreeMap<RoomId, u64>,
 }
 
-impl<'a, V: View> CurrentMessages<'a, V> {
+impl<'a, S: StoreReader> CurrentMessages<'a, S> {
     /// Reads what is on a disk.
-    pub const fn new(view: &'a V) -> Self {
-        Self { view, annotations: AnnotationReader::new(view), cutoffs: BTreeMap::new() }
+    pub const fn new(store: &'a S) -> Self {
+        Self { store, annotations: AnnotationReader::new(store), cutoffs: BTreeMap::new() }
     }
 
     /// The message whose text an event sets: the event itself, or the message of an edit that is
@@ -102,7 +102,7 @@ impl<'a, V: View> CurrentMessages<'a, V> {
     ///
     /// # Errors
     /// The read failed.
-    pub fn written_by(&mut self, entry: &Entry) -> Result<Option<Line>, V::Error> {
+    pub fn written_by(&mut self, entry: &Entry) -> Result<Option<Line>, S::Error> {
         let Some((message, _, annotation)) = entry.event.annotation() else {
             return self
                 .current(Line { origin: entry.log.origin, event: Arc::clone(&entry.event) });
@@ -110,23 +110,23 @@ impl<'a, V: View> CurrentMessages<'a, V> {
         if !matches!(annotation.kind, AnnotationKind::Edit { .. }) {
             return Ok(None);
         }
-        let latest = self.view.annotations(&message)?.and_then(|record| record.edit);
+        let latest = self.store.annotations(&message)?.and_then(|record| record.edit);
         if latest.is_none_or(|(_, key)| key != entry.event.key(entry.log.origin)) {
             return Ok(None);
         }
-        self.view.keys(&message)?.first().map_or(Ok(None), |key| self.at(*key))
+        self.store.keys(&message)?.first().map_or(Ok(None), |key| self.at(*key))
     }
 
-    fn at(&mut self, key: Key) -> Result<Option<Line>, V::Error> {
-        let stored = entry_at(self.view, key)?.filter(|entry| entry.key() == key);
+    fn at(&mut self, key: Key) -> Result<Option<Line>, S::Error> {
+        let stored = entry_at(self.store, key)?.filter(|entry| entry.key() == key);
         stored.map_or(Ok(None), |entry| self.current(entry))
     }
 
-    fn current(&mut self, timeline_entry: Line) -> Result<Option<Line>, V::Error> {
+    fn current(&mut self, timeline_entry: Line) -> Result<Option<Line>, S::Error> {
         let Some(message) = timeline_entry.identity() else { return Ok(None) };
         let cutoff_ms = match self.cutoffs.entry(message.room) {
             btree_map::Entry::Occupied(known) => *known.get(),
-            btree_map::Entry::Vacant(entry) => *entry.insert(cutoff_ms(self.view, message.room)?),
+            btree_map::Entry::Vacant(entry) => *entry.insert(cutoff_ms(self.store, message.room)?),
         };
         if !is_retained(&timeline_entry.event, cutoff_ms) {
             return Ok(None);
@@ -143,13 +143,13 @@ impl<'a, V: View> CurrentMessages<'a, V> {
 ///
 /// # Errors
 /// Any error of the view or of `candidates`.
-pub fn check<V: View>(
-    view: &V,
+pub fn check<S: StoreReader>(
+    store: &S,
     query: &SearchQuery,
-    candidates: impl Iterator<Item = Result<Key, V::Error>>,
+    candidates: impl Iterator<Item = Result<Key, S::Error>>,
     checked_max: usize,
-) -> Result<Found, V::Error> {
-    let mut messages = CurrentMessages::new(view);
+) -> Result<Found, S::Error> {
+    let mut messages = CurrentMessages::new(store);
     let mut entries = Vec::new();
     let mut bytes = 0;
     let mut last_checked = None;
@@ -161,7 +161,8 @@ pub fn check<V: View>(
         last_checked = Some(key);
         let Some(entry) = messages.at(key)? else { continue };
         bytes += entry.event.cost();
-        if !query.is_match(&entry) || query.is_withheld(&entry) || !is_first(view, query, &entry)? {
+        if !query.is_match(&entry) || query.is_withheld(&entry) || !is_first(store, query, &entry)?
+        {
             continue;
         }
         if entries.len() >= query.limit {
@@ -177,8 +178,12 @@ pub fn check<V: View>(
 }
 
 /// Whether a message is durable, and is not a duplicate of one with a smaller key.
-fn is_first<V: View>(view: &V, query: &SearchQuery, entry: &Line) -> Result<bool, V::Error> {
-    let keys = entry.identity().map_or(Ok(Vec::new()), |message| view.keys(&message))?;
+fn is_first<S: StoreReader>(
+    store: &S,
+    query: &SearchQuery,
+    entry: &Line,
+) -> Result<bool, S::Error> {
+    let keys = entry.identity().map_or(Ok(Vec::new()), |message| store.keys(&message))?;
     Ok(keys.into_iter().find(|key| query.within.covers(key.event())) == Some(entry.key()))
 }
 
@@ -186,35 +191,35 @@ fn is_first<V: View>(view: &V, query: &SearchQuery, entry: &Line) -> Result<bool
 ///
 /// # Errors
 /// Any error of the view.
-pub fn scan<V: View>(view: &V, query: &SearchQuery) -> Result<Found, V::Error> {
+pub fn scan<S: StoreReader>(store: &S, query: &SearchQuery) -> Result<Found, S::Error> {
     let step = (SCANNED_MAX / query.rooms.len().max(1)).clamp(1, KEYS_STEP);
-    let mut timelines = MergedTimelines { view, step, keys: BinaryHeap::new() };
+    let mut timelines = MergedTimelines { store, step, keys: BinaryHeap::new() };
     for room in &query.rooms {
         timelines.read(*room, query.keys.end)?;
     }
     let keys = std::iter::from_fn(|| timelines.pop().transpose());
     let keys = keys.take_while(|key| !matches!(key, Ok(key) if *key < query.keys.start));
-    check(view, query, keys, SCANNED_MAX)
+    check(store, query, keys, SCANNED_MAX)
 }
 
 /// The keys of several timelines, newest first.
-struct MergedTimelines<'a, V> {
-    view: &'a V,
+struct MergedTimelines<'a, S> {
+    store: &'a S,
     /// How many keys to read at once.
     step: usize,
     /// The keys read so far. The oldest of each read names its room, if that may have more.
     keys: BinaryHeap<(Key, Option<RoomId>)>,
 }
 
-impl<V: View> MergedTimelines<'_, V> {
-    fn read(&mut self, room: RoomId, below: Key) -> Result<(), V::Error> {
-        let keys = Timeline::whole(room).before(self.view, below, self.step)?.into_iter().zip(1..);
+impl<S: StoreReader> MergedTimelines<'_, S> {
+    fn read(&mut self, room: RoomId, below: Key) -> Result<(), S::Error> {
+        let keys = Timeline::whole(room).before(self.store, below, self.step)?.into_iter().zip(1..);
         let step = self.step;
         self.keys.extend(keys.map(|(key, nth)| (key, (nth == step).then_some(room))));
         Ok(())
     }
 
-    fn pop(&mut self) -> Result<Option<Key>, V::Error> {
+    fn pop(&mut self) -> Result<Option<Key>, S::Error> {
         let Some((key, room)) = self.keys.pop() else { return Ok(None) };
         room.map_or(Ok(()), |room| self.read(room, key))?;
         Ok(Some(key))

@@ -11,7 +11,7 @@ use chatty_protocol::wire::session::{Line, PAGE_LINES_MAX};
 use super::annotations::AnnotationReader;
 use super::execute_query::{cutoff_ms, entry_at, page};
 use super::timeline::{Timeline, just_before};
-use super::{View, is_retained};
+use super::{StoreReader, is_retained};
 
 /// How many identities are scanned for the messages that share an ID.
 const SAME_ID_MAX: usize = 256;
@@ -23,45 +23,45 @@ const UNREAD_STEP: usize = 512;
 const UNREAD_STEPS_MAX: usize = 1024;
 
 /// The selected entries, oldest first, and whether there are more.
-pub(super) fn select<V: View>(
-    view: &V,
+pub(super) fn select<S: StoreReader>(
+    store: &S,
     room: RoomId,
     selection: &Selection,
     within: &Vector,
-) -> Result<(Vec<Line>, bool), V::Error> {
+) -> Result<(Vec<Line>, bool), S::Error> {
     let fits = |key: Key| within.covers(key.event());
     let bounded = |limit: &u32| (*limit).clamp(1, PAGE_LINES_MAX) as usize;
     let (entries, more) = match selection {
         Selection::These(messages) => {
-            (entries_of(view, messages.iter().map(|message| message.in_room(room)))?, false)
+            (entries_of(store, messages.iter().map(|message| message.in_room(room)))?, false)
         }
         Selection::WithIds(mid, last) | Selection::WithId(mid @ last) => {
             let last_room = RoomId::new(u128::MAX);
             let account = AccountId::new(u128::MAX);
             let before = mid.bits().checked_sub(1).map(Mid::new);
             let before = before.map(|mid| Identity { room: last_room, account, mid });
-            let found = view.identities(before.as_ref(), mid.unix_ms(), SAME_ID_MAX)?;
+            let found = store.identities(before.as_ref(), mid.unix_ms(), SAME_ID_MAX)?;
             let found = found.into_iter().map(|(identity, _)| identity);
-            (entries_of(view, found.filter(|of| of.mid <= *last && of.room == room))?, false)
+            (entries_of(store, found.filter(|of| of.mid <= *last && of.room == room))?, false)
         }
         Selection::After { key, limit } => {
-            forward_page(view, room, Timeline::whole(room), *key, bounded(limit), fits)?
+            forward_page(store, room, Timeline::whole(room), *key, bounded(limit), fits)?
         }
         Selection::Before { key, limit } => {
-            page(view, room, Timeline::whole(room), *key, bounded(limit), fits)?
+            page(store, room, Timeline::whole(room), *key, bounded(limit), fits)?
         }
         Selection::RoomBefore { key, limit } => {
-            page(view, room, Timeline::room(room), *key, bounded(limit), fits)?
+            page(store, room, Timeline::room(room), *key, bounded(limit), fits)?
         }
         Selection::RoomAfter { key, limit } => {
-            forward_page(view, room, Timeline::room(room), *key, bounded(limit), fits)?
+            forward_page(store, room, Timeline::room(room), *key, bounded(limit), fits)?
         }
         Selection::FirstUnread { reader, since, seen, limit } => {
             let is_unread =
                 |key: Key| fits(key) && !seen.covers(key.event()) && !key.origin.is_import();
-            match first_unread(view, room, *reader, *since, is_unread)? {
+            match first_unread(store, room, *reader, *since, is_unread)? {
                 Some(key) => forward_page(
-                    view,
+                    store,
                     room,
                     Timeline::room(room),
                     just_before(key),
@@ -73,7 +73,7 @@ pub(super) fn select<V: View>(
         }
         Selection::Thread { root, before, limit } => {
             let thread = Timeline::thread(&root.in_room(room));
-            page(view, room, thread, before.unwrap_or(Key::MAX), bounded(limit), fits)?
+            page(store, room, thread, before.unwrap_or(Key::MAX), bounded(limit), fits)?
         }
         _ => (Vec::new(), false),
     };
@@ -82,18 +82,18 @@ pub(super) fn select<V: View>(
 
 /// Selects the messages of several rooms as if they were one. A page ends where any room's own page does, so it has no
 /// gaps.
-pub(super) fn select_merged<V: View>(
-    view: &V,
+pub(super) fn select_merged<S: StoreReader>(
+    store: &S,
     room: RoomId,
     earlier: &[RoomId],
     selection: &Selection,
     within: &Vector,
-) -> Result<(Vec<Line>, bool), V::Error> {
+) -> Result<(Vec<Line>, bool), S::Error> {
     if let Selection::FirstUnread { limit, .. } = *selection {
-        let (unread, _) = select(view, room, selection, within)?;
+        let (unread, _) = select(store, room, selection, within)?;
         let Some(first) = unread.first() else { return Ok((unread, false)) };
         let from_there = Selection::RoomAfter { key: just_before(first.key()), limit };
-        return select_merged(view, room, earlier, &from_there, within);
+        return select_merged(store, room, earlier, &from_there, within);
     }
     let is_forward = matches!(selection, Selection::After { .. } | Selection::RoomAfter { .. });
     let mut entries = Vec::new();
@@ -101,7 +101,7 @@ pub(super) fn select_merged<V: View>(
     let mut from = Key::MIN;
     let mut to = Key::MAX;
     for room in earlier.iter().chain([&room]) {
-        let (page, is_cut) = select(view, *room, selection, within)?;
+        let (page, is_cut) = select(store, *room, selection, within)?;
         if is_cut && is_forward {
             to = page.last().map_or(to, |last| to.min(last.key()));
         } else if is_cut {
@@ -126,15 +126,15 @@ pub(super) fn select_merged<V: View>(
 }
 
 /// The retained messages with these identities, sorted by key. Deleted ones are updates.
-pub(super) fn entries_of<V: View>(
-    view: &V,
+pub(super) fn entries_of<S: StoreReader>(
+    store: &S,
     messages: impl IntoIterator<Item = Identity>,
-) -> Result<Vec<Line>, V::Error> {
-    let mut annotations = AnnotationReader::new(view);
+) -> Result<Vec<Line>, S::Error> {
+    let mut annotations = AnnotationReader::new(store);
     let mut entries = Vec::new();
     for message in messages {
         if let Some(entry) = annotations.find(&message)?
-            && is_retained(&entry.event, cutoff_ms(view, message.room)?)
+            && is_retained(&entry.event, cutoff_ms(store, message.room)?)
         {
             entries.push(annotations.current(entry)?);
         }
@@ -144,17 +144,17 @@ pub(super) fn entries_of<V: View>(
 }
 
 /// The oldest unread message after `since` that is shown in the room and is not the reader's own.
-fn first_unread<V: View>(
-    view: &V,
+fn first_unread<S: StoreReader>(
+    store: &S,
     room: RoomId,
     reader: AccountId,
     since: Key,
     is_unread: impl Fn(Key) -> bool,
-) -> Result<Option<Key>, V::Error> {
+) -> Result<Option<Key>, S::Error> {
     let mut below = Key::MAX;
     let mut oldest = Vec::new();
     for _ in 0..UNREAD_STEPS_MAX {
-        let keys = view.keys_before(room, below, UNREAD_STEP)?;
+        let keys = store.keys_before(room, below, UNREAD_STEP)?;
         below = keys.last().copied().unwrap_or(Key::MIN);
         let mut unread: Vec<_> =
             keys.into_iter().rev().filter(|key| *key > since && is_unread(*key)).collect();
@@ -165,9 +165,9 @@ fn first_unread<V: View>(
         unread.truncate(UNREAD_STEP);
         oldest = unread;
     }
-    let cutoff_ms = cutoff_ms(view, room)?;
+    let cutoff_ms = cutoff_ms(store, room)?;
     for key in oldest {
-        if entry_at(view, key)?.is_some_and(|entry| {
+        if entry_at(store, key)?.is_some_and(|entry| {
             entry.event.actor != reader && is_retained(&entry.event, cutoff_ms)
         }) {
             return Ok(Some(key));
@@ -178,17 +178,17 @@ fn first_unread<V: View>(
 
 /// Up to `limit` messages after `above`, oldest first, and whether there may be more. It scans at
 /// most ten times `limit` keys.
-fn forward_page<V: View>(
-    view: &V,
+fn forward_page<S: StoreReader>(
+    store: &S,
     room: RoomId,
     timeline: Timeline,
     above: Key,
     limit: usize,
     fits: impl Fn(Key) -> bool,
-) -> Result<(Vec<Line>, bool), V::Error> {
-    let cutoff_ms = cutoff_ms(view, room)?;
-    let mut annotations = AnnotationReader::new(view);
-    let keys = timeline.after(view, above, 10 * limit)?;
+) -> Result<(Vec<Line>, bool), S::Error> {
+    let cutoff_ms = cutoff_ms(store, room)?;
+    let mut annotations = AnnotationReader::new(store);
+    let keys = timeline.after(store, above, 10 * limit)?;
     let is_cut = keys.len() == 10 * limit;
     let mut entries = Vec::new();
     let mut bytes = 0;
@@ -196,12 +196,12 @@ fn forward_page<V: View>(
         if entries.len() >= limit || bytes >= FORWARD_BYTES {
             return Ok((entries, true));
         }
-        let Some(entry) = entry_at(view, key)? else { continue };
+        let Some(entry) = entry_at(store, key)? else { continue };
         let entry = annotations.current(entry)?;
         if entry.event.room == room
             && entry.identity().is_some()
             && is_retained(&entry.event, cutoff_ms)
-            && timeline.shows(view, &entry, cutoff_ms)?
+            && timeline.shows(store, &entry, cutoff_ms)?
         {
             bytes += entry.event.cost();
             entries.push(entry);

@@ -9,7 +9,7 @@ use chatty_protocol::types::time::Key;
 use chatty_protocol::types::{first_sixteen, to_bytes};
 use chatty_protocol::wire::session::Line;
 
-use super::{View, is_before_cutoff};
+use super::{StoreReader, is_before_cutoff};
 use chatty_protocol::types::id::AccountId;
 
 /// The keys of one or two stored timelines, in order.
@@ -67,15 +67,15 @@ impl Timeline {
     }
 
     /// Up to `limit` keys before `below`, newest first.
-    pub(super) fn before<V: View>(
+    pub(super) fn before<S: StoreReader>(
         self,
-        view: &V,
+        store: &S,
         below: Key,
         limit: usize,
-    ) -> Result<Vec<Key>, V::Error> {
-        let mut keys = view.keys_before(self.first, below, limit)?;
+    ) -> Result<Vec<Key>, S::Error> {
+        let mut keys = store.keys_before(self.first, below, limit)?;
         if let Some(other) = self.second {
-            keys.extend(view.keys_before(other, below, limit)?);
+            keys.extend(store.keys_before(other, below, limit)?);
             keys.sort_by(|one, other| other.cmp(one));
             keys.truncate(limit);
         }
@@ -83,15 +83,15 @@ impl Timeline {
     }
 
     /// Up to `limit` keys after `above`, oldest first.
-    pub(super) fn after<V: View>(
+    pub(super) fn after<S: StoreReader>(
         self,
-        view: &V,
+        store: &S,
         above: Key,
         limit: usize,
-    ) -> Result<Vec<Key>, V::Error> {
-        let mut keys = view.keys_after(self.first, above, limit)?;
+    ) -> Result<Vec<Key>, S::Error> {
+        let mut keys = store.keys_after(self.first, above, limit)?;
         if let Some(other) = self.second {
-            keys.extend(view.keys_after(other, above, limit)?);
+            keys.extend(store.keys_after(other, above, limit)?);
             keys.sort();
             keys.truncate(limit);
         }
@@ -99,12 +99,12 @@ impl Timeline {
     }
 
     /// Whether a page shows one of its entries, given the room's retention cutoff.
-    pub(super) fn shows<V: View>(
+    pub(super) fn shows<S: StoreReader>(
         self,
-        view: &V,
+        store: &S,
         entry: &Line,
         cutoff_ms: u64,
-    ) -> Result<bool, V::Error> {
+    ) -> Result<bool, S::Error> {
         let details = self.hides_threads.then(|| entry.event.details());
         let Some(reply) = details
             .filter(|details| details.attention.is_thread_only)
@@ -113,12 +113,12 @@ impl Timeline {
             return Ok(true);
         };
         Ok(is_before_cutoff(reply.root.mid, cutoff_ms)
-            || view.keys(&reply.root.in_room(entry.event.room))?.is_empty())
+            || store.keys(&reply.root.in_room(entry.event.room))?.is_empty())
     }
 
     /// Whether it has this key.
-    pub(super) fn contains<V: View>(self, view: &V, key: Key) -> Result<bool, V::Error> {
-        Ok(self.before(view, just_after(key), 1)?.first() == Some(&key))
+    pub(super) fn contains<S: StoreReader>(self, store: &S, key: Key) -> Result<bool, S::Error> {
+        Ok(self.before(store, just_after(key), 1)?.first() == Some(&key))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Reads profile photos and custom emoji, which are stored in their events.
 
 use chatty_core::id::EventId;
-use chatty_core::store::View as _;
+use chatty_core::store::StoreReader as _;
 use chatty_core::types::image::ImageId;
 use chatty_core::wire::transfer::TransferRefusal;
 
@@ -22,7 +22,8 @@ impl Files {
             return Ok(None);
         };
         let read = self.blocking(move |files| {
-            let entries = files.0.services.store.with_view(|view| view.events(log, seq, seq, 1))?;
+            let entries =
+                files.0.services.store.with_view(|snapshot| snapshot.events(log, seq, seq, 1))?;
             Ok::<_, OpenError>(entries.first().and_then(|entry| entry.event.image(id)))
         });
         read.await.map_err(unavailable)

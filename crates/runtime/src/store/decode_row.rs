@@ -13,14 +13,13 @@ use chatty_core::store::{
 };
 use chatty_core::time::Key;
 
-use super::activity_rows;
 use super::encoding::{
     event_seq, log_of_event_key, read_annotations, read_chunk, read_disk, read_file, read_health,
     read_identity, read_key, read_log, read_name_holder, read_position, read_register,
     read_register_key, read_successor, read_sum, read_time, tag,
 };
-use super::view::read_keys;
-use super::{RunRow, read_run};
+use super::snapshot_reader::read_keys;
+use super::{RunRow, activity_rows, read_run};
 
 /// A table of the database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -21,7 +21,7 @@ use tempfile::TempDir;
 
 use super::damage_tests::{BATCH, batch_ends, filled, filled_more, log};
 use super::{
-    FjallStore, OpenedStore, SnapshotView, Tables, mark_recovered, note_damage, open_for_run,
+    FjallStore, OpenedStore, SnapshotReader, Tables, mark_recovered, note_damage, open_for_run,
     salvage_events, store_error, tag, unrecovered, with_tables,
 };
 
@@ -322,8 +322,9 @@ fn only_copy_of_a_deleted_message_is_not_salvaged() {
 
         assert_eq!(salvaged, u64::from(is_on_damaged_disk), "at most the deletion");
         let message = Identity { room: RoomId::new(77), account: AccountId::new(7), mid: secret };
-        let deletion =
-            |tables: &Tables| AnnotationReader::new(&SnapshotView::now(tables)).deletion(&message);
+        let deletion = |tables: &Tables| {
+            AnnotationReader::new(&SnapshotReader::now(tables)).deletion(&message)
+        };
         assert!(with_tables(&opened.store.shared, deletion).unwrap().is_some());
         assert_eq!(salvage_events(&aside, &opened.store.reader(), |_| {}), Ok(0));
     }

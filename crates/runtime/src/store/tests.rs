@@ -11,7 +11,7 @@ use chatty_core::kit::Disk;
 use chatty_core::session::Line;
 use chatty_core::store::activity::ActivityList;
 use chatty_core::store::register::{Register, RegisterKey};
-use chatty_core::store::{Compaction, NameHolder, Rows, SavedTime, View};
+use chatty_core::store::{Compaction, NameHolder, Rows, SavedTime, StoreReader};
 use chatty_core::time::{Hlc, Key};
 use chatty_core::types::annotation::{Annotation, AnnotationKind, ERASED_ACCOUNT};
 use chatty_core::types::flag::Flag;
@@ -239,21 +239,25 @@ fn assert_same(store: &mut FjallStore, memory: &Disk) {
         assert_eq!(reader.read(&query).unwrap(), expected(memory, &query), "{query:?}");
     }
     let compare = |tables: &Tables| {
-        let view = SnapshotView::now(tables);
-        let identities = view.identities(None, u64::MAX, usize::MAX)?;
+        let snapshot = SnapshotReader::now(tables);
+        let identities = snapshot.identities(None, u64::MAX, usize::MAX)?;
         assert_eq!(identities, memory.identities(None, u64::MAX, usize::MAX).unwrap());
         for (message, _) in identities {
-            assert_eq!(view.annotations(&message)?, View::annotations(memory, &message).unwrap());
+            assert_eq!(
+                snapshot.annotations(&message)?,
+                StoreReader::annotations(memory, &message).unwrap()
+            );
         }
         for account in (1..3).map(AccountId::new) {
             for list in [ActivityList::Saved(account), ActivityList::MarkedUnread(account)] {
-                let expected = View::activity_list(memory, list, Key::MAX, usize::MAX).unwrap();
-                assert_eq!(view.activity_list(list, Key::MAX, usize::MAX)?, expected);
+                let expected =
+                    StoreReader::activity_list(memory, list, Key::MAX, usize::MAX).unwrap();
+                assert_eq!(snapshot.activity_list(list, Key::MAX, usize::MAX)?, expected);
             }
         }
         assert_eq!(
-            view.superseded(None, usize::MAX)?,
-            View::superseded(memory, None, usize::MAX).unwrap()
+            snapshot.superseded(None, usize::MAX)?,
+            StoreReader::superseded(memory, None, usize::MAX).unwrap()
         );
         Ok(())
     };
@@ -272,7 +276,7 @@ fn lists_of_activity_are_rebuilt_after_an_older_release_has_run() {
         assert_eq!(store.commit(&batch).unwrap(), memory.commit(&batch));
     }
     let list = ActivityList::Saved(AccountId::new(1));
-    let (key, _) = View::activity_list(&memory, list, Key::MAX, 1).unwrap()[0];
+    let (key, _) = StoreReader::activity_list(&memory, list, Key::MAX, 1).unwrap()[0];
     let run_older_release = |tables: &Tables| {
         tables.meta.remove(activity_lists::row_key(list, key)).unwrap();
         tables.meta.insert(activity_lists::row_key(list, Key::MIN), [0; 48]).unwrap();

@@ -20,8 +20,8 @@ use super::encoding::{
     key_bytes, log_key, log_value, name_holder_key, name_holder_value, position_key, register_key,
     register_value, successor_value, sum_key, sum_value, tag, time_value,
 };
+use super::snapshot_reader::SnapshotReader;
 use super::tables::{Tables, store_error};
-use super::view::SnapshotView;
 use super::{Table, activity_lists, activity_rows};
 use crate::system::wall_clock::unix_ms;
 
@@ -174,7 +174,7 @@ impl<'a> Writes<'a> {
             *held = entry.clone();
             return Ok(());
         }
-        let mut events = SnapshotView::now(self.tables).chunk_of(log, seq)?;
+        let mut events = SnapshotReader::now(self.tables).chunk_of(log, seq)?;
         let missing = || StoreError::Corrupt(format!("event {seq} of log {log} is missing"));
         *events.iter_mut().find(is_held).ok_or_else(missing)? = entry.clone();
         let first = events.first().map_or(seq, |first| first.event.seq);

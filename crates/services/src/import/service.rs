@@ -12,7 +12,7 @@ use chatty_core::event::Identity;
 use chatty_core::id::{RoomId, ServerName};
 use chatty_core::node::import_log::ImportLog;
 use chatty_core::replica::{ImportBlocked, ImportedState, Replica, StateOutcome};
-use chatty_core::store::View as _;
+use chatty_core::store::StoreReader as _;
 use chatty_core::store::imports::{is_in_use, look_up};
 use chatty_core::time::Now;
 use chatty_core::types::file::{Attachment, FileState, Part};
@@ -273,7 +273,9 @@ impl Session<'_> {
     async fn list_stored(&mut self, after: Option<Identity>) -> io::Result<Response> {
         let store = self.service.store.clone();
         let page = spawn_blocking(move || {
-            store.with_view(|view| view.identities(after.as_ref(), u64::MAX, MESSAGES_PER_PAGE))
+            store.with_view(|snapshot| {
+                snapshot.identities(after.as_ref(), u64::MAX, MESSAGES_PER_PAGE)
+            })
         });
         let page = page.await?.map_err(io::Error::other)?;
         let next = page.last().map(|(last, _)| *last);
@@ -288,14 +290,14 @@ impl Session<'_> {
     async fn objection(&mut self, state: ImportedState) -> io::Result<Option<StateOutcome>> {
         let store = self.service.store.clone();
         let objection = spawn_blocking(move || {
-            store.with_view(|view| {
+            store.with_view(|snapshot| {
                 Ok(match state {
                     ImportedState::Archived(room) => {
-                        is_in_use(view, room)?.then_some(StateOutcome::InUse)
+                        is_in_use(snapshot, room)?.then_some(StateOutcome::InUse)
                     }
                     ImportedState::Pin(message) => {
                         let is_gone =
-                            look_up(view, &message)?.is_some_and(|found| !found.is_stored());
+                            look_up(snapshot, &message)?.is_some_and(|found| !found.is_stored());
                         is_gone.then_some(StateOutcome::Present)
                     }
                     _ => None,
@@ -346,10 +348,10 @@ impl Session<'_> {
         let store = self.service.store.clone();
         let is_repair = self.is_repair;
         let plans = spawn_blocking(move || {
-            store.with_view(|view| {
+            store.with_view(|snapshot| {
                 messages
                     .into_iter()
-                    .map(|message| MessagePlan::new(view, message, is_repair))
+                    .map(|message| MessagePlan::new(snapshot, message, is_repair))
                     .collect()
             })
         });

@@ -18,7 +18,7 @@ use crate::chat::sessions::messages::attention::Draft;
 use crate::chat::sessions::messages::mentions::with_current_nicks;
 use crate::node::Node;
 use crate::store::Committed;
-use crate::store::plans::{FoundPlans, FoundScheduled};
+use crate::store::scheduled::{FoundPlans, FoundScheduled};
 use crate::types::event::{Body, Direct, Event, Identity, Msg, TEXT_BYTES_MAX, TrailingFields};
 use crate::types::extension::Extensions;
 use crate::types::flag::Flag;

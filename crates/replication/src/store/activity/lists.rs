@@ -9,7 +9,7 @@ use chatty_protocol::types::time::Key;
 use serde::Serialize;
 
 use super::{ActivityRecord, EVERYONE, THREADS};
-use crate::store::View;
+use crate::store::StoreReader;
 
 /// How many entries of a list are read at once.
 const STEP: usize = 64;
@@ -41,6 +41,7 @@ impl ActivityRecord {
         if account == EVERYONE || account == THREADS {
             return mention
                 .map(|key| (ActivityList::RoomMentions(room), key))
+                .into_iter()
                 .collect::<BTreeSet<_>>();
         }
         let newest = self.newest_replies.values().max().copied();
@@ -62,12 +63,12 @@ impl ActivityRecord {
 
 impl ActivityList {
     /// Computes a part of it from all records of its owner, for a store that keeps no lists.
-    pub(in crate::store) fn scan<V: View + ?Sized>(
+    pub(in crate::store) fn scan<S: StoreReader + ?Sized>(
         self,
-        view: &V,
+        store: &S,
         before: Key,
         limit: usize,
-    ) -> Result<Vec<(Key, Identity)>, V::Error> {
+    ) -> Result<Vec<(Key, Identity)>, S::Error> {
         let (account, room) = match self {
             Self::RoomMentions(room) => (EVERYONE, Some(room)),
             Self::Mentions(account)
@@ -78,7 +79,7 @@ impl ActivityList {
             | Self::MarkedUnread(account) => (account, None),
         };
         let mut found = BTreeSet::new();
-        for (message, record) in view.activity_of(account, room, usize::MAX)? {
+        for (message, record) in store.activity_of(account, room, usize::MAX)? {
             let listings = record.listings(account, message.room).into_iter();
             let wanted = listings.filter(|(list, key)| *list == self && *key < before);
             found.extend(wanted.map(|(_, key)| (key, message)));
@@ -111,12 +112,15 @@ impl Merged {
     }
 
     /// Takes all entries with the newest key.
-    pub(super) fn take_newest<V: View>(&mut self, view: &V) -> Result<Vec<Listed>, V::Error> {
+    pub(super) fn take_newest<S: StoreReader>(
+        &mut self,
+        store: &S,
+    ) -> Result<Vec<Listed>, S::Error> {
         while let Some((before, list, from)) = self.rest.last().copied()
             && self.ahead.last().is_none_or(|newest| newest.key < before)
         {
             self.rest.pop_last();
-            let mut entries = view.activity_list(list, before, STEP)?;
+            let mut entries = store.activity_list(list, before, STEP)?;
             entries.retain(|(key, _)| *key >= from);
             if let Some((last, _)) = entries.get(STEP - 1) {
                 self.rest.insert((*last, list, from));

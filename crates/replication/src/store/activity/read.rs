@@ -18,7 +18,7 @@ use super::{ActivityFilter, ActivityKind, ActivityRecord, EVERYONE};
 use crate::store::annotations::AnnotationReader;
 use crate::store::execute_query::{cutoff_ms, entry_at};
 use crate::store::timeline::{Timeline, just_before};
-use crate::store::{Successor, View, is_before_cutoff};
+use crate::store::{StoreReader, Successor, is_before_cutoff};
 
 /// The most saved messages, or marks, that are read of one user.
 const FLAGGED_MAX: usize = 200_000;
@@ -123,22 +123,22 @@ pub struct FoundItem {
 }
 
 /// A query in progress.
-pub(super) struct Reading<'a, V> {
-    pub(super) view: &'a V,
+pub(super) struct Reading<'a, S> {
+    pub(super) store: &'a S,
     pub(super) query: &'a ActivityQuery,
-    pub(super) annotations: AnnotationReader<'a, V>,
+    pub(super) annotations: AnnotationReader<'a, S>,
     cutoffs: BTreeMap<RoomId, u64>,
     /// From which key each room or thread is marked as unread.
     pub(super) marks: BTreeMap<(RoomId, Option<MessageRef>), Key>,
 }
 
-pub(in crate::store) fn answer<V: View>(
-    view: &V,
+pub(in crate::store) fn answer<S: StoreReader>(
+    store: &S,
     query: &ActivityQuery,
-) -> Result<FoundActivity, V::Error> {
-    let annotations = AnnotationReader::new(view);
+) -> Result<FoundActivity, S::Error> {
+    let annotations = AnnotationReader::new(store);
     let mut reading =
-        Reading { view, query, annotations, cutoffs: BTreeMap::new(), marks: BTreeMap::new() };
+        Reading { store, query, annotations, cutoffs: BTreeMap::new(), marks: BTreeMap::new() };
     let mut found = FoundActivity::default();
     reading.read_marks(&mut found)?;
     match &query.detail {
@@ -149,7 +149,7 @@ pub(in crate::store) fn answer<V: View>(
         Detail::Clearing => {
             reading.unread(CLEARED_MAX, &mut found)?;
             for room in query.memberships.keys() {
-                let mut keys = Timeline::stored(*room).before(view, Key::MAX, COUNT_MAX)?;
+                let mut keys = Timeline::stored(*room).before(store, Key::MAX, COUNT_MAX)?;
                 let mut logs = BTreeSet::new();
                 keys.retain(|key| query.within.covers(key.event()) && logs.insert(key.event().log));
                 found.newest.extend(keys.into_iter().map(|key| (*room, key)));
@@ -157,7 +157,7 @@ pub(in crate::store) fn answer<V: View>(
         }
         Detail::Page { filter, before, limit } => {
             reading.page(*filter, *before, *limit, &mut found)?;
-            let queued = view.superseded(Some(just_before(query.first_use)), 1)?;
+            let queued = store.superseded(Some(just_before(query.first_use)), 1)?;
             found.is_indexing = matches!(queued[..], [(_, Successor::Activity(_))]);
             return Ok(found);
         }
@@ -177,13 +177,13 @@ const fn item(kind: ActivityKind, message: Identity, key: Key, is_unread: bool) 
     FoundItem { kind, message, key, is_unread, new_replies: 0, newest_replies: Vec::new() }
 }
 
-impl<V: View> Reading<'_, V> {
+impl<S: StoreReader> Reading<'_, S> {
     /// Whether a message is retained, and its author neither blocked nor erased.
-    pub(super) fn is_visible(&mut self, message: &Identity) -> Result<bool, V::Error> {
+    pub(super) fn is_visible(&mut self, message: &Identity) -> Result<bool, S::Error> {
         let cutoff = match self.cutoffs.get(&message.room) {
             Some(cutoff) => *cutoff,
             None => {
-                *self.cutoffs.entry(message.room).or_insert(cutoff_ms(self.view, message.room)?)
+                *self.cutoffs.entry(message.room).or_insert(cutoff_ms(self.store, message.room)?)
             }
         };
         Ok(!is_before_cutoff(message.mid, cutoff)
@@ -198,23 +198,23 @@ impl<V: View> Reading<'_, V> {
     }
 
     /// The user's record of a message.
-    pub(super) fn record(&self, message: &Identity) -> Result<ActivityRecord, V::Error> {
-        Ok(self.view.activity(self.query.account, message)?.unwrap_or_default())
+    pub(super) fn record(&self, message: &Identity) -> Result<ActivityRecord, S::Error> {
+        Ok(self.store.activity(self.query.account, message)?.unwrap_or_default())
     }
 
     fn is_in_scope(&self, message: &Identity) -> bool {
         self.query.room.is_none_or(|room| room == message.room)
     }
 
-    fn read_marks(&mut self, found: &mut FoundActivity) -> Result<(), V::Error> {
+    fn read_marks(&mut self, found: &mut FoundActivity) -> Result<(), S::Error> {
         for (message, key) in self.flagged(ActivityList::MarkedUnread(self.query.account))? {
             let details =
-                entry_at(self.view, key)?.map(|entry| entry.event.details()).unwrap_or_default();
+                entry_at(self.store, key)?.map(|entry| entry.event.details()).unwrap_or_default();
             let root =
                 details.reply.filter(|_| details.attention.is_thread_only).map(|reply| reply.root);
             self.marks.insert((message.room, root), key);
             let later =
-                Timeline::stored(message.room).after(self.view, just_before(key), COUNT_MAX)?;
+                Timeline::stored(message.room).after(self.store, just_before(key), COUNT_MAX)?;
             let membership = self.query.memberships.get(&message.room);
             let read = later
                 .into_iter()
@@ -229,10 +229,10 @@ impl<V: View> Reading<'_, V> {
     }
 
     /// Whether a reply is an item by itself, so that its thread doesn't count it too.
-    fn is_unread_mention(&self, reply: &Identity) -> Result<bool, V::Error> {
+    fn is_unread_mention(&self, reply: &Identity) -> Result<bool, S::Error> {
         let own = self.record(reply)?;
         let mention =
-            own.mention.or(self.view.activity(EVERYONE, reply)?.and_then(|record| record.mention));
+            own.mention.or(self.store.activity(EVERYONE, reply)?.and_then(|record| record.mention));
         Ok(mention.is_some() && !own.is_seen())
     }
 
@@ -265,7 +265,7 @@ impl<V: View> Reading<'_, V> {
     }
 
     /// The item for an entry of a list, if it concerns the user. A thread counts as unread here if it may be.
-    fn candidate(&self, listed: Listed) -> Result<Option<FoundItem>, V::Error> {
+    fn candidate(&self, listed: Listed) -> Result<Option<FoundItem>, S::Error> {
         let query = self.query;
         let Listed { key, is_thread, message } = listed;
         let membership = query.memberships.get(&message.room);
@@ -291,7 +291,7 @@ impl<V: View> Reading<'_, V> {
     }
 
     /// Checks a candidate against the disk. Returns whether the user can see it.
-    fn confirm(&mut self, item: &mut FoundItem) -> Result<bool, V::Error> {
+    fn confirm(&mut self, item: &mut FoundItem) -> Result<bool, S::Error> {
         if item.kind != ActivityKind::Thread {
             return self.is_visible(&item.message);
         }
@@ -303,10 +303,10 @@ impl<V: View> Reading<'_, V> {
         Ok(true)
     }
 
-    fn unread(&mut self, limit: usize, found: &mut FoundActivity) -> Result<(), V::Error> {
+    fn unread(&mut self, limit: usize, found: &mut FoundActivity) -> Result<(), S::Error> {
         let mut counts: BTreeMap<RoomId, usize> = BTreeMap::new();
         let mut lists = self.lists(ActivityFilter::Unread, Key::MAX);
-        while let newest @ [_, ..] = &lists.take_newest(self.view)?[..] {
+        while let newest @ [_, ..] = &lists.take_newest(self.store)?[..] {
             for listed in newest {
                 let count = counts.entry(listed.message.room).or_default();
                 if *count >= limit && found.next.is_some() {
@@ -330,13 +330,13 @@ impl<V: View> Reading<'_, V> {
     }
 
     /// The messages that are here and in a list of flags, with their positions.
-    fn flagged(&mut self, list: ActivityList) -> Result<Vec<(Identity, Key)>, V::Error> {
+    fn flagged(&mut self, list: ActivityList) -> Result<Vec<(Identity, Key)>, S::Error> {
         let mut found = Vec::new();
-        let mut flagged = self.view.activity_list(list, Key::MAX, FLAGGED_MAX)?;
+        let mut flagged = self.store.activity_list(list, Key::MAX, FLAGGED_MAX)?;
         flagged.retain(|(_, message)| self.is_in_scope(message));
         for (_, message) in &flagged {
             let key = self
-                .view
+                .store
                 .keys(message)?
                 .into_iter()
                 .find(|key| self.query.within.covers(key.event()));
@@ -348,7 +348,7 @@ impl<V: View> Reading<'_, V> {
         Ok(found)
     }
 
-    fn saved(&mut self) -> Result<Vec<FoundItem>, V::Error> {
+    fn saved(&mut self) -> Result<Vec<FoundItem>, S::Error> {
         let saved = self.flagged(ActivityList::Saved(self.query.account))?.into_iter();
         Ok(saved.map(|(message, key)| item(ActivityKind::Saved, message, key, false)).collect())
     }
@@ -359,7 +359,7 @@ impl<V: View> Reading<'_, V> {
         before: Key,
         limit: usize,
         found: &mut FoundActivity,
-    ) -> Result<(), V::Error> {
+    ) -> Result<(), S::Error> {
         let passes = |item: &FoundItem| item.is_unread || filter != ActivityFilter::Unread;
         let (mut saved, mut lists) = match filter {
             ActivityFilter::Saved => (self.saved()?.into_iter(), Merged::default()),
@@ -368,7 +368,7 @@ impl<V: View> Reading<'_, V> {
         let mut roots = Vec::new();
         loop {
             // A mention and its thread can have the same key, and must not be on different pages.
-            let newest = lists.take_newest(self.view)?;
+            let newest = lists.take_newest(self.store)?;
             let mut items: Vec<_> = saved.find(|item| item.key < before).into_iter().collect();
             if newest.is_empty() && items.is_empty() {
                 break;
@@ -393,7 +393,7 @@ impl<V: View> Reading<'_, V> {
                         roots.extend(self.root(&item.message)?);
                         self.newest_reply(&item)?
                     }
-                    _ => entry_at(self.view, item.key)?,
+                    _ => entry_at(self.store, item.key)?,
                 };
                 if let Some(entry) = entry {
                     found.lines.push(self.annotations.current(entry)?);

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use super::ActivityRecord;
 use super::read::{COUNT_MAX, FoundItem, Reading};
-use crate::store::View;
+use crate::store::StoreReader;
 use crate::store::execute_query::entry_at;
 use crate::store::timeline::{Timeline, just_after, just_before};
 
@@ -34,7 +34,7 @@ pub struct FoundThread {
     pub newest_replies: Vec<(Log, Key)>,
 }
 
-impl<V: View> Reading<'_, V> {
+impl<S: StoreReader> Reading<'_, S> {
     /// The logs in which a followed thread may have unread replies, each with its newest.
     pub(super) fn unread_logs(&self, room: RoomId, record: &ActivityRecord) -> Vec<(Log, Key)> {
         let all = record.newest_replies.iter().map(|(log, key)| (*log, *key));
@@ -43,11 +43,11 @@ impl<V: View> Reading<'_, V> {
     }
 
     /// The reply at a key, if it can be shown.
-    fn reply_at(&mut self, key: Key) -> Result<Option<Line>, V::Error> {
+    fn reply_at(&mut self, key: Key) -> Result<Option<Line>, S::Error> {
         if !self.query.within.covers(key.event()) {
             return Ok(None);
         }
-        let Some(entry) = entry_at(self.view, key)? else { return Ok(None) };
+        let Some(entry) = entry_at(self.store, key)? else { return Ok(None) };
         let Some(message) = entry.identity() else { return Ok(None) };
         Ok(self.is_visible(&message)?.then_some(entry))
     }
@@ -57,11 +57,11 @@ impl<V: View> Reading<'_, V> {
         &mut self,
         root: &Identity,
         logs: &[(Log, Key)],
-    ) -> Result<BTreeMap<Key, Identity>, V::Error> {
+    ) -> Result<BTreeMap<Key, Identity>, S::Error> {
         let timeline = Timeline::thread(root);
         let mut unread = BTreeMap::new();
         if let Some(from) = self.marks.get(&(root.room, Some((*root).into()))).copied() {
-            for key in timeline.after(self.view, just_before(from), COUNT_MAX)? {
+            for key in timeline.after(self.store, just_before(from), COUNT_MAX)? {
                 let reply = self.reply_at(key)?.and_then(|entry| entry.identity());
                 unread.extend(
                     reply
@@ -74,7 +74,7 @@ impl<V: View> Reading<'_, V> {
             let position = self.record(root)?.position(*log);
             let mut below = just_after(*newest);
             'scan: for _ in 0..SCANNED_MAX / KEYS_STEP {
-                let keys = timeline.before(self.view, below, KEYS_STEP)?;
+                let keys = timeline.before(self.store, below, KEYS_STEP)?;
                 for key in &keys {
                     if *key <= position || unread.len() >= COUNT_MAX {
                         break 'scan;
@@ -98,18 +98,18 @@ impl<V: View> Reading<'_, V> {
     }
 
     /// A thread's first message, if it can be shown.
-    pub(super) fn root(&mut self, root: &Identity) -> Result<Option<Line>, V::Error> {
-        let Some(key) = self.view.keys(root)?.into_iter().next() else { return Ok(None) };
+    pub(super) fn root(&mut self, root: &Identity) -> Result<Option<Line>, S::Error> {
+        let Some(key) = self.store.keys(root)?.into_iter().next() else { return Ok(None) };
         self.reply_at(key)?.map(|entry| self.annotations.current(entry)).transpose()
     }
 
     /// The reply that stands for a thread in Activity: the newest by someone else.
-    pub(super) fn newest_reply(&mut self, item: &FoundItem) -> Result<Option<Line>, V::Error> {
+    pub(super) fn newest_reply(&mut self, item: &FoundItem) -> Result<Option<Line>, S::Error> {
         let timeline = Timeline::thread(&item.message);
         // It is nearly always among the last few.
         for limit in [2, SCANNED_MAX] {
             for key in timeline
-                .before(self.view, Key::MAX, limit)?
+                .before(self.store, Key::MAX, limit)?
                 .into_iter()
                 .filter(|key| !key.origin.is_import())
             {
@@ -123,8 +123,8 @@ impl<V: View> Reading<'_, V> {
         Ok(None)
     }
 
-    pub(super) fn thread(&mut self, root: Identity) -> Result<FoundThread, V::Error> {
-        let keys = Timeline::thread(&root).before(self.view, Key::MAX, KEYS_STEP)?;
+    pub(super) fn thread(&mut self, root: Identity) -> Result<FoundThread, S::Error> {
+        let keys = Timeline::thread(&root).before(self.store, Key::MAX, KEYS_STEP)?;
         let mut latest = Vec::<Line>::new();
         let mut shown = 0;
         for key in keys {
@@ -139,7 +139,7 @@ impl<V: View> Reading<'_, V> {
         let mut record = self.record(&root)?;
         record.is_party |= root.account == self.query.account;
         record.newest_replies =
-            self.view.activity(super::THREADS, &root)?.unwrap_or_default().newest_replies;
+            self.store.activity(super::THREADS, &root)?.unwrap_or_default().newest_replies;
         let is_following = record.follows();
         let newest_replies = self.unread_logs(root.room, &record);
         let unread = if is_following {

@@ -12,9 +12,9 @@ use chatty_protocol::types::message::MessageDetails;
 use chatty_protocol::types::time::Key;
 
 use super::{ActivityKind, ActivityRecord, EVERYONE, THREADS};
-use crate::store::plan::Plan;
 use crate::store::timeline::{self, Timeline};
-use crate::store::{Committed, Entry, Row, SweepAfter, View, plans};
+use crate::store::write_batch::WriteBatch;
+use crate::store::{Committed, Entry, Row, StoreReader, SweepAfter, scheduled};
 use chatty_protocol::types::flag::Flag;
 
 /// How many messages one step of indexing older data reads.
@@ -40,17 +40,17 @@ struct ThreadChanges {
     removed: BTreeSet<Key>,
 }
 
-impl<V: View> Plan<'_, V> {
+impl<S: StoreReader> WriteBatch<'_, S> {
     /// A user's record of a message, which is written with this batch if it changes.
     fn activity_mut(
         &mut self,
         account: AccountId,
         message: Identity,
-    ) -> Result<&mut ActivityRecord, V::Error> {
+    ) -> Result<&mut ActivityRecord, S::Error> {
         let (_, record) = match self.activity.records.entry((message, account)) {
             btree_map::Entry::Occupied(held) => held.into_mut(),
             btree_map::Entry::Vacant(vacant) => {
-                let stored = self.view.activity(account, &message)?.unwrap_or_default();
+                let stored = self.store.activity(account, &message)?.unwrap_or_default();
                 vacant.insert((stored.clone(), stored))
             }
         };
@@ -64,7 +64,7 @@ impl<V: View> Plan<'_, V> {
         event: &Event,
         details: &MessageDetails,
         is_added: bool,
-    ) -> Result<(), V::Error> {
+    ) -> Result<(), S::Error> {
         let Some(message) = event.identity() else { return Ok(()) };
         let attention = &details.attention;
         let root = details.reply.map(|reply| reply.root.in_room(event.room));
@@ -126,7 +126,7 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// Merges an event into its user's record, if it is a flag.
-    pub(in crate::store) fn flag(&mut self, entry: &Entry) -> Result<(), V::Error> {
+    pub(in crate::store) fn flag(&mut self, entry: &Entry) -> Result<(), S::Error> {
         let Some((message, flag)) = entry.event.flag() else { return Ok(()) };
         let key = entry.event.key(entry.log.origin);
         if let Some((lost, by)) = self.activity_mut(entry.event.actor, message)?.merge(flag, key) {
@@ -147,8 +147,8 @@ impl<V: View> Plan<'_, V> {
     pub(in crate::store) fn forget_activity_of(
         &mut self,
         account: AccountId,
-    ) -> Result<(), V::Error> {
-        for (message, stored) in self.view.activity_of(account, None, usize::MAX)? {
+    ) -> Result<(), S::Error> {
+        for (message, stored) in self.store.activity_of(account, None, usize::MAX)? {
             self.activity
                 .records
                 .entry((message, account))
@@ -162,9 +162,9 @@ impl<V: View> Plan<'_, V> {
         &mut self,
         first_use: Key,
         after: SweepAfter,
-    ) -> Result<SweepAfter, V::Error> {
+    ) -> Result<SweepAfter, S::Error> {
         let upto_ms = first_use.hlc.ms().saturating_add(INDEX_MARGIN_MS);
-        let found = self.view.identities(after.as_ref(), upto_ms, INDEX_STEP)?;
+        let found = self.store.identities(after.as_ref(), upto_ms, INDEX_STEP)?;
         for (message, _) in found.iter().filter(|(identity, _)| !identity.is_of_change()) {
             let (keys, first) = self.held_keys(*message)?;
             if let (Some(key), Some(event), None) = (keys.first(), first, self.expiry(message)?) {
@@ -178,7 +178,7 @@ impl<V: View> Plan<'_, V> {
     pub(in crate::store) fn write_activity(
         &mut self,
         committed: &mut Committed,
-    ) -> Result<(), V::Error> {
+    ) -> Result<(), S::Error> {
         let threads = std::mem::take(&mut self.activity.threads);
         let gone = std::mem::take(&mut self.activity.gone);
         let mut messages: BTreeSet<_> =
@@ -187,7 +187,7 @@ impl<V: View> Plan<'_, V> {
         for message in messages {
             let thread = threads.get(&message);
             let accounts = if thread.is_some() || gone.contains(&message) {
-                self.view.activity_accounts(&message)?
+                self.store.activity_accounts(&message)?
             } else {
                 Vec::new()
             };
@@ -207,7 +207,7 @@ impl<V: View> Plan<'_, V> {
             let has_replies = match thread {
                 Some(changes) => self.move_first_reply(message, changes)?,
                 None if removal.is_some() => {
-                    !Timeline::thread(&message).after(self.view, Key::MIN, 1)?.is_empty()
+                    !Timeline::thread(&message).after(self.store, Key::MIN, 1)?.is_empty()
                 }
                 None => true,
             };
@@ -238,7 +238,7 @@ impl<V: View> Plan<'_, V> {
                     committed.activity.insert((account, message.room));
                 }
                 if record != stored {
-                    plans::index(
+                    scheduled::index(
                         (account, &message),
                         [&stored, &record],
                         &mut self.rows,
@@ -258,7 +258,7 @@ impl<V: View> Plan<'_, V> {
         account: AccountId,
         record: &mut ActivityRecord,
         state: &MessageState,
-    ) -> Result<(), V::Error> {
+    ) -> Result<(), S::Error> {
         let deletion = self.account_deletion(account)?;
         if let Some(by) = deletion.or(state.removal).filter(|_| !bug!(FlagsOutliveMessage)) {
             let is_all = deletion.is_some() || !state.has_replies;
@@ -296,9 +296,9 @@ impl<V: View> Plan<'_, V> {
         &mut self,
         root: Identity,
         changes: &ThreadChanges,
-    ) -> Result<bool, V::Error> {
+    ) -> Result<bool, S::Error> {
         let stored =
-            Timeline::thread(&root).after(self.view, Key::MIN, changes.removed.len() + 1)?;
+            Timeline::thread(&root).after(self.store, Key::MIN, changes.removed.len() + 1)?;
         let kept = stored.iter().find(|key| !changes.removed.contains(key));
         let before = stored.first();
         let first = kept.into_iter().chain(changes.added.keys().next()).min();
@@ -307,7 +307,7 @@ impl<V: View> Plan<'_, V> {
             let stays_in_thread = |key: &Key| match changes.added.get(key) {
                 Some(is_thread_only) => Ok(*is_thread_only),
                 None => {
-                    Timeline::stored(timeline::thread_only(root.room)).contains(self.view, *key)
+                    Timeline::stored(timeline::thread_only(root.room)).contains(self.store, *key)
                 }
             };
             if let Some(key) = before

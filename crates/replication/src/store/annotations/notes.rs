@@ -7,14 +7,14 @@ use chatty_protocol::types::message::{Edit, Reaction};
 use chatty_protocol::types::note::{MessageNote, Notes};
 
 use super::{AnnotationReader, StoredReaction};
-use crate::store::View;
+use crate::store::StoreReader;
 
-impl<V: View> AnnotationReader<'_, V> {
+impl<S: StoreReader> AnnotationReader<'_, S> {
     pub(super) fn notes(
         &mut self,
         stored: &[StoredReaction],
         edit: Option<&Edit>,
-    ) -> Result<Notes, V::Error> {
+    ) -> Result<Notes, S::Error> {
         let all = || {
             stored
                 .iter()

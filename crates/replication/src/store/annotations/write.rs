@@ -15,18 +15,18 @@ use chatty_protocol::types::message::{Annotations, Reply};
 use chatty_protocol::types::time::Key;
 
 use super::AnnotationRecord;
-use crate::store::plan::Plan;
 use crate::store::register::{Register, RegisterKey};
-use crate::store::{Entry, Row, Successor, SweepAfter, View, is_before_cutoff};
+use crate::store::write_batch::WriteBatch;
+use crate::store::{Entry, Row, StoreReader, Successor, SweepAfter, is_before_cutoff};
 
 /// How many message identities one step of erasing an account scans.
 const ACCOUNT_STEP: usize = 2048;
 
-impl<V: View> Plan<'_, V> {
+impl<S: StoreReader> WriteBatch<'_, S> {
     /// A message's record, which is written with this batch.
-    fn record_mut(&mut self, message: Identity) -> Result<&mut AnnotationRecord, V::Error> {
+    fn record_mut(&mut self, message: Identity) -> Result<&mut AnnotationRecord, S::Error> {
         if !self.annotations.changed.contains_key(&message) {
-            let held = self.view.annotations(&message)?;
+            let held = self.store.annotations(&message)?;
             if held.is_none() {
                 self.index_for_sweep(message)?;
             }
@@ -42,7 +42,7 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// The event that made a message expire.
-    pub(in crate::store) fn expiry(&mut self, message: &Identity) -> Result<Option<Key>, V::Error> {
+    pub(in crate::store) fn expiry(&mut self, message: &Identity) -> Result<Option<Key>, S::Error> {
         Ok(match self.register(RegisterKey::Floor(message.room))? {
             Some(Register::Floor { ms, key }) if is_before_cutoff(message.mid, *ms) => Some(*key),
             _ => None,
@@ -54,7 +54,7 @@ impl<V: View> Plan<'_, V> {
         &mut self,
         message: Identity,
         key: Key,
-    ) -> Result<bool, V::Error> {
+    ) -> Result<bool, S::Error> {
         let record = self.annotations.record(&message)?;
         let tombstone = record.as_ref().and_then(|record| record.tombstone);
         let deletion = tombstone.or(self.annotations.erasure(message.account)?);
@@ -67,7 +67,7 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// Merges an event into its message's record, if it is an annotation.
-    pub(in crate::store) fn annotate(&mut self, entry: &Entry) -> Result<(), V::Error> {
+    pub(in crate::store) fn annotate(&mut self, entry: &Entry) -> Result<(), S::Error> {
         let event = &entry.event;
         let Some((message, nick, annotation)) = event.annotation() else { return Ok(()) };
         let key = event.key(entry.log.origin);
@@ -101,7 +101,7 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// Removes a message from its timeline, and queues all its events.
-    fn remove_message(&mut self, message: Identity, by: Key) -> Result<(), V::Error> {
+    fn remove_message(&mut self, message: Identity, by: Key) -> Result<(), S::Error> {
         let (keys, first) = self.take_keys(message)?;
         self.forget_activity_about(message);
         if let (Some(key), Some(event)) = (keys.first(), first) {
@@ -118,7 +118,7 @@ impl<V: View> Plan<'_, V> {
         event: &Event,
         reply: Reply,
         is_added: bool,
-    ) -> Result<(), V::Error> {
+    ) -> Result<(), S::Error> {
         let root = reply.root.in_room(event.room);
         let row = if is_added { Row::AddToTimeline } else { Row::RemoveFromTimeline };
         self.rows.push(row(RoomId::thread(&root), key));
@@ -137,8 +137,8 @@ impl<V: View> Plan<'_, V> {
     pub(in crate::store) fn sweep_annotations(
         &mut self,
         message: Identity,
-    ) -> Result<(), V::Error> {
-        let Some(mut record) = self.view.annotations(&message)? else { return Ok(()) };
+    ) -> Result<(), S::Error> {
+        let Some(mut record) = self.store.annotations(&message)? else { return Ok(()) };
         self.rows.push(Row::ForgetAnnotations(message));
         record.clear().chain(record.tombstone).try_for_each(|key| self.erase(key))
     }
@@ -156,8 +156,8 @@ impl<V: View> Plan<'_, V> {
         account: AccountId,
         by: Key,
         after: SweepAfter,
-    ) -> Result<SweepAfter, V::Error> {
-        let found = self.view.identities(after.as_ref(), u64::MAX, ACCOUNT_STEP)?;
+    ) -> Result<SweepAfter, S::Error> {
+        let found = self.store.identities(after.as_ref(), u64::MAX, ACCOUNT_STEP)?;
         for (message, _) in found.iter().filter(|(identity, _)| !identity.is_of_change()) {
             let is_own = message.account == account;
             let record = self.annotations.record(message)?;
@@ -187,7 +187,7 @@ impl<V: View> Plan<'_, V> {
     /// The state of the messages that the batch's events concern. Call it after the last event.
     pub(in crate::store) fn annotated_messages(
         &mut self,
-    ) -> Result<BTreeMap<Identity, Annotations>, V::Error> {
+    ) -> Result<BTreeMap<Identity, Annotations>, S::Error> {
         let mut all = BTreeMap::new();
         for message in std::mem::take(&mut self.annotated) {
             all.extend(self.annotations.annotations(&message)?.map(|state| (message, state)));

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 
 use chatty_core::id::Log;
 use chatty_core::io::DiskHealth;
-use chatty_core::store::{Batch, ChainVerifier, Entry, Store as _, StoreError, View as _};
+use chatty_core::store::{Batch, ChainVerifier, Entry, Store as _, StoreError, StoreReader as _};
 use fjall::Readable as _;
 
 use crate::system::files;
@@ -29,8 +29,8 @@ use crate::store::encoding::{
     event_key, log_of_event_key, read_health, read_log, read_name_holder, read_time, tag,
 };
 use crate::store::integrity::journal;
+use crate::store::snapshot_reader::SnapshotReader;
 use crate::store::tables::Tables;
-use crate::store::view::SnapshotView;
 use crate::store::{FjallStore, event_count, meta_rows, read_run};
 
 /// The most events copied in one batch.
@@ -136,9 +136,9 @@ fn copy(from: &Path, to: &mut FjallStore) -> Result<bool, StoreError> {
     {
         to.put_run(&run)?;
     }
-    let view = SnapshotView::now(&tables);
+    let snapshot = SnapshotReader::now(&tables);
     for log in logs(&tables) {
-        copy_log(&view, log, to)?;
+        copy_log(&snapshot, log, to)?;
     }
     Ok(true)
 }
@@ -169,13 +169,17 @@ pub(crate) fn logs(tables: &Tables) -> BTreeSet<Log> {
     logs
 }
 
-fn copy_log(view: &SnapshotView<'_>, log: Log, to: &mut FjallStore) -> Result<(), StoreError> {
+fn copy_log(
+    snapshot: &SnapshotReader<'_>,
+    log: Log,
+    to: &mut FjallStore,
+) -> Result<(), StoreError> {
     let mut walk = ChainVerifier::START;
     loop {
         let next = walk.next;
-        let read = view.events(log, next, next.saturating_add(COPY_EVENTS - 1), COPY_BYTES);
+        let read = snapshot.events(log, next, next.saturating_add(COPY_EVENTS - 1), COPY_BYTES);
         // If the range cannot be read, read one event at a time up to the damage.
-        let read = read.or_else(|_| view.events(log, next, next, COPY_BYTES));
+        let read = read.or_else(|_| snapshot.events(log, next, next, COPY_BYTES));
         let entries = match read {
             Ok(entries) => entries,
             Err(error @ StoreError::Io(_)) => return Err(error),

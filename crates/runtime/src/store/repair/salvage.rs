@@ -15,8 +15,8 @@ use chatty_core::store::salvage::{DamagedState, is_gone};
 use chatty_core::store::{Entry, StoreError};
 
 use super::rebuild::{heads, logs};
+use crate::store::snapshot_reader::SnapshotReader;
 use crate::store::tables::Tables;
-use crate::store::view::SnapshotView;
 use crate::store::{FjallReader, guarded, with_tables};
 
 /// The maximum number of events passed on at once.
@@ -40,14 +40,14 @@ pub fn salvage_events(
     let old = guarded("opening it", || Tables::open(aside, 0))?;
     let held = with_tables(&now.shared, |tables| Ok(heads(tables)))?;
     let mut damaged = DamagedState::new(|message: &Identity| {
-        guarded("reading", || is_gone(&SnapshotView::now(&old), message)) == Ok(true)
+        guarded("reading", || is_gone(&SnapshotReader::now(&old), message)) == Ok(true)
     });
     let mut first_look = cursors(&old, &held);
     while let Some(entry) = next(&old, &mut first_look) {
         damaged.add(&entry);
     }
     let is_missing = |entry: &Entry| {
-        with_tables(&now.shared, |tables| damaged.is_missing(&SnapshotView::now(tables), entry))
+        with_tables(&now.shared, |tables| damaged.is_missing(&SnapshotReader::now(tables), entry))
     };
     let mut behind = cursors(&old, &held);
     let mut count = 0;
@@ -81,11 +81,11 @@ struct LogCursor {
 /// All logs of which the old database has more than is held now.
 fn cursors(old: &Tables, held: &BTreeMap<Log, u64>) -> BTreeMap<Log, LogCursor> {
     let ends = heads(old);
-    let view = SnapshotView::now(old);
+    let snapshot = SnapshotReader::now(old);
     let mut all = BTreeMap::new();
     for log in logs(old) {
         let end = ends.get(&log).copied().unwrap_or(0);
-        let last = end.max(view.last_of(log).unwrap_or(0));
+        let last = end.max(snapshot.last_of(log).unwrap_or(0));
         let next = held.get(&log).copied().unwrap_or(0) + 1;
         if next <= last {
             all.insert(log, LogCursor { next, last, ready: VecDeque::new() });
@@ -104,7 +104,7 @@ fn next(old: &Tables, logs: &mut BTreeMap<Log, LogCursor>) -> Option<Entry> {
 /// Reads ahead, skipping unreadable rows, until there is an event. Returns whether there is one.
 fn fill(old: &Tables, log: Log, behind: &mut LogCursor) -> bool {
     while behind.ready.is_empty() && behind.next <= behind.last {
-        let row = guarded("reading", || SnapshotView::now(old).chunk_of(log, behind.next));
+        let row = guarded("reading", || SnapshotReader::now(old).chunk_of(log, behind.next));
         let events = row.into_iter().flatten().filter(|entry| entry.event.seq >= behind.next);
         behind.ready.extend(events);
         let read = behind.ready.back().map_or(behind.next, |last| last.event.seq);

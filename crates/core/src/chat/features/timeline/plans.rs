@@ -18,7 +18,7 @@ use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::sessions::messages::mentions::mentioned_users;
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::store::Query;
-use crate::store::plans::{FoundPlans, PlanQuery};
+use crate::store::scheduled::{FoundPlans, PlanQuery};
 use crate::text;
 use crate::types::annotation::AnnotationKind;
 use crate::types::event::{BODY_BYTES_MAX, Change, Identity};

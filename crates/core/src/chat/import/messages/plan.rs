@@ -3,7 +3,7 @@
 
 use super::ImportedMessage;
 use super::repair::Repair;
-use crate::store::View;
+use crate::store::StoreReader;
 use crate::store::imports::{ImportOutcome, StoredImport, look_up};
 use crate::types::event::Identity;
 use crate::types::id::Mid;
@@ -26,37 +26,37 @@ impl MessagePlan {
     ///
     /// # Errors
     /// A read failed.
-    pub fn new<V: View>(
-        view: &V,
+    pub fn new<S: StoreReader>(
+        store: &S,
         mut message: ImportedMessage,
         is_repair: bool,
-    ) -> Result<Self, V::Error> {
+    ) -> Result<Self, S::Error> {
         if let Some(account) = message.former_author {
             let first = Identity { account, ..message.part_of.unwrap_or(message.identity) };
-            if look_up(view, &first)?.is_some() {
+            if look_up(store, &first)?.is_some() {
                 message.identity.account = account;
                 message.part_of = message.part_of.and(Some(first));
             }
         }
-        let known = look_up(view, &message.identity)?;
+        let known = look_up(store, &message.identity)?;
         let mut plan = Self { message, known, is_late: false, late_file: None, repair: None };
         let has_file = plan.message.extras.file.is_some();
         if let (None, Some(first)) = (&plan.known, plan.message.part_of) {
-            plan.follow(view, &first)?;
+            plan.follow(store, &first)?;
         } else if plan.known == Some(ImportOutcome::Present)
             && (is_repair || has_file)
-            && let Some(stored) = StoredImport::read(view, &plan.message.identity)?
+            && let Some(stored) = StoredImport::read(store, &plan.message.identity)?
         {
             if has_file && stored.details.file.is_none() {
-                let part = Self::new(view, file_part(&plan.message), false)?;
+                let part = Self::new(store, file_part(&plan.message), false)?;
                 plan.late_file = Some(Box::new(part));
             }
             if is_repair {
-                let mut repair = Repair::new(view, &plan.message, &stored)?;
+                let mut repair = Repair::new(store, &plan.message, &stored)?;
                 // This run lacks a file that another has added, so its text would link to it again.
                 if !has_file
                     && !repair.is_empty()
-                    && look_up(view, &file_part(&plan.message).identity)?.is_some()
+                    && look_up(store, &file_part(&plan.message).identity)?.is_some()
                 {
                     repair.keep_text();
                 }
@@ -67,10 +67,10 @@ impl MessagePlan {
     }
 
     /// Makes a further part share the fate and the thread of the first.
-    fn follow<V: View>(&mut self, view: &V, first: &Identity) -> Result<(), V::Error> {
-        self.known = look_up(view, first)?;
+    fn follow<S: StoreReader>(&mut self, store: &S, first: &Identity) -> Result<(), S::Error> {
+        self.known = look_up(store, first)?;
         if self.known == Some(ImportOutcome::Present)
-            && let Some(stored) = StoredImport::read(view, first)?
+            && let Some(stored) = StoredImport::read(store, first)?
         {
             self.known = stored.is_edited_by_user.then_some(ImportOutcome::Edited);
             self.is_late = true;

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ImportedMessage;
 use crate::bugs::bug;
-use crate::store::View;
+use crate::store::StoreReader;
 use crate::store::imports::{StoredImport, is_erased};
 use crate::types::annotation::AnnotationKind;
 use crate::types::event::Event;
@@ -44,11 +44,11 @@ pub(super) struct Repair {
 }
 
 impl Repair {
-    pub(super) fn new<V: View>(
-        view: &V,
+    pub(super) fn new<S: StoreReader>(
+        store: &S,
         message: &ImportedMessage,
         stored: &StoredImport,
-    ) -> Result<Self, V::Error> {
+    ) -> Result<Self, S::Error> {
         let mut repair = Self { edit: None, reactions: Vec::new(), unrepaired: Vec::new() };
         if stored.text != message.text {
             match edit_id(message, stored) {
@@ -65,7 +65,7 @@ impl Repair {
         let bare = |emoji: &str| emoji.replace('\u{fe0f}', "");
         for reaction @ (account, _, emoji) in &message.reactions {
             let mut held = stored.reactions.iter().filter(|held| held.account == *account);
-            if !held.any(|held| bare(&held.emoji) == bare(emoji)) && !is_erased(view, *account)? {
+            if !held.any(|held| bare(&held.emoji) == bare(emoji)) && !is_erased(store, *account)? {
                 repair.reactions.push(reaction.clone());
             }
         }

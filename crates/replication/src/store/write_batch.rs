@@ -18,8 +18,8 @@ use super::deleted_accounts::deleted_by;
 use super::files::FileRow;
 use super::timeline::{self, Timeline};
 use super::{
-    Batch, Committed, Entry, Outcome, RetentionCutoffs, RoomChecksum, Row, Successor, SweepAfter,
-    Swept, View, cutoff_of, entry_hash, indexes_change_id, is_before_cutoff,
+    Batch, Committed, Entry, Outcome, RetentionCutoffs, RoomChecksum, Row, StoreReader, Successor,
+    SweepAfter, Swept, cutoff_of, entry_hash, indexes_change_id, is_before_cutoff,
 };
 use crate::store::register::{Register, RegisterKey, write_of};
 
@@ -34,9 +34,9 @@ pub(super) const ERASED_MAX: usize = 256;
 ///
 /// # Errors
 /// Any error of the view. Nothing must be written then.
-pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V::Error> {
-    let mut planned = Plan {
-        view,
+pub fn plan<S: StoreReader>(store: &S, batch: &Batch) -> Result<(Vec<Row>, Committed), S::Error> {
+    let mut planned = WriteBatch {
+        store,
         // A message writes an event, a timeline key, an identity and a checksum.
         rows: Vec::with_capacity(batch.entries.len() * 4),
         first: BTreeMap::new(),
@@ -44,7 +44,7 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         registers: BTreeMap::new(),
         keyless: BTreeSet::new(),
         superseded: BTreeMap::new(),
-        annotations: AnnotationReader::new(view),
+        annotations: AnnotationReader::new(store),
         annotated: BTreeSet::new(),
         files: BTreeMap::new(),
         activity: ActivityChanges::default(),
@@ -84,7 +84,8 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         Committed { outcomes, swept, compacted: tidied, annotated, ..Committed::default() };
     planned.write_activity(&mut committed)?;
     planned.write_annotations();
-    let Plan { mut rows, first, sums, registers, mut keyless, superseded, files, .. } = planned;
+    let WriteBatch { mut rows, first, sums, registers, mut keyless, superseded, files, .. } =
+        planned;
     keyless.retain(|identity| !first.contains_key(&(identity.mid, *identity)));
     rows.extend(keyless.into_iter().map(|identity| Row::Keys(identity, Vec::new())));
     rows.extend(superseded.into_iter().map(|(key, successor)| match successor {
@@ -98,7 +99,7 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
     rows.extend(files.iter().map(|(message, row)| Row::File(*message, *row)));
     rows.extend(batch.disks.iter().map(|(server, log, upto)| Row::Disk(*server, *log, *upto)));
     for holder in &batch.slots {
-        if let Some(old) = view.slot(&holder.slot)?
+        if let Some(old) = store.slot(&holder.slot)?
             && old.server != holder.server
         {
             rows.push(Row::ForgetDisk(old.server));
@@ -130,8 +131,8 @@ type ByMid = (Mid, Identity);
 pub(super) type HeldKeys = (Vec<Key>, Option<Arc<Event>>);
 
 /// A batch being planned. Its later events see the changes of earlier ones.
-pub(super) struct Plan<'a, V> {
-    pub(super) view: &'a V,
+pub(super) struct WriteBatch<'a, S> {
+    pub(super) store: &'a S,
     pub(super) rows: Vec<Row>,
     /// The keys of messages and changes, with the event at the smallest key.
     first: BTreeMap<ByMid, (Vec<Key>, Arc<Event>)>,
@@ -143,7 +144,7 @@ pub(super) struct Plan<'a, V> {
     keyless: BTreeSet<Identity>,
     /// Changes to the queue of events to erase. `None` removes an entry.
     pub(super) superseded: BTreeMap<Key, Option<Successor>>,
-    pub(super) annotations: AnnotationReader<'a, V>,
+    pub(super) annotations: AnnotationReader<'a, S>,
     /// The annotated messages that the batch's events concern.
     pub(super) annotated: BTreeSet<Identity>,
     /// Changes to the rows of files. `None` removes one.
@@ -151,11 +152,11 @@ pub(super) struct Plan<'a, V> {
     pub(super) activity: ActivityChanges,
 }
 
-impl<V: View> Plan<'_, V> {
-    pub(super) fn register(&mut self, key: RegisterKey) -> Result<&mut Option<Register>, V::Error> {
+impl<S: StoreReader> WriteBatch<'_, S> {
+    pub(super) fn register(&mut self, key: RegisterKey) -> Result<&mut Option<Register>, S::Error> {
         let held = match self.registers.entry(key) {
             btree_map::Entry::Occupied(held) => held.into_mut(),
-            btree_map::Entry::Vacant(none) => none.insert(self.view.register(&key)?),
+            btree_map::Entry::Vacant(none) => none.insert(self.store.register(&key)?),
         };
         Ok(held)
     }
@@ -165,14 +166,14 @@ impl<V: View> Plan<'_, V> {
         &self,
         feature: u16,
         room: RoomId,
-    ) -> Result<Vec<RegisterKey>, V::Error> {
-        let mut keys = self.view.feature_keys(feature, room)?;
+    ) -> Result<Vec<RegisterKey>, S::Error> {
+        let mut keys = self.store.feature_keys(feature, room)?;
         keys.extend(self.registers.range(RegisterKey::all_of(feature, room)).map(|(key, _)| *key));
         Ok(keys)
     }
 
     /// Merges an event's register write, if it has one, and records which write was superseded.
-    fn write(&mut self, entry: &Entry) -> Result<(), V::Error> {
+    fn write(&mut self, entry: &Entry) -> Result<(), S::Error> {
         let Some((name, value)) = write_of(entry.log, &entry.event) else { return Ok(()) };
         if self.discard_if_personal(&name, &value)? {
             return Ok(());
@@ -206,15 +207,15 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// The room's retention cutoff: messages with ids up to this Unix millisecond have expired.
-    fn cutoff_ms(&mut self, room: RoomId) -> Result<u64, V::Error> {
+    fn cutoff_ms(&mut self, room: RoomId) -> Result<u64, S::Error> {
         Ok(cutoff_of(self.register(RegisterKey::Floor(room))?.as_ref()))
     }
 
     /// Erases some expired messages: their timeline keys, identities and contents. The events
     /// remain as stubs, so that the log has no holes and its chain can be verified.
-    fn sweep(&mut self, after: SweepAfter, cutoffs: &RetentionCutoffs) -> Result<Swept, V::Error> {
+    fn sweep(&mut self, after: SweepAfter, cutoffs: &RetentionCutoffs) -> Result<Swept, S::Error> {
         let highest = cutoffs.values().copied().max().unwrap_or(0);
-        let found = self.view.identities(after.as_ref(), highest, SWEEP_STEP)?;
+        let found = self.store.identities(after.as_ref(), highest, SWEEP_STEP)?;
         let end = found.len() < SWEEP_STEP;
         let last = found.last().map(|(identity, _)| *identity);
         for (identity, keys) in found {
@@ -226,11 +227,11 @@ impl<V: View> Plan<'_, V> {
             self.sweep_annotations(identity)?;
             self.forget_activity_about(identity);
             for key in keys {
-                let entries = self.view.events(key.event().log, key.seq, key.seq, 1)?;
+                let entries = self.store.events(key.event().log, key.seq, key.seq, 1)?;
                 let Some(entry) = entries.first() else { continue };
                 if room == AUDIT_ROOM {
                     self.rows.push(Row::RemoveFromTimeline(timeline::audit(), key));
-                } else if Timeline::whole(room).contains(self.view, key)? {
+                } else if Timeline::whole(room).contains(self.store, key)? {
                     self.leave_timeline(key, &entry.event)?;
                 }
                 self.rows.push(Row::Void(void(entry)));
@@ -240,21 +241,21 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// Replaces an event of an earlier batch with its stub.
-    pub(super) fn erase(&mut self, key: Key) -> Result<(), V::Error> {
-        let entries = self.view.events(key.event().log, key.seq, key.seq, 1)?;
+    pub(super) fn erase(&mut self, key: Key) -> Result<(), S::Error> {
+        let entries = self.store.events(key.event().log, key.seq, key.seq, 1)?;
         let whole = entries.first().filter(|entry| entry.event.kind != VOID);
         self.rows.extend(whole.map(|entry| Row::Void(void(entry))));
         Ok(())
     }
 
     /// Removes a message from its room's timeline and its thread.
-    pub(super) fn leave_timeline(&mut self, key: Key, event: &Event) -> Result<(), V::Error> {
+    pub(super) fn leave_timeline(&mut self, key: Key, event: &Event) -> Result<(), S::Error> {
         self.sum(event.room)?.remove(entry_hash(key, event));
         self.index_details(key, event, false)
     }
 
     /// Adds or removes the rows for a message's timeline, its thread, its file and its mentions.
-    fn index_details(&mut self, key: Key, event: &Event, is_added: bool) -> Result<(), V::Error> {
+    fn index_details(&mut self, key: Key, event: &Event, is_added: bool) -> Result<(), S::Error> {
         let details = event.details();
         let row = if is_added { Row::AddToTimeline } else { Row::RemoveFromTimeline };
         let is_thread_only = details.attention.is_thread_only;
@@ -271,15 +272,15 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// Makes sure that the retention sweep visits a message, even if it never arrives.
-    pub(super) fn index_for_sweep(&mut self, message: Identity) -> Result<(), V::Error> {
-        if self.view.keys(&message)?.is_empty() {
+    pub(super) fn index_for_sweep(&mut self, message: Identity) -> Result<(), S::Error> {
+        if self.store.keys(&message)?.is_empty() {
             self.keyless.insert(message);
         }
         Ok(())
     }
 
     /// Removes a message's keys. Returns them, and the event at the first.
-    pub(super) fn take_keys(&mut self, message: Identity) -> Result<HeldKeys, V::Error> {
+    pub(super) fn take_keys(&mut self, message: Identity) -> Result<HeldKeys, S::Error> {
         let held = self.held_keys(message)?;
         self.first.remove(&(message.mid, message));
         self.keyless.insert(message);
@@ -287,26 +288,26 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// A message's keys including this batch, and the event at the first.
-    pub(super) fn held_keys(&self, message: Identity) -> Result<HeldKeys, V::Error> {
+    pub(super) fn held_keys(&self, message: Identity) -> Result<HeldKeys, S::Error> {
         if let Some((keys, event)) = self.first.get(&(message.mid, message)) {
             return Ok((keys.clone(), Some(Arc::clone(event))));
         }
         let keys =
-            if self.keyless.contains(&message) { Vec::new() } else { self.view.keys(&message)? };
+            if self.keyless.contains(&message) { Vec::new() } else { self.store.keys(&message)? };
         let event = keys.first().map(|first| self.event(*first)).transpose()?.flatten();
         Ok(if event.is_some() { (keys, event) } else { (Vec::new(), None) })
     }
 
     /// Records an expired message whose cutoff is not replicated yet. It gets no timeline entry,
     /// but a later sweep finds it by its identity.
-    fn erase_later(&mut self, entry: &Entry) -> Result<(), V::Error> {
+    fn erase_later(&mut self, entry: &Entry) -> Result<(), S::Error> {
         let identity = entry.event.identity();
         identity.map_or(Ok(()), |identity| self.remember(identity, entry, ERASED_MAX))
     }
 
     /// Indexes a change by its id, so that a retry finds it even after it was superseded and
     /// erased. The first event written for it counts.
-    fn change(&mut self, entry: &Entry) -> Result<(), V::Error> {
+    fn change(&mut self, entry: &Entry) -> Result<(), S::Error> {
         let stamp = entry.event.hlc;
         let identity = entry.event.asked_as().filter(|change| indexes_change_id(change.mid, stamp));
         identity.map_or(Ok(()), |change| self.remember(change, entry, 1))
@@ -318,12 +319,12 @@ impl<V: View> Plan<'_, V> {
         identity: Identity,
         entry: &Entry,
         max: usize,
-    ) -> Result<(), V::Error> {
+    ) -> Result<(), S::Error> {
         let key = entry.event.key(entry.log.origin);
         let by_mid = (identity.mid, identity);
         let (mut keys, first) = match self.first.remove(&by_mid) {
             Some(held) => held,
-            None => (self.view.keys(&identity)?, entry.event.clone()),
+            None => (self.store.keys(&identity)?, entry.event.clone()),
         };
         let at = keys.partition_point(|held| *held < key);
         keys.insert(at, key);
@@ -333,7 +334,7 @@ impl<V: View> Plan<'_, V> {
     }
 
     /// Applies the alias rule: the smallest key of an identity is its timeline entry.
-    fn message(&mut self, entry: &Entry) -> Result<Outcome, V::Error> {
+    fn message(&mut self, entry: &Entry) -> Result<Outcome, S::Error> {
         let Some(identity) = entry.event.identity() else { return Ok(Outcome::NoMessage) };
         let key = entry.event.key(entry.log.origin);
         let room = identity.room;
@@ -368,16 +369,16 @@ impl<V: View> Plan<'_, V> {
         Ok(outcome)
     }
 
-    fn sum(&mut self, room: RoomId) -> Result<&mut RoomChecksum, V::Error> {
+    fn sum(&mut self, room: RoomId) -> Result<&mut RoomChecksum, S::Error> {
         Ok(match self.sums.entry(room) {
             btree_map::Entry::Occupied(held) => held.into_mut(),
-            btree_map::Entry::Vacant(none) => none.insert(self.view.sum(room)?),
+            btree_map::Entry::Vacant(none) => none.insert(self.store.sum(room)?),
         })
     }
 
-    pub(super) fn event(&self, key: Key) -> Result<Option<Arc<Event>>, V::Error> {
+    pub(super) fn event(&self, key: Key) -> Result<Option<Arc<Event>>, S::Error> {
         let log = key.event().log;
-        let entries = self.view.events(log, key.seq, key.seq, 1)?;
+        let entries = self.store.events(log, key.seq, key.seq, 1)?;
         Ok(entries.into_iter().next().map(|entry| entry.event))
     }
 }

@@ -10,7 +10,7 @@ use chatty_core::id::{AccountId, Log, RoomId, ServerName};
 use chatty_core::store::activity::{ActivityList, ActivityRecord};
 use chatty_core::store::annotations::AnnotationRecord;
 use chatty_core::store::register::{Register, RegisterKey};
-use chatty_core::store::{Entry, NameHolder, RoomChecksum, StoreError, Successor, View};
+use chatty_core::store::{Entry, NameHolder, RoomChecksum, StoreError, StoreReader, Successor};
 use chatty_core::time::Key;
 use fjall::{Guard, Keyspace, Readable, Snapshot, UserValue};
 
@@ -26,14 +26,14 @@ use super::{activity_lists, activity_rows};
 
 /// The database as it was at one moment.
 #[doc(hidden)]
-pub struct SnapshotView<'a> {
+pub struct SnapshotReader<'a> {
     tables: &'a Tables,
     at: Snapshot,
     /// Only set for the writer, which alone knows everything that was written.
     recent_ids: Option<&'a RefCell<RecentIds>>,
 }
 
-impl<'a> SnapshotView<'a> {
+impl<'a> SnapshotReader<'a> {
     /// Takes a snapshot.
     pub(super) fn now(tables: &'a Tables) -> Self {
         Self { tables, at: tables.db.snapshot(), recent_ids: None }
@@ -82,7 +82,7 @@ impl<'a> SnapshotView<'a> {
     }
 }
 
-impl View for SnapshotView<'_> {
+impl StoreReader for SnapshotReader<'_> {
     type Error = StoreError;
 
     fn events(

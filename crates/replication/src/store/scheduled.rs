@@ -14,7 +14,7 @@ use chatty_protocol::wire::session::Line;
 use super::activity::ActivityRecord;
 use super::execute_query::entry_at;
 use super::selection::entries_of;
-use super::{Committed, Row, View, timeline};
+use super::{Committed, Row, StoreReader, timeline};
 
 /// The most plans that are read of one user. Servers that couldn't reach each other may each have accepted the limit.
 const OWN_MAX: usize = 1000;
@@ -128,22 +128,22 @@ pub(super) fn index(
 }
 
 impl PlanQuery {
-    pub(super) fn answer<V: View>(&self, view: &V) -> Result<FoundPlans, V::Error> {
+    pub(super) fn answer<S: StoreReader>(&self, store: &S) -> Result<FoundPlans, S::Error> {
         let mut found = FoundPlans::default();
         let mut messages = BTreeSet::new();
         let positions = match *self {
             Self::Of(account, message) => {
                 messages.extend(message);
-                view.keys_after(timeline::plans(account), Key::MIN, OWN_MAX)?
+                store.keys_after(timeline::plans(account), Key::MIN, OWN_MAX)?
             }
             Self::Due { outgoing, alerts, now_ms } => {
                 let mut due = |list, after| {
-                    let mut keys = view.keys_after(list, after, DUE_MAX + 1)?;
+                    let mut keys = store.keys_after(list, after, DUE_MAX + 1)?;
                     let count = keys.partition_point(|key| key.hlc.ms() <= now_ms).min(DUE_MAX);
                     let next_ms = keys.get(count).map(|key| key.hlc.ms());
                     found.next_ms = found.next_ms.into_iter().chain(next_ms).min();
                     keys.truncate(count);
-                    Ok::<_, V::Error>(keys)
+                    Ok::<_, S::Error>(keys)
                 };
                 let outgoing = due(timeline::outgoing(), outgoing)?;
                 let alerts = due(timeline::alerts(), alerts)?;
@@ -152,21 +152,21 @@ impl PlanQuery {
             }
         };
         for position in positions {
-            let Some(Line { event, .. }) = entry_at(view, position)? else { continue };
+            let Some(Line { event, .. }) = entry_at(store, position)? else { continue };
             let Some((message, flag)) = event.flag() else { continue };
             if matches!(flag, Flag::Reminder(..)) {
                 found.reminders.push((position, event.actor, message));
                 messages.insert(message);
-            } else if let Some(record) = view.activity(event.actor, &message)?
+            } else if let Some(record) = store.activity(event.actor, &message)?
                 && let Some(key) = record.scheduled()
                 && let Some((content, login)) =
-                    entry_at(view, key)?.and_then(|entry| entry.event.scheduled())
+                    entry_at(store, key)?.and_then(|entry| entry.event.scheduled())
             {
                 let failure = record.failure().map(|(reason, _)| reason);
                 found.scheduled.push(FoundScheduled { position, message, content, login, failure });
             }
         }
-        found.lines = entries_of(view, messages)?;
+        found.lines = entries_of(store, messages)?;
         Ok(found)
     }
 }
