@@ -6,7 +6,7 @@
 
 pub(crate) mod registers;
 pub(crate) mod accounts;
-pub mod rooms;
+pub mod state;
 pub mod access;
 pub(crate) mod gate;
 pub(crate) mod sessions;
@@ -21,6 +21,8 @@ pub(crate) mod import;
 
 pub use import::{messages as imported_messages, rooms as room_import};
 pub use notifications::{email, push};
+#[doc(hidden)]
+pub use state as rooms;
 
 use std::time::Duration;
 
@@ -33,6 +35,7 @@ use crate::types::time::{Now, Time};
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{Item, Moving};
 
+use crate::chat::state::ReplicatedState;
 use features::invite::uses::InvitationUses;
 use features::room::modes::ModesBefore;
 use history::cache::HistoryCache;
@@ -44,7 +47,6 @@ use notifications::activity::{self, Activity};
 use notifications::push::Pushes;
 use presence::Presence;
 use presence::away::AwayStatuses;
-use rooms::Rooms;
 use servers::availability::{self, Announced};
 use servers::balance::Balance;
 use servers::handover::Handover;
@@ -63,7 +65,7 @@ use sessions::restrictions::{self, Restrictions};
 /// A server's state of rooms and users, and its client sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Chat {
-    pub(crate) rooms: Rooms,
+    pub(crate) state: ReplicatedState,
     pub(crate) presence: Presence,
     pub(crate) away_statuses: AwayStatuses,
     pub(crate) login_cache: LoginCache,
@@ -106,15 +108,15 @@ impl Chat {
     /// Builds the state from what was loaded from disk.
     pub(crate) fn new(node: &Node, loaded: &LoadedState, now: Now) -> Self {
         let config = &node.config;
-        let rooms = Rooms::load(loaded);
+        let state = ReplicatedState::load(loaded);
         Self {
-            invitations: InvitationUses::of(&rooms),
-            pushes: Pushes::load(&rooms, loaded, now.time),
-            emails: email::Emails::load(&rooms, now.time),
-            retention: RetentionState::new(node, &rooms, now),
-            scheduler: scheduler::Scheduler::new(&rooms, now.time),
-            restrictions: Restrictions::load(node, &rooms, loaded),
-            rooms,
+            invitations: InvitationUses::of(&state),
+            pushes: Pushes::load(&state, loaded, now.time),
+            emails: email::Emails::load(&state, now.time),
+            retention: RetentionState::new(node, &state, now),
+            scheduler: scheduler::Scheduler::new(&state, now.time),
+            restrictions: Restrictions::load(node, &state, loaded),
+            state,
             presence: Presence::default(),
             away_statuses: AwayStatuses::default(),
             login_cache: LoginCache::default(),
@@ -199,7 +201,7 @@ impl Chat {
         self.withheld.begin_batch(batch);
         self.refresh_annotated(node, &committed.annotated);
         for (room, sum) in &committed.sums {
-            self.rooms.set_sum(*room, *sum);
+            self.state.set_sum(*room, *sum);
             if sum.messages == 0 && committed.compacted.is_some() {
                 // A deleted account's messages were the last, which ends a direct conversation.
                 self.changed(now, *room);
@@ -219,7 +221,7 @@ impl Chat {
             let read = self.merged_read_state(&entry.event);
             let before = GatewayContext::new(self, node, now).before_event(entry);
             let modes = ModesBefore::of(self, node.clock.client_time_ms(now), &entry.event);
-            let applied = self.rooms.apply(entry.log, &entry.event);
+            let applied = self.state.apply(entry.log, &entry.event);
             if let Some(before) = before {
                 GatewayContext::new(self, node, now).after_event(entry, before);
             }
@@ -254,7 +256,7 @@ impl Chat {
         for effect in pushes.on_persisted(&context, node, now, batch, committed) {
             effect.apply(self, node, now);
         }
-        self.emails.on_persisted(&self.rooms, node, now, batch);
+        self.emails.on_persisted(&self.state, node, now, batch);
         self.scheduler.on_persisted(now.time, committed);
         scheduler::execute::announce_changes(self, node, committed);
         self.calls.on_persisted(now.time, batch);
@@ -299,7 +301,7 @@ impl Chat {
 
     /// The nickname of the cluster's owner.
     pub(crate) fn owner(&self) -> Option<String> {
-        self.rooms.owner.and_then(|owner| self.rooms.nick(owner))
+        self.state.owner.and_then(|owner| self.state.nick(owner))
     }
 
     pub(crate) fn assert_invariants(&self, limits: &Limits) {

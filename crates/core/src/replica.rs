@@ -440,7 +440,7 @@ impl Replica {
 
     /// The chat's name, if it has one.
     pub fn chat_name(&self) -> Option<String> {
-        crate::chat::features::admin::chat_name::name(&self.chat.rooms)
+        crate::chat::features::admin::chat_name::name(&self.chat.state)
     }
 
     /// What the holder of a link is shown before using it.

@@ -245,16 +245,16 @@ fn replication_does_not_depend_on_client_protocol() {
 #[test]
 fn imports_are_resolved_in_every_form() {
     let cases: &[(&str, &str, &[&str])] = &[
-        ("chat/rooms.rs", "use crate::client::Config;", &["client"]),
+        ("chat/state.rs", "use crate::client::Config;", &["client"]),
         (
-            "chat/rooms.rs",
+            "chat/state.rs",
             "use crate::{client::Config, node::{Node, clock}};",
             &["client", "node", "node"],
         ),
-        ("chat/rooms.rs", "use super::super::client::Config;", &["client"]),
-        ("chat/rooms.rs", "use super::{names as called, super::client as c};", &["client"]),
-        ("chat/rooms.rs", "use super::names::{self, client};", &[]),
-        ("chat/rooms/naming.rs", "use super::super::client;", &[]),
+        ("chat/state.rs", "use super::super::client::Config;", &["client"]),
+        ("chat/state.rs", "use super::{names as called, super::client as c};", &["client"]),
+        ("chat/state.rs", "use super::names::{self, client};", &[]),
+        ("chat/state/naming.rs", "use super::super::client;", &[]),
         ("chat/mod.rs", "pub(super) use super::client::Config;", &["client"]),
         ("chat/mod.rs", "fn f() { g(super::client::ask::<crate::id::Mid>) }", &["client", "id"]),
         ("chat/mod.rs", "fn f() -> u8 { 1 as crate::client::Byte }", &["client"]),

@@ -23,12 +23,12 @@ type Listed = Vec<(String, u128)>;
 /// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would
 /// exclude them, so new values get a kind of their own.
 const STORED_PER_ROOM: Numbers = &[
-    ("rooms/rules.rs JOIN_POLICY", 1),
-    ("rooms/rules.rs LISTING", 2),
-    ("rooms/rules.rs WRITERS", 3),
-    ("rooms/rules.rs NAME", 4),
-    ("rooms/rules.rs DELETED", 5),
-    ("rooms/rules.rs FOUNDER", 6),
+    ("state/rules.rs JOIN_POLICY", 1),
+    ("state/rules.rs LISTING", 2),
+    ("state/rules.rs WRITERS", 3),
+    ("state/rules.rs NAME", 4),
+    ("state/rules.rs DELETED", 5),
+    ("state/rules.rs FOUNDER", 6),
 ];
 
 /// The values stored under `ACCOUNT`. The same applies here.
@@ -37,10 +37,10 @@ const STORED_PER_ACCOUNT: Numbers =
 
 /// The values stored for second factors and single sign-on, likewise.
 const STORED_PER_LOGIN: Numbers = &[
-    ("rooms/logins.rs CURRENT", 0),
-    ("rooms/logins.rs CONFIRMED", 1),
-    ("rooms/logins.rs LAPSED", 2),
-    ("rooms/logins.rs EXTENDED", 3),
+    ("state/logins.rs CURRENT", 0),
+    ("state/logins.rs CONFIRMED", 1),
+    ("state/logins.rs LAPSED", 2),
+    ("state/logins.rs EXTENDED", 3),
 ];
 
 /// The ephemeral events between servers.
@@ -97,7 +97,7 @@ fn numbers_are_stable_and_never_reused() {
     let (of_accounts, of_rooms): (Vec<_>, Vec<_>) =
         constants("u128").into_iter().partition(|(name, _)| name.starts_with("accounts.rs "));
     let (of_logins, of_rooms): (Vec<_>, Vec<_>) =
-        of_rooms.into_iter().partition(|(name, _)| name.starts_with("rooms/logins.rs "));
+        of_rooms.into_iter().partition(|(name, _)| name.starts_with("state/logins.rs "));
     let all: [(Listed, Numbers, &str); 4] = [
         (of_rooms, STORED_PER_ROOM, CLOSED),
         (of_accounts, STORED_PER_ACCOUNT, CLOSED),

@@ -150,7 +150,7 @@ impl Explorer {
             disk.annotations.values().for_each(|it| stored.extend(canaries_in(&to_bytes(it))));
         }
         let known = self.knowledge(0);
-        let rooms = known.rooms();
+        let rooms = known.state();
         let purged_ms = self.cluster.now_ms() - 10_000;
         let events = || self.cluster.servers.disks[0].logs.values().flatten();
         let was_sent = |message: Identity| events().any(|entry| entry.event.mid == message.mid);

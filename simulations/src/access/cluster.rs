@@ -7,7 +7,7 @@ use std::time::Duration;
 use chatty_core::chat::email::{Email, EmailOutcome};
 use chatty_core::chat::features::FeatureUpdate;
 use chatty_core::chat::features::account::login::LoggedIn;
-use chatty_core::chat::rooms::Rooms;
+use chatty_core::chat::state::ReplicatedState;
 use chatty_core::config::Config;
 use chatty_core::event::Event;
 use chatty_core::id::{EventId, Log, RequestId, SessionId};
@@ -111,7 +111,7 @@ impl Cluster {
     }
 
     fn configure(&mut self, n: usize) {
-        let address = (kit::slot(1), Some("https://chat.example".into()));
+        let address = (kit::nth_name(1), Some("https://chat.example".into()));
         self.servers.input(n, Input::WebAddresses(vec![address]));
         let hosts: Vec<_> = Authority::parse(PUSH_SERVICE).into_iter().collect();
         self.operate(n, |replica, _| replica.enable_push(PushSettings::new(Vec::new(), hosts)));
@@ -137,8 +137,8 @@ impl Cluster {
         *replica = replica.take().map(|replica| replica.with_salt_key([0; 32]));
     }
 
-    pub(super) fn rooms(&self, n: usize) -> &Rooms {
-        self.replica(n).rooms()
+    pub(super) fn state(&self, n: usize) -> &ReplicatedState {
+        self.replica(n).replicated_state()
     }
 
     pub(super) const fn now_ms(&self) -> u64 {

@@ -204,7 +204,7 @@ impl Draw<'_> {
     }
 
     pub(super) fn room_name(&self) -> String {
-        let name = self.knowledge().rooms().name(self.room).or(self.first_room_name());
+        let name = self.knowledge().state().name(self.room).or(self.first_room_name());
         name.unwrap_or("nowhere").to_owned()
     }
 
@@ -217,14 +217,14 @@ impl Draw<'_> {
     /// The room's name, which after a deletion may lead to another room. That one then becomes the subject.
     pub(super) fn name(&mut self) -> String {
         let name = self.room_name();
-        let rooms = self.explorer.cluster.rooms(self.server);
+        let rooms = self.explorer.cluster.state(self.server);
         self.room = rooms.find(&name).unwrap_or_else(|| rooms.next_id_for(&name));
         name
     }
 
     /// The user's nickname. Whoever holds it becomes the subject.
     pub(super) fn nick(&mut self) -> String {
-        let rooms = self.explorer.cluster.rooms(self.server);
+        let rooms = self.explorer.cluster.state(self.server);
         let nick = rooms.nick(self.user).unwrap_or_else(|| "nobody".into());
         self.user = rooms.account(&nick).unwrap_or(self.user);
         nick

@@ -45,7 +45,7 @@ type Difference = (&'static str, [Vec<Item>; 2]);
 fn hidden(explorer: &Explorer, viewer: AccountId) -> (BTreeSet<RoomId>, BTreeSet<AccountId>) {
     let known = explorer.knowledge(0);
     let model = &explorer.model;
-    let rooms = known.rooms();
+    let rooms = known.state();
     let is_own = |room: &RoomId| {
         rooms.membership(*room, viewer).is_some()
             || rooms.feature(stored::ADMISSIONS, *room, viewer.bits()).is_some()
@@ -73,7 +73,7 @@ fn remove(cluster: &mut Cluster, rooms: &BTreeSet<RoomId>, users: &BTreeSet<Acco
         rooms.contains(room) || users.iter().any(|user| RoomId::own(*user) == *room)
     };
     // A suffix says that the group's name is taken, which is no secret.
-    let state = cluster.rooms(0);
+    let state = cluster.state(0);
     let is_contested = state
         .accounts_after(AccountId::new(0))
         .any(|user| state.wanted_nick(user) == Some(USER_GROUP));

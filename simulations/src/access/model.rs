@@ -11,7 +11,7 @@ use chatty_core::chat::features::admin::owner::owner;
 use chatty_core::chat::features::invite::InvitationId;
 use chatty_core::chat::features::moderation::reports::Recipients;
 use chatty_core::chat::features::room::policy::{Door, Listing, RoomRules};
-use chatty_core::chat::rooms::Rooms;
+use chatty_core::chat::state::ReplicatedState;
 use chatty_core::event::{Identity, Rank};
 use chatty_core::id::{AccountId, DeviceId, EventId, Mid, RoomId};
 use chatty_core::time::Key;
@@ -286,8 +286,8 @@ pub(super) struct Knowledge<'a> {
 }
 
 impl<'a> Knowledge<'a> {
-    pub(super) fn rooms(self) -> &'a Rooms {
-        self.cluster.rooms(self.server)
+    pub(super) fn state(self) -> &'a ReplicatedState {
+        self.cluster.state(self.server)
     }
 
     /// The last value that the server knows, and its position among the subject's values from 1.
@@ -310,7 +310,7 @@ impl<'a> Knowledge<'a> {
     }
 
     pub(super) fn is_owner(self, account: AccountId) -> bool {
-        owner(self.rooms()) == Some(account)
+        owner(self.state()) == Some(account)
     }
 
     pub(super) fn is_external(self, account: AccountId) -> bool {
@@ -325,7 +325,7 @@ impl<'a> Knowledge<'a> {
             && !self.has_lapsed(account);
         (is_by_group || self.holds(Subject::Administrator(account)))
             && !self.is_external(account)
-            && !self.rooms().is_account_deleted(account)
+            && !self.state().is_account_deleted(account)
     }
 
     pub(super) fn has_chat_role(self, account: AccountId) -> bool {
@@ -333,7 +333,7 @@ impl<'a> Knowledge<'a> {
     }
 
     pub(super) fn can_invite(self, account: AccountId) -> bool {
-        self.has_chat_role(account) || self.rooms().rank(RoomId::cluster(), account) >= Rank::Op
+        self.has_chat_role(account) || self.state().rank(RoomId::cluster(), account) >= Rank::Op
     }
 
     pub(super) fn has_lapsed(self, account: AccountId) -> bool {
@@ -355,7 +355,7 @@ impl<'a> Knowledge<'a> {
             && self.holds(Subject::Password(account))
             && !self.holds(Subject::Factor(account))
             && !self.was_ever_set(Subject::Linked(account));
-        if self.rooms().is_account_deleted(account) {
+        if self.state().is_account_deleted(account) {
             Some(Inactivity::Deleted)
         } else if !is_owner && (self.value(Subject::SuspendedUntil(account)) > soon_ms || has_ended)
         {
@@ -393,25 +393,25 @@ impl<'a> Knowledge<'a> {
     }
 
     pub(super) fn is_private(self, room: RoomId) -> bool {
-        RoomRules::of(self.rooms(), room).door == Door::Invited
+        RoomRules::of(self.state(), room).door == Door::Invited
     }
 
     /// Whether a room is public, listed and without a key, so that administrators moderate it.
     fn is_administered(self, room: RoomId) -> bool {
-        let key = self.rooms().feature(stored::MODES, room, 1);
+        let key = self.state().feature(stored::MODES, room, 1);
         !self.is_private(room)
-            && RoomRules::of(self.rooms(), room).listing == Listing::Listed
+            && RoomRules::of(self.state(), room).listing == Listing::Listed
             && key.is_none_or(|(value, _)| value == [0])
     }
 
     /// Whether roles count for a user in a room.
     pub(super) fn is_inside(self, room: RoomId, account: AccountId) -> bool {
         !(self.is_private(room) || self.is_external(account))
-            || self.rooms().is_member(room, account)
+            || self.state().is_member(room, account)
     }
 
     pub(super) fn has_room_role(self, room: RoomId, account: AccountId, rank: Rank) -> bool {
-        self.is_inside(room, account) && self.rooms().rank(room, account) >= rank
+        self.is_inside(room, account) && self.state().rank(room, account) >= rank
     }
 
     pub(super) fn moderates(self, room: RoomId, account: AccountId) -> bool {

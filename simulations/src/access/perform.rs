@@ -133,7 +133,7 @@ impl Explorer {
             self.cluster.send(session, feature_request(RequestId(0), Mid::new(0), &presented));
         }
         let since = Hlc::at_ms(self.cluster.now_ms());
-        let rooms = self.cluster.rooms(server).rooms();
+        let rooms = self.cluster.state(server).rooms();
         let rooms = rooms.map(|(_, name)| Opened { room: name.to_owned(), since }).collect();
         let nick = nick.or((holder.kind == Kind::Visitor).then_some("vic")).map(str::to_owned);
         let cursor = Vector::new();
@@ -193,7 +193,7 @@ impl Explorer {
             Need::Nothing | Need::Internal => known.is_inside(room, account),
             Need::Moderator | Need::Manager | Need::RoomRole => known.moderates(room, account),
             Need::Founder => {
-                known.is_owner(account) || known.rooms().founder(room) == Some(account)
+                known.is_owner(account) || known.state().founder(room) == Some(account)
             }
             Need::Inviter | Need::Administrator => known.has_chat_role(account),
             Need::Owner => known.is_owner(account),
@@ -373,14 +373,14 @@ impl Explorer {
     /// Whether the sign-on of an account was recorded just now.
     fn has_confirmed(&self, outcome: &Outcome<'_>, account: AccountId) -> bool {
         let register = RegisterKey::Feature(stored::SIGN_ONS, RoomId::own(account), 1);
-        let written = self.cluster.rooms(outcome.server).written_by(&register);
+        let written = self.cluster.state(outcome.server).written_by(&register);
         written
             .is_some_and(|key| key.event().log == outcome.start.log && key.seq > outcome.start.seq)
     }
 
     fn new_login(&self, server: usize, account: AccountId, login: Option<LoginClaims>) -> Holder {
         let password = self.knowledge(server).last(Subject::Password(account)).1;
-        let devices: Vec<_> = login.map(|it| it.device).collect();
+        let devices: Vec<_> = login.map(|it| it.device).into_iter().collect();
         Holder {
             account,
             kind: Kind::Login,
@@ -414,7 +414,7 @@ impl Explorer {
                 self.model.canaries.insert(canary, Canary::Message(message));
             }
         }
-        let rooms = self.cluster.rooms(server).rooms();
+        let rooms = self.cluster.state(server).rooms();
         let new = rooms.filter(|(room, _)| self.model.rooms.iter().all(|(_, it)| it.0 != *room));
         let new: Vec<_> =
             new.map(|(room, name)| (id ^ room.bits() as u64, (room, name.to_owned()))).collect();
@@ -466,7 +466,7 @@ impl Explorer {
             let secret = urls.iter().find_map(|url| url.reveal().rsplit('/').next());
             let secret = Secret::new(secret.unwrap_or_default());
             let creator = by.account;
-            let rooms = self.cluster.rooms(server);
+            let rooms = self.cluster.state(server);
             let is_by_identity = rooms.is_member(room, creator)
                 && rooms.written_by(&RegisterKey::Member(room, creator)).is_none();
             let webhook = Webhook { secret, id: info.id, room, creator, is_by_identity };

@@ -26,12 +26,12 @@ impl Knowledge<'_> {
     /// The canaries in open reports: their reasons, and the copies of their messages.
     pub(super) fn in_open_reports(self) -> BTreeSet<usize> {
         let users = self.model.users.iter().map(|(_, (user, _))| RoomId::own(*user));
-        let registers = users.flat_map(|own| self.rooms().features(stored::REPORTS, own));
+        let registers = users.flat_map(|own| self.state().features(stored::REPORTS, own));
         registers.flat_map(|(_, value, _)| canaries_in(value)).collect()
     }
 
     fn reports_by(self, reporter: AccountId) -> Vec<(usize, Identity, Recipients)> {
-        let registers = self.rooms().features(stored::REPORTS, RoomId::own(reporter));
+        let registers = self.state().features(stored::REPORTS, RoomId::own(reporter));
         let own: BTreeSet<_> = registers.flat_map(|(_, value, _)| canaries_in(value)).collect();
         self.open_reports().filter(|(number, ..)| own.contains(number)).collect()
     }
@@ -54,7 +54,7 @@ impl Knowledge<'_> {
             && holder.kind.is_full()
             && self.has_chat_role(user);
         (as_moderator || as_administrator)
-            && !self.rooms().is_author(user, message.account)
+            && !self.state().is_author(user, message.account)
             && self.person_behind(message.account) != Some(user)
     }
 }

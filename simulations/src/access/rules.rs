@@ -135,12 +135,12 @@ impl Knowledge<'_> {
         };
         let own_files = disk.files.iter().filter(|(message, _)| message.account == account);
         let stranded_files = own_files.clone().filter(|(message, _)| {
-            !self.rooms().is_member(message.room, account)
-                && self.rooms().direct_with(message.room, account).is_none()
+            !self.state().is_member(message.room, account)
+                && self.state().direct_with(message.room, account).is_none()
         });
         Usage {
-            rooms: self.rooms().rooms().count(),
-            own_rooms: self.rooms().rooms().filter(is_own).count(),
+            rooms: self.state().rooms().count(),
+            own_rooms: self.state().rooms().filter(is_own).count(),
             own_file_bytes: own_files.map(|(_, file)| file.bytes).sum(),
             stranded_file_bytes: stranded_files.map(|(_, file)| file.bytes).sum(),
         }
@@ -153,7 +153,7 @@ impl Knowledge<'_> {
         }
         let has_lost_identity = is_by_identity
             && self.is_private(room)
-            && self.rooms().membership(room, creator).is_none();
+            && self.state().membership(room, creator).is_none();
         let what = match self.inactivity(creator) {
             // A webhook outlives its creator.
             Some(Inactivity::Deleted) => return None,
@@ -173,14 +173,14 @@ impl Knowledge<'_> {
     fn is_undisturbed(self, webhook: &Webhook) -> bool {
         let room = webhook.room;
         let creator = webhook.creator;
-        let rooms = self.rooms();
-        let has = |kind, room| rooms.feature(kind, room, creator.bits()).is_some();
+        let state = self.state();
+        let has = |kind, room| state.feature(kind, room, creator.bits()).is_some();
         !(has(stored::SUSPENSIONS, RoomId::cluster())
             || has(stored::BANS, room)
             || has(stored::READ_ONLY, room)
-            || rooms.features(stored::MASKS, room).next().is_some()
+            || state.features(stored::MASKS, room).next().is_some()
             || matches!(
-                rooms.membership(room, creator),
+                state.membership(room, creator),
                 Some((_, Membership::Kicked { .. })) | None
             )
             || self.was_ever_set(Subject::External(creator))
@@ -399,7 +399,7 @@ impl Explorer {
         for server in 0..SERVERS {
             let known = self.knowledge(server);
             for (_, (room, _)) in &self.model.rooms {
-                snapshot.members.insert((server, *room), known.rooms().members(*room).collect());
+                snapshot.members.insert((server, *room), known.state().members(*room).collect());
                 snapshot.private.extend(known.is_private(*room).then_some((server, *room)));
             }
             let external = self.model.users.iter().filter(|(_, user)| known.is_external(user.0));
@@ -537,12 +537,12 @@ impl Explorer {
             {
                 let room = media.room;
                 let account = media.account;
-                let is_direct = known.rooms().name(room).is_none()
-                    && known.rooms().direct_with(room, account).is_some();
+                let is_direct = known.state().name(room).is_none()
+                    && known.state().direct_with(room, account).is_some();
                 let can = |permission| {
                     is_direct
                         || authorize(
-                            known.rooms(),
+                            known.state(),
                             self.cluster.now_ms(),
                             account,
                             room,
@@ -567,7 +567,7 @@ impl Explorer {
         {
             let Plan { message, by, is_barred, .. } = &self.model.scheduled[index].1;
             let known = self.knowledge(server);
-            let is_outside = known.rooms().name(message.room).is_some()
+            let is_outside = known.state().name(message.room).is_some()
                 && !known.is_inside(message.room, by.account);
             // Setting a first password doesn't end a guest's scheduled messages, even those of an approved device.
             let is_guests_device =
@@ -610,7 +610,7 @@ impl Explorer {
             if replica.authorize_transfer(now, ticket, None).is_ok() {
                 found.extend(known.objection(holder, "a file is served for"));
                 let room = ticket.message.room;
-                if known.rooms().name(room).is_some() && !known.is_inside(room, holder.account) {
+                if known.state().name(room).is_some() && !known.is_inside(room, holder.account) {
                     found.push((Rule::Privacy, "an outsider's file ticket works".into()));
                 }
             }
@@ -630,13 +630,13 @@ impl Explorer {
                 }
             }
         }
-        for (room, _) in known.rooms().rooms().filter(|(room, _)| room.is_conversation()) {
-            let is_gone = |it: &AccountId| known.rooms().is_account_deleted(*it);
+        for (room, _) in known.state().rooms().filter(|(room, _)| room.is_conversation()) {
+            let is_gone = |it: &AccountId| known.state().is_account_deleted(*it);
             let users = self.model.users.iter().map(|(_, user)| user.0);
-            let was_member = |it: &AccountId| known.rooms().membership(room, *it).is_some();
+            let was_member = |it: &AccountId| known.state().membership(room, *it).is_some();
             let members: BTreeSet<_> = users.filter(was_member).collect();
             let is_whole =
-                members.iter().all(|it| is_gone(it) || known.rooms().is_member(room, *it));
+                members.iter().all(|it| is_gone(it) || known.state().is_member(room, *it));
             let is_same = self.model.users.iter().any(|(_, it)| is_gone(&it.0))
                 || RoomId::conversation(&members) == room;
             if !(known.is_private(room) && is_whole && is_same) {
@@ -668,7 +668,7 @@ impl Explorer {
     pub(super) fn try_admission(&mut self, room: RoomId, user: AccountId) -> Option<()> {
         let known = self.knowledge(0);
         let grant = self.model.admissions.get(&(room, user))?;
-        let rooms = known.rooms();
+        let rooms = known.state();
         let written =
             rooms.written_by(&RegisterKey::Feature(stored::ADMISSIONS, room, user.bits()))?;
         let is_only_way = written.event().log == grant.event.log

@@ -38,7 +38,7 @@ impl Knowledge<'_> {
 impl Explorer {
     pub(super) fn check_state(&mut self, server: usize) {
         let known = self.knowledge(server);
-        let rooms = known.rooms();
+        let rooms = known.state();
         let has_role = |user| rooms.rooms().any(|(room, _)| rooms.rank(room, user) > Rank::Member);
         let mut users = self.model.users.iter().map(|(_, (user, _))| *user);
         let has_ineligible_holder =
@@ -98,11 +98,11 @@ impl Explorer {
         self.cluster.exchange(last, request, &Nick { request, nick: "renamed".into() }.into());
         self.cluster.advance(Duration::from_secs(3));
         self.ask(last, &open);
-        let name = self.cluster.rooms(last.server).name(room)?.to_owned();
+        let name = self.cluster.state(last.server).name(room)?.to_owned();
         self.cluster.partition(None);
         self.cluster.advance(Duration::from_secs(3));
         self.ask(last, &JoinRoom { room: name.clone(), key: String::new(), last: 0 });
-        if self.cluster.rooms(last.server).find(&name).is_some_and(|found| found != room) {
+        if self.cluster.state(last.server).find(&name).is_some_and(|found| found != room) {
             self.report(Rule::State, "a private conversation's name leads to a public room");
         }
         Some(())

@@ -51,7 +51,7 @@ impl World {
             return BTreeSet::new();
         };
         let is_removed = |account: &AccountId| {
-            let membership = replica.rooms().membership(room, *account);
+            let membership = replica.replicated_state().membership(room, *account);
             matches!(membership, Some((_, Membership::Kicked { .. })))
         };
         self.users.iter().filter_map(|user| user.account()).filter(is_removed).collect()
@@ -74,7 +74,8 @@ impl World {
     fn is_private(&self, n: usize, room: RoomId) -> bool {
         let mut replica = self.servers[n].replica.iter();
         room == RoomId::public(PRIVATE_ROOM)
-            && replica.any(|replica| RoomRules::of(replica.rooms(), room).door != Door::Open)
+            && replica
+                .any(|replica| RoomRules::of(replica.replicated_state(), room).door != Door::Open)
     }
 
     /// Whether a majority of the fewest voters that there may be has had the ban on disk.

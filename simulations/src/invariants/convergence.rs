@@ -14,7 +14,7 @@ impl World {
             return Some(what);
         }
         if let Some(server) = self.originals().find(|server| !server.is_alive()) {
-            return Some(format!("{} is down", server.slot));
+            return Some(format!("{} is down", server.server_name));
         }
         let behind = || self.is_behind().then(|| "a client has not heard all".to_string());
         let differs = self.disks_differ().or_else(|| self.users_pending()).or_else(behind);
@@ -26,13 +26,13 @@ impl World {
         if let Some(copy) =
             self.servers[self.swarm.servers..].iter().find(|copy| !copy.is_retired())
         {
-            return Some(format!("a copy of {} still runs", copy.slot));
+            return Some(format!("a copy of {} still runs", copy.server_name));
         }
         if let Some(log) = self.open_forks().first() {
             return Some(format!("there are two of log {log}"));
         }
         if let Some(n) = self.unverified() {
-            return Some(format!("the disk of {} is not verified", self.servers[n].slot));
+            return Some(format!("the disk of {} is not verified", self.servers[n].server_name));
         }
         let first = self.servers[0].replica.as_ref()?;
         for server in self.originals() {
@@ -40,8 +40,8 @@ impl World {
             if replica.durable() != first.durable() {
                 return Some(format!(
                     "{} and {} hold different vectors: {:?} and {:?}",
-                    self.servers[0].slot,
-                    server.slot,
+                    self.servers[0].server_name,
+                    server.server_name,
                     first.durable(),
                     replica.durable()
                 ));
@@ -49,21 +49,21 @@ impl World {
             match replica.broadcast().disk_health() {
                 DiskHealth::Sound => {}
                 DiskHealth::Lossy => {
-                    return Some(format!("{} has not made good what it lost", server.slot));
+                    return Some(format!("{} has not made good what it lost", server.server_name));
                 }
                 // In the simulator's first version, the operator checks only once.
                 DiskHealth::RolledBack if !self.is_current_edition() => {}
                 DiskHealth::RolledBack => {
-                    return Some(format!("{} has to be wiped", server.slot));
+                    return Some(format!("{} has to be wiped", server.server_name));
                 }
             }
             if server.disk.has_expired_messages()
                 || server.disk.sums() != self.servers[0].disk.sums()
             {
-                return Some(format!("{} has erased more or less than others", server.slot));
+                return Some(format!("{} has erased more or less than others", server.server_name));
             }
             if !replica.broadcast().is_saved() {
-                return Some(format!("{} is still writing", server.slot));
+                return Some(format!("{} is still writing", server.server_name));
             }
         }
         None
@@ -79,27 +79,42 @@ impl World {
         self.check_unknown()?;
         for server in self.originals() {
             if server.disk.health() == DiskHealth::RolledBack && !put_back {
-                return Err(format!("{} was accused, and no older disk was put back", server.slot));
+                return Err(format!(
+                    "{} was accused, and no older disk was put back",
+                    server.server_name
+                ));
             }
             if server.disk.chains() != first.disk.chains() {
-                return Err(format!("{} and {} hold different logs", first.slot, server.slot));
+                return Err(format!(
+                    "{} and {} hold different logs",
+                    first.server_name, server.server_name
+                ));
             }
             if server.disk.sums() != first.disk.sums() {
-                return Err(format!("{} and {} have different sums", first.slot, server.slot));
+                return Err(format!(
+                    "{} and {} have different sums",
+                    first.server_name, server.server_name
+                ));
             }
             for room in first.disk.rooms() {
                 if server.disk.timeline(room) != first.disk.timeline(room) {
                     return Err(format!(
                         "{} and {} show room {room} differently",
-                        first.slot, server.slot
+                        first.server_name, server.server_name
                     ));
                 }
             }
             let rooms = |server: &Server| {
-                server.replica.as_ref().map(|replica| replica.rooms().without_empty_conversations())
+                server
+                    .replica
+                    .as_ref()
+                    .map(|replica| replica.replicated_state().without_empty_conversations())
             };
             if rooms(server) != rooms(first) {
-                return Err(format!("{} and {} have other registers", first.slot, server.slot));
+                return Err(format!(
+                    "{} and {} have other registers",
+                    first.server_name, server.server_name
+                ));
             }
         }
         self.check_users()?;

@@ -164,7 +164,7 @@ impl World {
     }
 
     fn machine_of(&self, name: &ServerName) -> Option<usize> {
-        self.originals().position(|server| server.slot == *name)
+        self.originals().position(|server| server.server_name == *name)
     }
 
     /// The server that a user is attached to.
@@ -179,7 +179,7 @@ impl World {
         let has_older_server = self.servers.iter().any(|server| server.has_older_protocol);
 
         for (n, condition) in conditions.iter().enumerate() {
-            let name = &self.servers[n].slot;
+            let name = &self.servers[n].server_name;
             let is_known =
                 known.as_ref().is_none_or(|known| known.iter().any(|server| server.name == *name));
             let is_reachable = is_known && user.only_server.is_none_or(|only| only == n);
@@ -204,7 +204,7 @@ impl World {
         let team = RoomId::public(PRIVATE_ROOM);
         let is_outsider = replica
             .zip(user.account())
-            .is_some_and(|(replica, account)| !replica.rooms().is_member(team, account));
+            .is_some_and(|(replica, account)| !replica.replicated_state().is_member(team, account));
         let must_wait = |ticket: &Ticket| is_outsider && user.room_of(*ticket) == Some(team);
 
         let due = user.unreplicated(wall_ms).filter(|ticket| !must_wait(ticket));
@@ -225,7 +225,7 @@ impl World {
         };
         let broken = |what: &str| {
             let at = self.users[p].client().server().map_or("no server", ServerName::as_str);
-            let working = &self.servers[*working].slot;
+            let working = &self.servers[*working].server_name;
             format!("person{p} {what} after {PROMISE:?}: it is at {at}, and {working} works")
         };
 
@@ -252,7 +252,7 @@ impl World {
         };
         let user = &self.users[p];
         let server = &self.servers[n];
-        let name = &server.slot;
+        let name = &server.server_name;
 
         match condition {
             Condition::Working if user.shows_cut_off() => {

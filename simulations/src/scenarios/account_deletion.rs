@@ -27,7 +27,7 @@ pub(super) fn an_account_is_used_across_a_partition(
     context.attach_result(elsewhere)?.map_err(|_| ScenarioStop::Inconclusive)?;
     // The heir is whichever of the two joined first.
     let joined =
-        |user| context.rooms(a).map(|rooms| rooms.membership(room, user).map(|(key, _)| key));
+        |user| context.state(a).map(|state| state.membership(room, user).map(|(key, _)| key));
     let heir =
         if joined(heir.account)? < joined(first_owner.account)? { &heir } else { &first_owner };
 
@@ -50,13 +50,13 @@ pub(super) fn an_account_is_used_across_a_partition(
         let visitor = context.connect(n);
         context.attach(visitor, None, &ann.token);
         let attaches = context.attach_result(visitor)?.is_ok() || context.is_connected(elsewhere);
-        let rooms = context.rooms(n)?;
+        let state = context.state(n)?;
         let problems = [
             (attaches, "can still connect"),
-            (rooms.account(&ann.nick).or(rooms.account(&name)).is_some(), "still has a name"),
-            (rooms.is_member(other_room, ann.account), "is still a member"),
-            (owner(rooms) != Some(first_owner.account), "has displaced the owner"),
-            (rooms.founder(room) != Some(heir.account), "has left a room without its heir"),
+            (state.account(&ann.nick).or(state.account(&name)).is_some(), "still has a name"),
+            (state.is_member(other_room, ann.account), "is still a member"),
+            (owner(state) != Some(first_owner.account), "has displaced the owner"),
+            (state.founder(room) != Some(heir.account), "has left a room without its heir"),
         ];
         if let Some((_, problem)) = problems.into_iter().find(|(is_wrong, _)| *is_wrong) {
             let server = context.server_name(n);

@@ -220,8 +220,8 @@ impl ScenarioContext<'_> {
         users: [&Guest; 2],
     ) -> ScenarioResult {
         for n in servers {
-            let rooms = self.rooms(n)?;
-            if let Some(out) = users.iter().find(|guest| !rooms.is_member(room, guest.account)) {
+            let state = self.state(n)?;
+            if let Some(out) = users.iter().find(|guest| !state.is_member(room, guest.account)) {
                 let what = format!(
                     "{} was admitted, but is not a member on {}",
                     out.nick,

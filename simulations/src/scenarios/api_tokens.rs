@@ -20,10 +20,10 @@ const API_TOKEN: u16 = 29;
 
 /// The event that last changed a user's only token, according to a server.
 fn last_write(context: &ScenarioContext<'_>, server: usize, user: &Guest) -> Option<Key> {
-    let rooms = context.rooms(server).ok()?;
+    let state = context.state(server).ok()?;
     let own = RoomId::own(user.account);
-    let (token, ..) = rooms.features(API_TOKEN, own).next()?;
-    rooms.written_by(&RegisterKey::Feature(API_TOKEN, own, token))
+    let (token, ..) = state.features(API_TOKEN, own).next()?;
+    state.written_by(&RegisterKey::Feature(API_TOKEN, own, token))
 }
 
 fn create(

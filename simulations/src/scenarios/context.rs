@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use chatty_core::chat::rooms::Rooms;
+use chatty_core::chat::state::ReplicatedState;
 use chatty_core::id::{LinkId, Log, ServerName};
 use chatty_core::io::Input;
 use chatty_core::rng::Rng;
@@ -55,7 +55,7 @@ impl ScenarioContext<'_> {
 
     /// A server's name.
     pub(super) fn server_name(&self, n: usize) -> &ServerName {
-        &self.world.servers[n].slot
+        &self.world.servers[n].server_name
     }
 
     /// Runs the world for this long.
@@ -138,11 +138,11 @@ impl ScenarioContext<'_> {
     }
 
     /// A server's view of the rooms.
-    pub(super) fn rooms(&self, n: usize) -> ScenarioResult<&Rooms> {
+    pub(super) fn state(&self, n: usize) -> ScenarioResult<&ReplicatedState> {
         self.world.servers[n]
             .replica
             .as_ref()
-            .map(|replica| replica.rooms())
+            .map(|replica| replica.replicated_state())
             .ok_or(ScenarioStop::Inconclusive)
     }
 

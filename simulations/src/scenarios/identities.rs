@@ -50,7 +50,7 @@ impl Source {
         }
         let outcome = replica.import_room(now, &self.0, room);
         let outcome = outcome.map_err(|_| ScenarioStop::Inconclusive)?;
-        context.until(|context| context.rooms(n).is_ok_and(|rooms| rooms.name(id).is_some()))?;
+        context.until(|context| context.state(n).is_ok_and(|state| state.name(id).is_some()))?;
         Ok((id, outcome))
     }
 }
@@ -82,10 +82,10 @@ pub(super) fn an_identity_is_assigned_on_both_sides(
     context.heal();
     context.wait_for_sync(&[a, b, c])?;
 
-    let holder = context.rooms(a)?.identity_holder(AccountId::imported(&source.0, "ann"));
+    let holder = context.state(a)?.identity_holder(AccountId::imported(&source.0, "ann"));
     for n in [a, b, c] {
-        let rooms = context.rooms(n)?;
-        if holder.is_none() || rooms.members(room).ne(holder) || rooms.founder(room) != holder {
+        let state = context.state(n)?;
+        if holder.is_none() || state.members(room).ne(holder) || state.founder(room) != holder {
             let server = context.server_name(n);
             let what = format!("at {server}, an imported room is not its owner's holder's alone");
             return Err(context.violation(what));
@@ -146,8 +146,8 @@ pub(super) fn private_rooms_are_imported(context: &mut ScenarioContext<'_>) -> S
     closed.kind = ImportedRoomKind::Private;
     let (_, again) = source.import(context, a, &closed)?;
 
-    let name = context.rooms(b)?.name(room).unwrap_or_default().to_owned();
-    let is_founder = context.rooms(b)?.founder(room) == Some(departed.account);
+    let name = context.state(b)?.name(room).unwrap_or_default().to_owned();
+    let is_founder = context.state(b)?.founder(room) == Some(departed.account);
     let problems = [
         (outcome == RoomOutcome::Created(taken), "took a public room's name"),
         (is_founder, "belongs to a user who had left it"),

@@ -127,7 +127,7 @@ impl ScenarioContext<'_> {
     fn expect_names_reported(&self, n: usize, users: &[Guest]) -> ScenarioResult {
         for guest in users {
             let reported = self.reported_name(guest.id);
-            let has = self.rooms(n)?.nick(guest.account);
+            let has = self.state(n)?.nick(guest.account);
             if reported != has.as_deref() {
                 let what = format!("a user was given the name {reported:?}, but has {has:?}");
                 return Err(self.violation(what));
@@ -162,7 +162,7 @@ pub(super) fn two_ask_where_a_link_is_missing(context: &mut ScenarioContext<'_>)
     }
     context.heal();
     context.wait_for_sync(&[a, b])?;
-    let holders = [context.rooms(a)?.account(&name), context.rooms(b)?.account(&name)];
+    let holders = [context.state(a)?.account(&name), context.state(b)?.account(&name)];
     let has = |guest: &Guest| holders == [Some(guest.account); 2];
     if !users.iter().any(has) {
         let what = format!("of two who asked for {name}, it is {holders:?} who have it");
@@ -188,7 +188,7 @@ pub(super) fn two_ask_across_a_cut(context: &mut ScenarioContext<'_>) -> Scenari
     context.heal();
     context.wait_for_sync(&[a, b])?;
     for n in [a, b] {
-        if context.rooms(n)?.account(&name) != Some(users[0].account) {
+        if context.state(n)?.account(&name) != Some(users[0].account) {
             let what = format!(
                 "on {}, {name} does not belong to its first claimant",
                 context.server_name(n)
@@ -216,7 +216,7 @@ pub(super) fn the_second_registers(context: &mut ScenarioContext<'_>) -> Scenari
     context.heal();
     context.wait_for_sync(&[a, b])?;
     for n in [a, b] {
-        let holder = context.rooms(n)?.account(&name);
+        let holder = context.state(n)?.account(&name);
         if named.nick == name && holder != Some(user.account) {
             return Err(context.violation(format!("{name} does not belong to its registrant")));
         }

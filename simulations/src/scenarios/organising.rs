@@ -30,7 +30,7 @@ pub(super) fn a_ban_meets_an_addition(context: &mut ScenarioContext<'_>) -> Scen
     context.wait_for_sync(&[a, b])?;
     context.advance(SHOWN_WITHIN)?;
     for n in [a, b] {
-        let is_in = context.rooms(n)?.is_member(room, guest.account);
+        let is_in = context.state(n)?.is_member(room, guest.account);
         context.require("the banned user is out", !is_in)?;
     }
     context.expect_secret_withheld(&guest, out)
@@ -56,7 +56,7 @@ pub(super) fn an_added_user_leaves(context: &mut ScenarioContext<'_>) -> Scenari
     )?;
     context.wait_for_sync(&[a, b])?;
     context.request_feature(host.id, &add)?;
-    let is_in = context.rooms(a)?.is_member(room, guest.account);
+    let is_in = context.state(a)?.is_member(room, guest.account);
     context.require("the user who left stays out", !is_in)
 }
 

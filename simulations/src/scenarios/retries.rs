@@ -31,7 +31,7 @@ impl ScenarioContext<'_> {
     }
 
     fn is_in(&self, n: usize, room: RoomId, guest: &Guest) -> ScenarioResult<bool> {
-        Ok(self.rooms(n)?.is_member(room, guest.account))
+        Ok(self.state(n)?.is_member(room, guest.account))
     }
 }
 

@@ -90,7 +90,7 @@ pub(super) fn a_ban_meets_a_join(context: &mut ScenarioContext<'_>) -> ScenarioR
     context.heal();
     context.wait_for_sync(&[a, b])?;
     for n in [a, b] {
-        if context.rooms(n)?.is_member(room, guest.account) {
+        if context.state(n)?.is_member(room, guest.account) {
             let what = format!("on {}, a banned user is in the room", context.server_name(n));
             return Err(context.violation(what));
         }

@@ -14,7 +14,7 @@ use chatty_core::chat::features::room::naming::{DeleteRoom, MakeRoom, RenameRoom
 use chatty_core::chat::features::room::policy::{Door, Listing, SetRoom, Writers};
 use chatty_core::chat::features::user_ref::UserRef;
 use chatty_core::chat::features::{Keep, LegacyRequest as _, Role};
-use chatty_core::chat::rooms::Rooms;
+use chatty_core::chat::state::ReplicatedState;
 use chatty_core::event::{Rank, Retention};
 use chatty_core::id::{Log, Mid, RequestId, RoomId};
 use chatty_core::kit;
@@ -97,8 +97,8 @@ impl ScenarioContext<'_> {
         ranks: [Rank; 3],
     ) -> ScenarioResult {
         for n in servers {
-            let rooms = self.rooms(n)?;
-            let have = users.each_ref().map(|who| rooms.rank(room, who.account));
+            let state = self.state(n)?;
+            let have = users.each_ref().map(|who| state.rank(room, who.account));
             if have != ranks {
                 let what = format!("by {} people are {have:?}, not {ranks:?}", self.server_name(n));
                 return Err(self.violation(what));
@@ -273,8 +273,8 @@ pub(super) fn a_room_is_made_again(context: &mut ScenarioContext<'_>) -> Scenari
         return Err(context.violation("a line for a deleted room stands in the next one".into()));
     }
     for n in [a, b] {
-        let rooms = context.rooms(n)?;
-        if rooms.members(again).ne([next.account]) || rooms.founder(again) != Some(next.account) {
+        let state = context.state(n)?;
+        if state.members(again).ne([next.account]) || state.founder(again) != Some(next.account) {
             let what =
                 format!("by {} a new room has people of the old one", context.server_name(n));
             return Err(context.violation(what));
@@ -311,7 +311,7 @@ impl ScenarioContext<'_> {
     fn expect_groups_always_private(&self, n: usize, stranger: &Guest) -> ScenarioResult {
         let server = &self.world.servers[n];
         let log = Log::of(server.origin);
-        let mut received = Rooms::default();
+        let mut received = ReplicatedState::default();
         for entry in server.disk.logs.get(&log).into_iter().flatten() {
             received.apply(log, &entry.event);
             let room = entry.event.room;
@@ -323,8 +323,10 @@ impl ScenarioContext<'_> {
                 Permission::Join,
             );
             if room.is_group() && joins.is_ok() {
-                let what =
-                    format!("by a part of what {} says a private group is open", server.slot);
+                let what = format!(
+                    "by a part of what {} says a private group is open",
+                    server.server_name
+                );
                 return Err(self.violation(what));
             }
         }
@@ -349,9 +351,9 @@ pub(super) fn a_group_is_made_across_a_cut(context: &mut ScenarioContext<'_>) ->
     context.heal();
     context.wait_for_sync(&[a, b])?;
     for n in [a, b] {
-        let rooms = context.rooms(n)?;
-        let mut shared = rooms.memberships(founder.account);
-        if shared.any(|room| rooms.is_member(room, stranger.account)) {
+        let state = context.state(n)?;
+        let mut shared = state.memberships(founder.account);
+        if shared.any(|room| state.is_member(room, stranger.account)) {
             let what = format!("by {} a stranger is in a private group", context.server_name(n));
             return Err(context.violation(what));
         }
@@ -389,11 +391,11 @@ pub(super) fn backdated_message_is_retained(context: &mut ScenarioContext<'_>) -
         Keep { request, room: name.clone(), keep }.with_mid(request, mid)
     })?;
     context.advance(LONG_AGO)?;
-    if context.rooms(a)?.cutoff_ms(room) >= id_ms {
+    if context.state(a)?.cutoff_ms(room) >= id_ms {
         return Err(context.violation("a room's newest message has expired".into()));
     }
     let newer = context.mid();
     context.send_to_room(founder.id, &name, "newer", newer)?;
     context.advance(LONG_AGO)?;
-    context.until(|context| context.rooms(a).is_ok_and(|rooms| rooms.cutoff_ms(room) >= id_ms))
+    context.until(|context| context.state(a).is_ok_and(|state| state.cutoff_ms(room) >= id_ms))
 }

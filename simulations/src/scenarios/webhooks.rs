@@ -61,7 +61,7 @@ pub(super) fn a_sender_retries_elsewhere(context: &mut ScenarioContext<'_>) -> S
             return Err(ScenarioStop::Inconclusive);
         }
     }
-    let messages = context.rooms(b)?.sum(room).messages;
+    let messages = context.state(b)?.sum(room).messages;
     context.require("a retried delivery is posted once", messages == 1)?;
 
     context.perform(creator.id, &TransferRoom { room, to: UserRef::Account(heir.account) })?;

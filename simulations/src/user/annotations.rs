@@ -110,7 +110,7 @@ impl World {
     pub(super) fn peer_in(&self, p: usize, room: RoomId) -> Option<AccountId> {
         let account = self.users[p].account()?;
         let mut replicas = self.servers.iter().filter_map(|server| server.replica.as_ref());
-        replicas.find_map(|replica| replica.rooms().direct_with(room, account))
+        replicas.find_map(|replica| replica.replicated_state().direct_with(room, account))
     }
 
     fn send_reply(&mut self, p: usize, parent: Identity, text: String) -> Result<(), String> {

@@ -23,16 +23,13 @@ mod scope;
 use chatty_protocol::features::room::modes::MaskList;
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, Writers};
 
+use super::state::bans::StoredBan;
+use super::state::modes::{Posting, has_stepped_down, is_voiced, key, restricts_readers};
+use super::state::ownership::owner;
+use super::state::rules::is_archived;
+use super::state::{Refusal, ReplicatedState, masks, members};
 use crate::bugs::bug;
 use crate::chat::registers::EXTERNAL;
-use crate::chat::rooms::Refusal;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::bans::StoredBan;
-use crate::chat::rooms::masks;
-use crate::chat::rooms::members;
-use crate::chat::rooms::modes::{Posting, has_stepped_down, is_voiced, key, restricts_readers};
-use crate::chat::rooms::ownership::owner;
-use crate::chat::rooms::rules::is_archived;
 use crate::store::register::Membership;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
@@ -190,21 +187,21 @@ pub fn tables() -> String {
 /// # Errors
 /// The reason for the denial.
 pub fn authorize(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     now_ms: u64,
     by: AccountId,
     room: RoomId,
     permission: Permission,
 ) -> Result<(), Refusal> {
-    rooms.name(room).ok_or_else(no_such_room_id)?;
-    check_permission(rooms, now_ms, by, room, None, permission)
-        .map_err(|denied| denied.to_refusal_by_id(rooms, room, permission))
+    state.name(room).ok_or_else(no_such_room_id)?;
+    check_permission(state, now_ms, by, room, None, permission)
+        .map_err(|denied| denied.to_refusal_by_id(state, room, permission))
 }
 
 /// Checks that a user has a permission in a room. `uncommitted` is a removal of that user that is not on
 /// disk yet.
 pub(crate) fn check_permission(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     now_ms: u64,
     by: AccountId,
     room: RoomId,
@@ -213,31 +210,31 @@ pub(crate) fn check_permission(
 ) -> Result<(), Denied> {
     let is_cut_off = match permission {
         Permission::Find => false,
-        Permission::Say => rooms.lacks_shared_room(room, by),
-        _ => rooms.is_cut_off(room, by),
+        Permission::Say => state.lacks_shared_room(room, by),
+        _ => state.is_cut_off(room, by),
     };
     if is_cut_off {
         return Err(Denied::CutOff);
     }
-    let rules = rules_for(rooms, room, by);
+    let rules = rules_for(state, room, by);
     let removal = match uncommitted {
         Some(removal) if removal.ban.is_some() => Some(removal),
-        uncommitted => removal_of(rooms, now_ms, by, room).or(uncommitted),
+        uncommitted => removal_of(state, now_ms, by, room).or(uncommitted),
     };
     // Computed lazily: it takes several lookups, and most requests do not need it.
-    let level = || access_level(rooms, by, room, rules.door, removal.as_ref());
+    let level = || access_level(state, by, room, rules.door, removal.as_ref());
     let required = permission.least(rules.door);
     let is_anybodys = removal.is_none() && required <= AccessLevel::Outside;
     if !is_anybodys && level() < required && !bug!(AccessUnasked) {
         let allowed = match permission {
             // A banned user may later become the room's founder, and must then be able to lift the
             // ban. Nor can a room's moderators keep an administrator out.
-            Permission::Ban => is_founder(rooms, room, by) || administers(rooms, room, by),
+            Permission::Ban => is_founder(state, room, by) || administers(state, room, by),
             // An abandoned room would otherwise hold its name forever. The cluster's owner sees it
             // in their room list.
             Permission::Delete => {
-                owner(rooms) == Some(by)
-                    && rooms.members(room).next().is_none()
+                owner(state) == Some(by)
+                    && state.members(room).next().is_none()
                     && !room.is_conversation()
             }
             _ => false,
@@ -245,38 +242,38 @@ pub(crate) fn check_permission(
         if allowed {
             return Ok(());
         }
-        return Err(denial_reason(rooms, by, room, rules, level(), required, removal));
+        return Err(denial_reason(state, by, room, rules, level(), required, removal));
     }
-    if !role_suffices(rooms, room, by, permission) && level() == AccessLevel::Op {
+    if !role_suffices(state, room, by, permission) && level() == AccessLevel::Op {
         return Err(Denied::BelowLevel(required));
     }
     // A founder who has stepped down can only appoint moderators, including themselves.
     let is_moderating = required == AccessLevel::Op && permission != Permission::Appoint;
-    if is_moderating && has_stepped_down(rooms, room, by) {
+    if is_moderating && has_stepped_down(state, room, by) {
         return Err(Denied::SteppedDown);
     }
-    let level = || if has_stepped_down(rooms, room, by) { AccessLevel::Member } else { level() };
-    modes::check(rooms, by, room, permission, level)?;
+    let level = || if has_stepped_down(state, room, by) { AccessLevel::Member } else { level() };
+    modes::check(state, by, room, permission, level)?;
     let is_kept_out =
-        |person| !rooms.is_member(room, person) && is_banned_by_mask(rooms, room, person);
-    if permission != Permission::Find && rooms.person_behind(by).is_some_and(is_kept_out) {
+        |person| !state.is_member(room, person) && is_banned_by_mask(state, room, person);
+    if permission != Permission::Find && state.person_behind(by).is_some_and(is_kept_out) {
         return Err(Denied::MaskBanned);
     }
     let is_writing =
         permission.is_posting() || matches!(permission, Permission::Pin | Permission::AddMember);
-    if is_writing && is_archived(rooms, room) && !bug!(ArchivedWrites) {
+    if is_writing && is_archived(state, room) && !bug!(ArchivedWrites) {
         return Err(Denied::Archived);
     }
-    if permission == Permission::AddMember && is_silenced(rooms, room, by) {
+    if permission == Permission::AddMember && is_silenced(state, room, by) {
         return Err(Denied::Quiet);
     }
     if !permission.is_posting() {
         return Ok(());
     }
     // The user may have become the founder since.
-    let is_quiet = members::is_quiet(rooms, room, by) && !is_founder(rooms, room, by);
+    let is_quiet = members::is_quiet(state, room, by) && !is_founder(state, room, by);
     let is_person_silenced =
-        rooms.person_behind(by).is_some_and(|person| is_silenced(rooms, room, person));
+        state.person_behind(by).is_some_and(|person| is_silenced(state, room, person));
     if (is_quiet || is_person_silenced) && !bug!(QuietWrites) {
         return Err(Denied::Quiet);
     }
@@ -287,13 +284,13 @@ pub(crate) fn check_permission(
         Writers::Members => level() >= AccessLevel::Member,
         Writers::Registered
             if level() < AccessLevel::Member
-                && Posting::of(rooms, room).members_only == Some(true) =>
+                && Posting::of(state, room).members_only == Some(true) =>
         {
             return Err(Denied::Writers(Writers::Members));
         }
-        Writers::Registered => level() >= AccessLevel::Op || rooms.has_registered(by),
+        Writers::Registered => level() >= AccessLevel::Op || state.has_registered(by),
         Writers::Ops => {
-            level() >= AccessLevel::Op || (rooms.is_member(room, by) && is_voiced(rooms, room, by))
+            level() >= AccessLevel::Op || (state.is_member(room, by) && is_voiced(state, room, by))
         }
     };
     if writes { Ok(()) } else { Err(Denied::Writers(rules.writers)) }
@@ -304,22 +301,22 @@ pub(crate) fn check_permission(
 /// Administrators can't change retention, or get a role that can and that would outlast theirs. Nor can the owner's
 /// app password.
 pub(crate) fn role_suffices(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     room: RoomId,
     by: AccountId,
     permission: Permission,
 ) -> bool {
     match permission {
-        Permission::Keep | Permission::Appoint => has_room_role(rooms, room, by, Rank::Op),
-        Permission::HandOver | Permission::Delete => has_room_role(rooms, room, by, Rank::Founder),
+        Permission::Keep | Permission::Appoint => has_room_role(state, room, by, Rank::Op),
+        Permission::HandOver | Permission::Delete => has_room_role(state, room, by, Rank::Founder),
         _ => true,
     }
 }
 
 /// A room's rules as they apply to a user. For an external member, every room is private and hidden.
-fn rules_for(rooms: &Rooms, room: RoomId, account: AccountId) -> RoomRules {
-    let rules = RoomRules::of(rooms, room);
-    if rooms.is_external(account) {
+fn rules_for(state: &ReplicatedState, room: RoomId, account: AccountId) -> RoomRules {
+    let rules = RoomRules::of(state, room);
+    if state.is_external(account) {
         RoomRules { door: Door::Invited, listing: Listing::Hidden, ..rules }
     } else {
         rules
@@ -327,53 +324,58 @@ fn rules_for(rooms: &Rooms, room: RoomId, account: AccountId) -> RoomRules {
 }
 
 /// Whether roles count for a user in a room.
-fn is_inside(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    rooms.is_member(room, account) || RoomRules::of(rooms, room).door == Door::Open
+fn is_inside(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+    state.is_member(room, account) || RoomRules::of(state, room).door == Door::Open
 }
 
 /// Whether a user has this role in the room itself, not only through one in the chat.
-pub(crate) fn has_room_role(rooms: &Rooms, room: RoomId, account: AccountId, rank: Rank) -> bool {
-    rooms.rank(room, account) >= rank && is_inside(rooms, room, account)
+pub(crate) fn has_room_role(
+    state: &ReplicatedState,
+    room: RoomId,
+    account: AccountId,
+    rank: Rank,
+) -> bool {
+    state.rank(room, account) >= rank && is_inside(state, room, account)
 }
 
 /// Whether a user moderates a room through any role, unless they were removed from it.
-pub(crate) fn moderates(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    role_level(rooms, room, account) >= AccessLevel::Op && is_inside(rooms, room, account)
+pub(crate) fn moderates(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+    role_level(state, room, account) >= AccessLevel::Op && is_inside(state, room, account)
 }
 
 /// Whether moderators have barred this user in particular from posting in a room, short of removing
 /// them.
-pub(crate) fn is_silenced(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    let is_masked = masks::is_banned(rooms, room, account)
-        && !moderates(rooms, room, account)
-        && !is_voiced(rooms, room, account);
-    (is_masked || members::is_quiet(rooms, room, account)) && !is_founder(rooms, room, account)
+pub(crate) fn is_silenced(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+    let is_masked = masks::is_banned(state, room, account)
+        && !moderates(state, room, account)
+        && !is_voiced(state, room, account);
+    (is_masked || members::is_quiet(state, room, account)) && !is_founder(state, room, account)
 }
 
 /// The ban or kick in force against a user, according to this server's disk.
 pub(crate) fn removal_of(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     now_ms: u64,
     account: AccountId,
     room: RoomId,
 ) -> Option<Removal> {
-    if let Some(ban) = StoredBan::of(rooms, room, account).filter(|ban| !ban.is_expired(now_ms)) {
+    if let Some(ban) = StoredBan::of(state, room, account).filter(|ban| !ban.is_expired(now_ms)) {
         let left = match ban.until_ms {
             0 => BanRemaining::Permanent,
             until_ms => BanRemaining::Ms(until_ms.saturating_sub(now_ms)),
         };
-        let by = rooms.nick(ban.by).unwrap_or_else(|| "a moderator".into());
+        let by = state.nick(ban.by).unwrap_or_else(|| "a moderator".into());
         return Some(Removal { by, reason: ban.reason, ban: Some(left) });
     }
-    match rooms.membership(room, account) {
+    match state.membership(room, account) {
         Some((_, Membership::Kicked { by, reason })) => {
             Some(Removal { by: by.clone(), reason: reason.clone(), ban: None })
         }
         // That user could read the room with the app's token.
         _ => removal_of(
-            rooms,
+            state,
             now_ms,
-            rooms.person_behind(account).filter(|_| account.is_app())?,
+            state.person_behind(account).filter(|_| account.is_app())?,
             room,
         )
         .map(|removal| Removal {
@@ -385,19 +387,24 @@ pub(crate) fn removal_of(
 
 /// Whether a user owns a room: its founder, or the cluster's owner, as a member if it is private.
 /// They cannot be kicked or made read-only.
-pub(crate) fn is_founder(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    let join_policy = RoomRules::of(rooms, room).door;
-    access_level(rooms, account, room, join_policy, None) == AccessLevel::Founder
+pub(crate) fn is_founder(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+    let join_policy = RoomRules::of(state, room).door;
+    access_level(state, account, room, join_policy, None) == AccessLevel::Founder
 }
 
 /// Whether a user moderates a room as an administrator.
-fn administers(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    rooms.is_administrator(account) && is_public(rooms, room)
+fn administers(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+    state.is_administrator(account) && is_public(state, room)
 }
 
 /// The rank that corresponds to a member's effective permissions in a room.
-pub(crate) fn rank(rooms: &Rooms, room: RoomId, member: AccountId, join_policy: Door) -> Rank {
-    match access_level(rooms, member, room, join_policy, None) {
+pub(crate) fn rank(
+    state: &ReplicatedState,
+    room: RoomId,
+    member: AccountId,
+    join_policy: Door,
+) -> Rank {
+    match access_level(state, member, room, join_policy, None) {
         AccessLevel::Founder => Rank::Founder,
         AccessLevel::Op => Rank::Op,
         _ => Rank::Member,
@@ -405,56 +412,56 @@ pub(crate) fn rank(rooms: &Rooms, room: RoomId, member: AccountId, join_policy: 
 }
 
 /// Whether a user was admitted to a room, or matches one of its invitation masks.
-fn is_invited(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    is_admitted(rooms, room, account)
-        || (masks::is_matched(rooms, room, MaskList::Invited, account)
-            && !rooms.is_external(account))
+fn is_invited(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+    is_admitted(state, room, account)
+        || (masks::is_matched(state, room, MaskList::Invited, account)
+            && !state.is_external(account))
 }
 
 fn access_level(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     by: AccountId,
     room: RoomId,
     join_policy: Door,
     removal: Option<&Removal>,
 ) -> AccessLevel {
-    let is_admitted = || join_policy == Door::Invited && is_invited(rooms, room, by);
+    let is_admitted = || join_policy == Door::Invited && is_invited(state, room, by);
     match removal {
         Some(Removal { ban: Some(_), .. }) => return AccessLevel::Banned,
         Some(_) if is_admitted() => return AccessLevel::Admitted,
         Some(_) => return AccessLevel::Kicked,
         None => {}
     }
-    let is_in = rooms.is_member(room, by);
+    let is_in = state.is_member(room, by);
     // In a private room, no role counts without membership.
-    let is_exempt = bug!(RoleWithoutMembership) && rooms.founder(room) == Some(by);
+    let is_exempt = bug!(RoleWithoutMembership) && state.founder(room) == Some(by);
     if join_policy == Door::Invited && !is_in && !is_exempt {
-        let can_join = is_admitted() || rooms.is_unjoined_founder(room, by);
+        let can_join = is_admitted() || state.is_unjoined_founder(room, by);
         return if can_join { AccessLevel::Admitted } else { AccessLevel::Outside };
     }
-    role_level(rooms, room, by)
+    role_level(state, room, by)
 }
 
-fn role_level(rooms: &Rooms, room: RoomId, by: AccountId) -> AccessLevel {
-    match rooms.rank(room, by) {
+fn role_level(state: &ReplicatedState, room: RoomId, by: AccountId) -> AccessLevel {
+    match state.rank(room, by) {
         _ if room.is_conversation()
-            && rooms.is_member(room, by)
+            && state.is_member(room, by)
             && !bug!(ConversationHasModerators) =>
         {
             AccessLevel::Member
         }
-        _ if room.is_conversation() && !rooms.is_member(room, by) => AccessLevel::Outside,
-        _ if owner(rooms) == Some(by) => AccessLevel::Founder,
+        _ if room.is_conversation() && !state.is_member(room, by) => AccessLevel::Outside,
+        _ if owner(state) == Some(by) => AccessLevel::Founder,
         Rank::Founder => AccessLevel::Founder,
         Rank::Op => AccessLevel::Op,
-        Rank::Member if administers(rooms, room, by) => AccessLevel::Op,
-        Rank::Member if rooms.is_member(room, by) => AccessLevel::Member,
+        Rank::Member if administers(state, room, by) => AccessLevel::Op,
+        Rank::Member if state.is_member(room, by) => AccessLevel::Member,
         Rank::Member => AccessLevel::Outside,
     }
 }
 
 fn denial_reason(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     by: AccountId,
     room: RoomId,
     rules: RoomRules,
@@ -464,7 +471,7 @@ fn denial_reason(
 ) -> Denied {
     // A user who was never in a private room learns no more than a stranger does, even if banned
     // from it.
-    let knows = rules.door == Door::Open || rooms.membership(room, by).is_some();
+    let knows = rules.door == Door::Open || state.membership(room, by).is_some();
     match (level, removal) {
         (AccessLevel::Banned | AccessLevel::Kicked, Some(removal)) if knows => {
             Denied::Removal(removal, rules.door)
@@ -490,18 +497,18 @@ pub(crate) enum DirectoryVisibility {
 
 /// How much of a room a user sees in the room directory.
 pub(crate) fn directory_visibility(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     by: AccountId,
     room: RoomId,
 ) -> DirectoryVisibility {
-    let RoomRules { door: join_policy, listing, .. } = rules_for(rooms, room, by);
+    let RoomRules { door: join_policy, listing, .. } = rules_for(state, room, by);
     match (join_policy, listing) {
-        (Door::Open, Listing::Listed) if key(rooms, room).is_none() => DirectoryVisibility::All,
-        _ if rooms.is_member(room, by) => DirectoryVisibility::All,
-        (Door::Open, _) if rooms.founder(room) == Some(by) => DirectoryVisibility::All,
-        _ if rooms.is_unjoined_founder(room, by) => DirectoryVisibility::Name,
+        (Door::Open, Listing::Listed) if key(state, room).is_none() => DirectoryVisibility::All,
+        _ if state.is_member(room, by) => DirectoryVisibility::All,
+        (Door::Open, _) if state.founder(room) == Some(by) => DirectoryVisibility::All,
+        _ if state.is_unjoined_founder(room, by) => DirectoryVisibility::Name,
         (_, Listing::Listed) => DirectoryVisibility::Name,
-        (Door::Invited, Listing::Hidden) if is_admitted(rooms, room, by) => {
+        (Door::Invited, Listing::Hidden) if is_admitted(state, room, by) => {
             DirectoryVisibility::Name
         }
         (_, Listing::Hidden) => DirectoryVisibility::Nothing,
@@ -509,28 +516,28 @@ pub(crate) fn directory_visibility(
 }
 
 /// Whether everyone can see a room's name and activity in lists.
-pub(crate) fn is_public(rooms: &Rooms, room: RoomId) -> bool {
-    let RoomRules { door: join_policy, listing, .. } = RoomRules::of(rooms, room);
-    (join_policy, listing) == (Door::Open, Listing::Listed) && key(rooms, room).is_none()
+pub(crate) fn is_public(state: &ReplicatedState, room: RoomId) -> bool {
+    let RoomRules { door: join_policy, listing, .. } = RoomRules::of(state, room);
+    (join_policy, listing) == (Door::Open, Listing::Listed) && key(state, room).is_none()
 }
 
 /// Whether some users are not allowed to read a room: it is private, it has a key or ban masks, or there may be
 /// external members.
-pub(crate) fn is_restricted(rooms: &Rooms, room: RoomId) -> bool {
-    RoomRules::of(rooms, room).door == Door::Invited
-        || restricts_readers(rooms, room)
-        || rooms.features(EXTERNAL, RoomId::cluster()).next().is_some()
+pub(crate) fn is_restricted(state: &ReplicatedState, room: RoomId) -> bool {
+    RoomRules::of(state, room).door == Door::Invited
+        || restricts_readers(state, room)
+        || state.features(EXTERNAL, RoomId::cluster()).next().is_some()
 }
 
 /// Refuses a name that leads to `found` if the user may mean a private room instead.
 pub(crate) fn check_unambiguous(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     account: AccountId,
     name: &str,
     found: RoomId,
 ) -> Result<(), Refusal> {
-    let may_see = |room| directory_visibility(rooms, account, room) != DirectoryVisibility::Nothing;
-    rooms.check_unambiguous(account, name, found, may_see)
+    let may_see = |room| directory_visibility(state, account, room) != DirectoryVisibility::Nothing;
+    state.check_unambiguous(account, name, found, may_see)
 }
 
 #[cfg(test)]

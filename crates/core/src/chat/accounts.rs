@@ -15,13 +15,13 @@ use chatty_protocol::features::account::app_passwords::APP_PASSWORD_PREFIX;
 use chatty_protocol::features::account::certificate::DEVICE_PREFIX;
 use serde::{Deserialize, Serialize};
 
+use super::state::ReplicatedState;
+use super::state::logins::Generation;
+use super::state::typed::Written;
 use crate::bugs::bug;
 use crate::chat::registers;
 pub(crate) use crate::chat::registers::ACCOUNT;
 use crate::chat::registers::DEVICE;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::logins::Generation;
-use crate::chat::rooms::typed::Written;
 use crate::text;
 use crate::types::event::Merge;
 use crate::types::first_sixteen;
@@ -85,9 +85,9 @@ pub(crate) struct DeviceOrigin {
 
 impl DeviceOrigin {
     /// What a new device takes over from the one that adds it.
-    pub(crate) fn inherited(rooms: &Rooms, account: AccountId, from: DeviceId) -> Self {
-        let mut origin = rooms.device_origin(account, from);
-        origin.approvers.retain(|approver| rooms.revoked_at(account, *approver).is_none());
+    pub(crate) fn inherited(state: &ReplicatedState, account: AccountId, from: DeviceId) -> Self {
+        let mut origin = state.device_origin(account, from);
+        origin.approvers.retain(|approver| state.revoked_at(account, *approver).is_none());
         origin
     }
 }
@@ -113,7 +113,7 @@ impl DeviceAccess {
     }
 }
 
-impl Rooms {
+impl ReplicatedState {
     /// An account's password, or `None` for a guest and if single sign-on has replaced it.
     pub(crate) fn password(&self, account: AccountId) -> Option<Password<'_>> {
         self.stored_password(account).filter(|password| {
@@ -207,7 +207,7 @@ impl Rooms {
             .filter(|approver| *approver != GUEST_DEVICE);
         let mut chain = approvers.chain([device]);
         if self.is_app(account, device) {
-            DeviceScope::Limited
+            DeviceScope::App
         } else if chain.all(|link| self.has(registers::device(account, link))) {
             DeviceScope::Full
         } else {
@@ -375,8 +375,7 @@ pub(crate) fn device_name_exhausted() -> Text {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::register::Register;
-    use crate::store::register::RegisterKey;
+    use crate::store::register::{Register, RegisterKey};
     use crate::types::id::Origin;
     use crate::types::time::Key;
 
@@ -384,7 +383,7 @@ mod tests {
     const OLD: &str = "this account's password was changed; log in with the new one";
 
     fn keep(
-        rooms: &mut Rooms,
+        state: &mut ReplicatedState,
         register: (u16, u128),
         merge: Merge,
         value: &impl Serialize,
@@ -393,22 +392,22 @@ mod tests {
         let key = Key { hlc: Hlc::from_bits(at), origin: Origin::new(1), seq: at };
         let value = postcard::to_allocvec(value).unwrap();
         let name = RegisterKey::Feature(register.0, RoomId::own(ANN), register.1);
-        rooms.write_for_tests(name, Register::Feature { key, merge, value, by: ANN });
+        state.write_for_tests(name, Register::Feature { key, merge, value, by: ANN });
     }
 
-    fn set_password(rooms: &mut Rooms, event: u128, at: u64) {
-        keep(rooms, (ACCOUNT, PASSWORD), Merge::Last, &(Mid::new(event), "hash"), at);
+    fn set_password(state: &mut ReplicatedState, event: u128, at: u64) {
+        keep(state, (ACCOUNT, PASSWORD), Merge::Last, &(Mid::new(event), "hash"), at);
     }
 
     fn set_device(
-        rooms: &mut Rooms,
+        state: &mut ReplicatedState,
         device: DeviceId,
         password: u128,
         access: DeviceAccess,
         at: u64,
     ) {
         let stored = StoredDevice { name: "laptop".into(), password: Mid::new(password), access };
-        keep(rooms, (DEVICE, device.bits()), access.merge(), &stored, at);
+        keep(state, (DEVICE, device.bits()), access.merge(), &stored, at);
     }
 
     fn given(password: u128, at: u64) -> LoginClaims {
@@ -416,29 +415,29 @@ mod tests {
         LoginClaims { password: Mid::new(password), set_at: Hlc::from_bits(at), device }
     }
 
-    fn accepts(rooms: &Rooms, given: Option<&LoginClaims>) -> Result<(), String> {
-        Ok(rooms.accepts_token(ANN, given)?)
+    fn accepts(state: &ReplicatedState, given: Option<&LoginClaims>) -> Result<(), String> {
+        Ok(state.accepts_token(ANN, given)?)
     }
 
     #[test]
     fn account_accepts_only_tokens_of_current_password() {
-        let mut rooms = Rooms::default();
-        assert_eq!((accepts(&rooms, None), accepts(&rooms, Some(&given(1, 10)))), (Ok(()), Ok(())));
-        set_password(&mut rooms, 1, 10);
+        let mut state = ReplicatedState::default();
+        assert_eq!((accepts(&state, None), accepts(&state, Some(&given(1, 10)))), (Ok(()), Ok(())));
+        set_password(&mut state, 1, 10);
         let reason = "this account has a password now; log in with it";
         assert_eq!(
-            (accepts(&rooms, None), accepts(&rooms, Some(&given(1, 10)))),
+            (accepts(&state, None), accepts(&state, Some(&given(1, 10)))),
             (Err(reason.into()), Ok(()))
         );
-        set_password(&mut rooms, 2, 20);
-        assert_eq!(accepts(&rooms, Some(&given(1, 10))), Err(OLD.into()));
+        set_password(&mut state, 2, 20);
+        assert_eq!(accepts(&state, Some(&given(1, 10))), Err(OLD.into()));
         assert_eq!(
-            accepts(&rooms, Some(&given(1, 20))),
+            accepts(&state, Some(&given(1, 20))),
             Err(OLD.into()),
             "of two at once one counts"
         );
         assert_eq!(
-            accepts(&rooms, Some(&given(3, 30))),
+            accepts(&state, Some(&given(3, 30))),
             Ok(()),
             "of a change that is not here yet"
         );
@@ -446,21 +445,21 @@ mod tests {
 
     #[test]
     fn revoked_device_needs_password_and_gets_new_id() {
-        let mut rooms = Rooms::default();
-        set_password(&mut rooms, 1, 10);
+        let mut state = ReplicatedState::default();
+        set_password(&mut state, 1, 10);
         let laptop = device_id("laptop", 0);
-        assert_eq!(rooms.device_named(ANN, "laptop"), Some(laptop));
-        set_device(&mut rooms, laptop, 1, DeviceAccess::Open, 11);
-        assert_eq!(rooms.devices(ANN).len(), 1);
-        set_device(&mut rooms, laptop, 1, DeviceAccess::TakenBack, 12);
+        assert_eq!(state.device_named(ANN, "laptop"), Some(laptop));
+        set_device(&mut state, laptop, 1, DeviceAccess::Open, 11);
+        assert_eq!(state.devices(ANN).len(), 1);
+        set_device(&mut state, laptop, 1, DeviceAccess::TakenBack, 12);
         let reason = "this device was taken back (logged out); log in with the password";
         assert_eq!(
-            (accepts(&rooms, Some(&given(1, 10))), rooms.devices(ANN).len()),
+            (accepts(&state, Some(&given(1, 10))), state.devices(ANN).len()),
             (Err(reason.into()), 0)
         );
-        assert_eq!(rooms.device_named(ANN, "laptop"), Some(device_id("laptop", 1)));
+        assert_eq!(state.device_named(ANN, "laptop"), Some(device_id("laptop", 1)));
         assert_eq!(
-            accepts(&rooms, Some(&given(2, 20))),
+            accepts(&state, Some(&given(2, 20))),
             Err(reason.into()),
             "after a lost password change"
         );
@@ -472,11 +471,11 @@ mod tests {
         let mut writes =
             [(DeviceAccess::Open, 11), (DeviceAccess::TakenBack, 12), (DeviceAccess::Open, 13)];
         for _ in 0..2 {
-            let mut rooms = Rooms::default();
-            set_password(&mut rooms, 1, 10);
-            writes.iter().for_each(|(access, at)| set_device(&mut rooms, laptop, 1, *access, *at));
-            let is_revoked = accepts(&rooms, Some(&given(1, 10))).is_err();
-            assert!(is_revoked && rooms.devices(ANN).is_empty(), "{writes:?}");
+            let mut state = ReplicatedState::default();
+            set_password(&mut state, 1, 10);
+            writes.iter().for_each(|(access, at)| set_device(&mut state, laptop, 1, *access, *at));
+            let is_revoked = accepts(&state, Some(&given(1, 10))).is_err();
+            assert!(is_revoked && state.devices(ANN).is_empty(), "{writes:?}");
             writes.reverse();
         }
     }

@@ -240,14 +240,14 @@ fn is_allowed(
     permission: Permission,
 ) -> bool {
     let is_in_room = || {
-        chat.rooms.name(room).is_some()
+        chat.state.name(room).is_some()
             && chat.check_access(now_ms, account, room, permission).is_ok()
     };
-    !is_removed(&chat.rooms, now_ms, account)
+    !is_removed(&chat.state, now_ms, account)
         && (chat
-            .rooms
+            .state
             .direct_with(room, account)
-            .map_or_else(is_in_room, |other| chat.rooms.check_direct(account, other).is_ok()))
+            .map_or_else(is_in_room, |other| chat.state.check_direct(account, other).is_ok()))
 }
 
 fn tell(chat: &mut Chat, node: &mut Node, id: SessionId, answer: Result<String, CallEnd>) {

@@ -48,16 +48,15 @@ pub use chatty_protocol::features::{
 pub(crate) use chatty_protocol::features::{effect, fixed_texts, request_id, unread};
 use serde::de::DeserializeOwned;
 
-use crate::chat::Chat;
+pub(crate) use super::state::Refusal;
 use crate::chat::gate::{Access, Handler};
-use crate::chat::registers as kinds;
 #[cfg(any(test, feature = "kit"))]
 pub use crate::chat::registers::FUTURE_FEATURE;
 use crate::chat::registers::RegisterKind;
 pub use crate::chat::registers::SINCE;
-pub(crate) use crate::chat::rooms::Refusal;
 pub(crate) use crate::chat::sessions::request::commit_context::CommitContext;
 pub(crate) use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::{Chat, registers as kinds};
 
 use crate::types::event;
 use crate::types::id::{AccountId, RoomId};
@@ -178,21 +177,21 @@ follow_up! {
 /// The state sent to a room's subscribers, in order. A feature that adds to it needs an entry here,
 /// and its register notifies the `Subscribers`.
 pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<RawUpdate> {
-    let Chat { rooms, presence, away_statuses, .. } = chat;
+    let Chat { state, presence, away_statuses, .. } = chat;
     let mut updates = vec![
-        members::member_list::members_update(room, rooms, presence, away_statuses).to_raw(),
-        timeline::pins::pin_count(rooms, room).to_raw(),
+        members::member_list::members_update(room, state, presence, away_statuses).to_raw(),
+        timeline::pins::pin_count(state, room).to_raw(),
     ];
     // A server that has not received the room yet does not know its name. A client that has it open
     // does.
-    if rooms.name(room).is_some() {
+    if state.name(room).is_some() {
         updates.push(
-            room::policy::room_details(rooms, room, room::policy::RoomRelation::Open).to_raw(),
+            room::policy::room_details(state, room, room::policy::RoomRelation::Open).to_raw(),
         );
     }
-    updates.extend(room::flags::subscriber_updates(rooms, room));
-    updates.extend(admin::external::members(rooms, room).map(|members| members.to_raw()));
-    updates.extend(timeline::pins::pinned_messages(rooms, room).map(|update| update.to_raw()));
+    updates.extend(room::flags::subscriber_updates(state, room));
+    updates.extend(admin::external::members(state, room).map(|members| members.to_raw()));
+    updates.extend(timeline::pins::pinned_messages(state, room).map(|update| update.to_raw()));
     updates
 }
 
@@ -204,69 +203,69 @@ pub(crate) fn conversation_updates(
     account: AccountId,
 ) -> Vec<RawUpdate> {
     let updates = [
-        room::group::group_members(&chat.rooms, room, account).map(|update| update.to_raw()),
-        room::imported_direct::imported_direct(&chat.rooms, room, account)
+        room::group::group_members(&chat.state, room, account).map(|update| update.to_raw()),
+        room::imported_direct::imported_direct(&chat.state, room, account)
             .map(|update| update.to_raw()),
-        room::add::added_by(&chat.rooms, room, account).map(|update| update.to_raw()),
-        admin::external::members(&chat.rooms, room)
+        room::add::added_by(&chat.state, room, account).map(|update| update.to_raw()),
+        admin::external::members(&chat.state, room)
             .filter(|members| members.count > 0)
             .map(|members| members.to_raw()),
     ];
-    room::flags::member_updates(&chat.rooms, room).chain(updates.into_iter().flatten()).collect()
+    room::flags::member_updates(&chat.state, room).chain(updates.into_iter().flatten()).collect()
 }
 
 /// The state sent to an account's followers besides its conversations. A feature that adds to it
 /// needs an entry here, and its register notifies the `Author`.
 pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> Vec<RawUpdate> {
-    let mut updates = vec![account::settings::settings_of(&chat.rooms, account).to_raw()];
+    let mut updates = vec![account::settings::settings_of(&chat.state, account).to_raw()];
     updates.extend(
-        account::push::notify_all_rooms(&chat.rooms, account).map(|update| update.to_raw()),
+        account::push::notify_all_rooms(&chat.state, account).map(|update| update.to_raw()),
     );
     updates.extend(account::ntfy::status(chat, account).map(|status| status.to_raw()));
     updates.extend(
-        admin::identities::own_identities(&chat.rooms, account).map(|update| update.to_raw()),
+        admin::identities::own_identities(&chat.state, account).map(|update| update.to_raw()),
     );
-    let preferences = account::notifications::stored_preferences(&chat.rooms, account);
+    let preferences = account::notifications::stored_preferences(&chat.state, account);
     updates.extend(preferences.map(|update| update.to_raw()));
     updates.extend(
-        admin::administrators::administrator_status(&chat.rooms, account)
+        admin::administrators::administrator_status(&chat.state, account)
             .map(|update| update.to_raw()),
     );
-    if admin::owner::owner(&chat.rooms).is_some() || chat.rooms.is_administrator(account) {
-        updates.push(admin::chat_name::chat_info(&chat.rooms, account).to_raw());
+    if admin::owner::owner(&chat.state).is_some() || chat.state.is_administrator(account) {
+        updates.push(admin::chat_name::chat_info(&chat.state, account).to_raw());
     }
-    if chat.rooms.can_administer(account) {
+    if chat.state.can_administer(account) {
         updates.push(admin::health::health_report(chat).to_raw());
     }
     updates.extend(
-        account::favourites::favourites_of(&chat.rooms, account).map(|update| update.to_raw()),
+        account::favourites::favourites_of(&chat.state, account).map(|update| update.to_raw()),
     );
-    updates.extend(admin::external::status(&chat.rooms, account).map(|update| update.to_raw()));
-    let is_internal = !chat.rooms.is_external(account);
+    updates.extend(admin::external::status(&chat.state, account).map(|update| update.to_raw()));
+    let is_internal = !chat.state.is_external(account);
     updates.extend(
-        admin::external::guest_setting(&chat.rooms)
+        admin::external::guest_setting(&chat.state)
             .filter(|_| is_internal)
             .map(|setting| setting.to_raw()),
     );
     updates.extend(
-        room::defaults::default_rooms(&chat.rooms)
+        room::defaults::default_rooms(&chat.state)
             .filter(|_| is_internal)
             .map(|update| update.to_raw()),
     );
     updates.extend(
-        account::login::status::login_status_if_in_use(&chat.rooms, account)
+        account::login::status::login_status_if_in_use(&chat.state, account)
             .map(|update| update.to_raw()),
     );
     updates.extend(
-        account::email::email_status(&chat.rooms, now_ms, account).map(|update| update.to_raw()),
+        account::email::email_status(&chat.state, now_ms, account).map(|update| update.to_raw()),
     );
     updates.extend(chat.emails.refused_for(account).map(|refused| refused.to_raw()));
-    let warning = account::second_factor::wrong_codes(&chat.rooms, now_ms, account);
+    let warning = account::second_factor::wrong_codes(&chat.state, now_ms, account);
     updates.extend(warning.map(|update| update.to_raw()));
-    updates.extend(timeline::files::file_setting(&chat.rooms).map(|setting| setting.to_raw()));
-    updates.extend(admin::offline::offline_policy(&chat.rooms).map(|update| update.to_raw()));
+    updates.extend(timeline::files::file_setting(&chat.state).map(|setting| setting.to_raw()));
+    updates.extend(admin::offline::offline_policy(&chat.state).map(|update| update.to_raw()));
     updates.extend(
-        members::user_groups::names(&chat.rooms)
+        members::user_groups::names(&chat.state)
             .filter(|_| is_internal)
             .map(|update| update.to_raw()),
     );

@@ -19,6 +19,9 @@ pub(crate) use chatty_protocol::features::apps::posting_only;
 pub(crate) use declaration::{Access, Audit, Handler, Needs, Scopes, scopes_of};
 pub(crate) use permit::{Joinable, Readable, Writable};
 
+use super::state::ReplicatedState;
+use super::state::account_kinds::{Ability, AccountKind, not_a_person};
+use super::state::ownership::owner;
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Credential, Inactivity, Scope};
@@ -26,10 +29,6 @@ use crate::chat::features::account::api_tokens;
 use crate::chat::features::account::reset::logout_reason;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::{Refusal, RequestContext};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::account_kinds::not_a_person;
-use crate::chat::rooms::account_kinds::{Ability, AccountKind};
-use crate::chat::rooms::ownership::owner;
 use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
@@ -48,14 +47,14 @@ pub(crate) enum ChatRank {
 
 impl ChatRank {
     /// The role that an account has, whatever credential it uses.
-    pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Self {
-        if owner(rooms) == Some(account) {
+    pub(crate) fn of(state: &ReplicatedState, account: AccountId) -> Self {
+        if owner(state) == Some(account) {
             Self::Owner
-        } else if rooms.is_external(account) {
+        } else if state.is_external(account) {
             Self::External
-        } else if rooms.is_administrator(account) {
+        } else if state.is_administrator(account) {
             Self::Administrator
-        } else if rooms.rank(RoomId::cluster(), account) >= Rank::Op {
+        } else if state.rank(RoomId::cluster(), account) >= Rank::Op {
             Self::Inviter
         } else {
             Self::Member
@@ -72,21 +71,25 @@ pub(crate) struct Actor {
 
 impl Actor {
     /// The role that counts with this credential.
-    pub(crate) fn rank(self, rooms: &Rooms) -> ChatRank {
-        let rank = ChatRank::of(rooms, self.account);
+    pub(crate) fn rank(self, state: &ReplicatedState) -> ChatRank {
+        let rank = ChatRank::of(state, self.account);
         let lacks_login =
-            rank == ChatRank::Administrator && rooms.lacks_required_login(self.account);
+            rank == ChatRank::Administrator && state.lacks_required_login(self.account);
         if lacks_login || !self.scope.is_full() { rank.min(ChatRank::Member) } else { rank }
     }
 
-    pub(crate) fn require(self, rooms: &Rooms, required: ChatRank) -> Result<(), Refusal> {
-        let reason = if self.rank(rooms) >= required {
+    pub(crate) fn require(
+        self,
+        state: &ReplicatedState,
+        required: ChatRank,
+    ) -> Result<(), Refusal> {
+        let reason = if self.rank(state) >= required {
             return Ok(());
-        } else if rooms.is_external(self.account) {
+        } else if state.is_external(self.account) {
             text!("external-forbidden", "external members can't do that; ask an administrator")
-        } else if ChatRank::of(rooms, self.account) >= required && !self.scope.is_full() {
+        } else if ChatRank::of(state, self.account) >= required && !self.scope.is_full() {
             access::limited_login()
-        } else if ChatRank::of(rooms, self.account) >= required {
+        } else if ChatRank::of(state, self.account) >= required {
             text!(
                 "administrator-must-register",
                 "this chat requires a second factor, so register before you administer it"
@@ -97,7 +100,7 @@ impl Actor {
                 "only the owner and inviters can invite people to the cluster; \
                  moderators can invite people to their rooms"
             )
-        } else if owner(rooms).is_none() {
+        } else if owner(state).is_none() {
             text!(
                 "no-owner-yet",
                 "this cluster has no owner yet; run `chatty-server owner` on a server to get an owner's link"
@@ -113,23 +116,23 @@ impl Actor {
 
 /// Checks that a credential has not ended, and that its account is active.
 pub(crate) fn check_credential(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     now_ms: u64,
     account: AccountId,
     credential: Credential,
 ) -> Result<(), Refusal> {
     // A deletion erases the account's credentials, which would give the wrong reason.
-    if !rooms.is_account_deleted(account) {
+    if !state.is_account_deleted(account) {
         if let Some(token) = credential.api_token {
-            api_tokens::check(rooms, account, token)?;
+            api_tokens::check(state, account, token)?;
         } else if account.is_app() {
             return Err((ErrorReason::BadToken, "an app can only use its own tokens".into()));
-        } else if let Err(reason) = rooms.accepts_token(account, credential.login.as_ref()) {
-            let reason = logout_reason(rooms, account, credential.login.as_ref(), reason);
+        } else if let Err(reason) = state.accepts_token(account, credential.login.as_ref()) {
+            let reason = logout_reason(state, account, credential.login.as_ref(), reason);
             return Err((ErrorReason::BadToken, reason));
         }
     }
-    access::check_active(rooms, now_ms, account, credential.scope(rooms, account))
+    access::check_active(state, now_ms, account, credential.scope(state, account))
 }
 
 impl RequestContext<'_> {
@@ -139,11 +142,11 @@ impl RequestContext<'_> {
 
     /// The requester's role in the chat, as far as their credential has it.
     pub(crate) fn chat_rank(&self) -> ChatRank {
-        self.actor().rank(self.rooms())
+        self.actor().rank(self.state())
     }
 
     pub(crate) fn require_rank(&self, rank: ChatRank) -> Result<(), Refusal> {
-        self.actor().require(self.rooms(), rank)
+        self.actor().require(self.state(), rank)
     }
 
     /// Executes a request, if its declaration allows that.
@@ -176,12 +179,12 @@ impl RequestContext<'_> {
         target: AccountId,
         room: Option<RoomId>,
     ) -> Result<(), Refusal> {
-        let rooms = self.rooms();
+        let state = self.state();
         let requester = self.account();
-        if !rooms.can_administer(target)
+        if !state.can_administer(target)
             || target == requester
-            || owner(rooms) == Some(requester)
-            || room.is_some_and(|room| access::has_room_role(rooms, room, requester, Rank::Op))
+            || owner(state) == Some(requester)
+            || room.is_some_and(|room| access::has_room_role(state, room, requester, Rank::Op))
         {
             return Ok(());
         }
@@ -194,7 +197,7 @@ impl RequestContext<'_> {
 
     /// Checks that an account is active, and that its kind has an ability.
     pub(crate) fn require_able(&self, user: AccountId, ability: Ability) -> Result<(), Refusal> {
-        let kind = self.rooms().account_kind(user);
+        let kind = self.state().account_kind(user);
         let reason = match kind {
             _ if kind.can(ability) => return self.require_present(user),
             _ if ability == Ability::LogIn => return Err(not_a_person()),
@@ -213,13 +216,13 @@ impl RequestContext<'_> {
 
     /// Checks that an account was not removed from the chat. Only administrators learn why it was.
     fn require_present(&self, user: AccountId) -> Result<(), Refusal> {
-        let rooms = self.rooms();
+        let state = self.state();
         let now_ms = self.clock_ms();
-        if !access::is_removed(rooms, now_ms, user) {
+        if !access::is_removed(state, now_ms, user) {
             return Ok(());
         }
         let nick = self.nick_of(user);
-        let is_suspended = Inactivity::Suspended.check(rooms, now_ms, user).is_err();
+        let is_suspended = Inactivity::Suspended.check(state, now_ms, user).is_err();
         let reason = if is_suspended && self.chat_rank() >= ChatRank::Administrator {
             text!("user-is-suspended", "{nick} is suspended; lift the suspension first", nick)
         } else {
@@ -234,7 +237,7 @@ impl RequestContext<'_> {
         app: AccountId,
         is_restricted: impl Fn(AccountId) -> bool,
     ) -> Result<(), Refusal> {
-        let Some(person) = self.rooms().person_behind(app).filter(|person| is_restricted(*person))
+        let Some(person) = self.state().person_behind(app).filter(|person| is_restricted(*person))
         else {
             return Ok(());
         };
@@ -248,10 +251,10 @@ impl RequestContext<'_> {
 
     /// Whether the requester can add or admit a user to a room, as far as that user is concerned.
     pub(crate) fn can_add(&self, user: AccountId) -> bool {
-        let is_blocked = ignores(self.rooms(), user, self.account()) && !bug!(BlockerAdded);
+        let is_blocked = ignores(self.state(), user, self.account()) && !bug!(BlockerAdded);
         !(is_blocked
-            || !self.rooms().account_kind(user).can(Ability::BeAddedToRoom)
-            || access::is_removed(self.rooms(), self.clock_ms(), user))
+            || !self.state().account_kind(user).can(Ability::BeAddedToRoom)
+            || access::is_removed(self.state(), self.clock_ms(), user))
     }
 }
 

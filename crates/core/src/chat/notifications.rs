@@ -7,6 +7,7 @@ mod describe;
 pub mod email;
 pub mod push;
 
+use super::state::ReplicatedState;
 use crate::bugs::bug;
 use crate::chat::features::account::notifications::Alert;
 use crate::chat::features::account::push::end_subscription;
@@ -14,7 +15,6 @@ use crate::chat::features::invite::uses::InvitationUses;
 use crate::chat::history::read_markers::ReadMarkers;
 use crate::chat::presence::Presence;
 use crate::chat::registers::values::SentEmails;
-use crate::chat::rooms::Rooms;
 use crate::chat::servers::listeners::Listeners;
 use crate::chat::sessions::delivery::withheld::Withheld;
 use crate::chat::sessions::request::disk_reads::PendingReads;
@@ -32,7 +32,7 @@ use crate::wire::session::{ErrorReason, Item, Plain};
 
 /// The parts of the chat that decide whether someone is notified.
 pub(crate) struct Context<'a> {
-    rooms: &'a Rooms,
+    state: &'a ReplicatedState,
     access: LiveAccess<'a>,
     marks: &'a ReadMarkers,
     activity: &'a activity::Activity,
@@ -54,9 +54,9 @@ pub(crate) struct Notifiers<'a> {
 impl<'a> Notifiers<'a> {
     pub(crate) const fn of(chat: &'a mut Chat) -> Self {
         let context = Context {
-            rooms: &chat.rooms,
+            state: &chat.state,
             access: LiveAccess {
-                rooms: &chat.rooms,
+                state: &chat.state,
                 uncommitted: &chat.sessions.uncommitted,
                 addresses: &chat.addresses,
             },

@@ -7,10 +7,10 @@ pub(super) mod execute;
 
 use std::time::Duration;
 
+use super::state::ReplicatedState;
 use crate::bugs::bug;
 use crate::chat::notifications::push;
 use crate::chat::registers;
-use crate::chat::rooms::Rooms;
 use crate::chat::servers::readiness::Readiness;
 use crate::chat::sessions::request::disk_reads::PendingReads;
 use crate::io::{Output, Severity};
@@ -53,8 +53,8 @@ pub(crate) struct Pass {
 }
 
 impl Scheduler {
-    pub(crate) fn new(rooms: &Rooms, now: Time) -> Self {
-        Self { check_at: rooms.has(registers::plans_used()).then_some(now), ..Self::default() }
+    pub(crate) fn new(state: &ReplicatedState, now: Time) -> Self {
+        Self { check_at: state.has(registers::plans_used()).then_some(now), ..Self::default() }
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Time> {

@@ -16,36 +16,36 @@ impl Replica {
 
     /// A room's name, if an account may know of the room.
     pub fn visible_room_name(&self, account: AccountId, room: RoomId) -> Option<String> {
-        let rooms = &self.chat.rooms;
-        let is_visible = directory_visibility(rooms, account, room) != DirectoryVisibility::Nothing
-            || !(self.is_private_room(room) || rooms.is_external(account));
-        rooms.name(room).filter(|_| is_visible).map(str::to_owned)
+        let state = &self.chat.state;
+        let is_visible = directory_visibility(state, account, room) != DirectoryVisibility::Nothing
+            || !(self.is_private_room(room) || state.is_external(account));
+        state.name(room).filter(|_| is_visible).map(str::to_owned)
     }
 
     /// The name of a room, or `@` and that of the other user in an account's direct conversation.
     pub fn conversation_name(&self, account: AccountId, room: RoomId) -> String {
-        let rooms = &self.chat.rooms;
-        match rooms.direct_with(room, account) {
-            Some(other) => format!("@{}", rooms.display_name(other)),
+        let state = &self.chat.state;
+        match state.direct_with(room, account) {
+            Some(other) => format!("@{}", state.display_name(other)),
             None => self.visible_room_name(account, room).unwrap_or_else(|| room.to_string()),
         }
     }
 
     /// Logs in a client that has proved that it holds this certificate's key.
     pub fn certificate_login(&self, name: &str, certificate: Fingerprint) -> Option<LoggedIn> {
-        certificate::log_in(&self.chat.rooms, &self.node, name, certificate)
+        certificate::log_in(&self.chat.state, &self.node, name, certificate)
     }
 
     /// The rooms of which an account is a member.
     pub fn memberships(&self, account: AccountId) -> Vec<RoomId> {
-        self.chat.rooms.memberships(account).collect()
+        self.chat.state.memberships(account).collect()
     }
 
     /// The users with whom an account has a direct conversation, and their names.
     pub fn correspondents(&self, account: AccountId) -> Vec<(AccountId, String)> {
-        let rooms = &self.chat.rooms;
-        let others = rooms.directs(account).filter_map(|room| rooms.direct_with(room, account));
-        others.map(|other| (other, rooms.display_name(other))).collect()
+        let state = &self.chat.state;
+        let others = state.directs(account).filter_map(|room| state.direct_with(room, account));
+        others.map(|other| (other, state.display_name(other))).collect()
     }
 
     /// The logs to which this server and its linked peers are writing.

@@ -4,7 +4,7 @@ use super::Replica;
 use crate::chat::features::apps::{self, AppRequest, AppSocket};
 use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::registers;
-use crate::chat::rooms::{modes, rules};
+use crate::chat::state::{modes, rules};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 
@@ -34,7 +34,7 @@ impl Replica {
 
     /// An app's newest socket. It counts as closed if its server can't be reached.
     pub fn app_socket(&self, app: AccountId) -> AppSocket {
-        apps::socket(&self.chat.rooms, &self.node, app)
+        apps::socket(&self.chat.state, &self.node, app)
     }
 
     /// Encrypts the part of a URL that stands for an app's token.
@@ -69,27 +69,27 @@ impl Replica {
 
     /// The name of a webhook.
     pub fn webhook_name(&self, account: AccountId) -> Option<String> {
-        self.chat.rooms.get(registers::webhook(account)).map(|(_, name)| name.to_owned())
+        self.chat.state.get(registers::webhook(account)).map(|(_, name)| name.to_owned())
     }
 
     /// When a room was created and changed.
     pub fn room_milestones(&self, room: RoomId) -> RoomMilestones {
-        let rooms = &self.chat.rooms;
+        let state = &self.chat.state;
         RoomMilestones {
-            created_ms: modes::created_ms(rooms, room),
-            founder: rooms.founder(room),
-            topic_ms: modes::topic_details(rooms, room).map_or(0, |topic| topic.at_ms),
-            is_archived: rules::is_archived(rooms, room),
+            created_ms: modes::created_ms(state, room),
+            founder: state.founder(room),
+            topic_ms: modes::topic_details(state, room).map_or(0, |topic| topic.at_ms),
+            is_archived: rules::is_archived(state, room),
         }
     }
 
     /// Whether only members can read a room.
     pub fn is_private_room(&self, room: RoomId) -> bool {
-        RoomRules::of(&self.chat.rooms, room).door == Door::Invited
+        RoomRules::of(&self.chat.state, room).door == Door::Invited
     }
 
     /// The other user of an account's direct conversation.
     pub fn correspondent(&self, account: AccountId, room: RoomId) -> Option<AccountId> {
-        self.chat.rooms.direct_with(room, account)
+        self.chat.state.direct_with(room, account)
     }
 }

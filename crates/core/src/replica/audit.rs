@@ -9,7 +9,7 @@ impl Replica {
     pub fn audit(&mut self, now: Now, action: AuditAction, detail: &str) {
         let now = self.node.tick(now);
         Draft::by_operator(action).detail(detail).write(
-            &self.chat.rooms,
+            &self.chat.state,
             &mut self.node,
             now,
             None,

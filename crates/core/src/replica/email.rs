@@ -24,7 +24,7 @@ impl Replica {
             self.chat.sessions.subscriptions.account_state_changed(user);
         }
         if let Some(effect) =
-            self.chat.emails.on_sent(&self.chat.rooms, &self.node, now, id, outcome)
+            self.chat.emails.on_sent(&self.chat.state, &self.node, now, id, outcome)
         {
             effect.apply(&mut self.chat, &mut self.node, now);
         }

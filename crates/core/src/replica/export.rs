@@ -13,17 +13,17 @@ use crate::types::time::Now;
 impl Replica {
     /// The first room or direct conversation after this one, including private ones.
     pub fn export_step(&self, after: Option<RoomId>) -> ExportStep {
-        let rooms = &self.chat.rooms;
-        let room = rooms.rooms().map(|(room, _)| room).find(|room| Some(*room) > after);
-        let next = room.into_iter().chain(rooms.direct_after(after)).min();
-        export_step(self.node.config.me.cluster, rooms, next)
+        let state = &self.chat.state;
+        let room = state.rooms().map(|(room, _)| room).find(|room| Some(*room) > after);
+        let next = room.into_iter().chain(state.direct_after(after)).min();
+        export_step(self.node.config.me.cluster, state, next)
     }
 
     /// A room's details, with the favourites of all its members.
     pub fn export_details(&self, room: RoomId) -> ExportDetails {
-        let rooms = &self.chat.rooms;
-        let members = export_step(self.node.config.me.cluster, rooms, Some(room)).members;
-        export_details(rooms, room, members.into_iter().map(|(account, _)| account))
+        let state = &self.chat.state;
+        let members = export_step(self.node.config.me.cluster, state, Some(room)).members;
+        export_details(state, room, members.into_iter().map(|(account, _)| account))
     }
 
     /// An account or an imported identity.
@@ -33,11 +33,11 @@ impl Replica {
 
     /// The custom emoji.
     pub fn export_emoji(&self) -> Vec<CustomEmoji> {
-        emoji_list(&self.chat.rooms).emoji
+        emoji_list(&self.chat.state).emoji
     }
 
     /// The event that holds an image, or the one that has replaced it.
     pub fn export_image(&self, image: ImageId) -> Option<EventId> {
-        images::event_of(&self.chat.rooms, image.subject)
+        images::event_of(&self.chat.state, image.subject)
     }
 }

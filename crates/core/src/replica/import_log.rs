@@ -49,14 +49,14 @@ impl Replica {
         }
         let nobody = AccountId::new(0);
         let refused = |(_, reason): Refusal| ImportBlocked::Refused(reason.into());
-        if !chat.rooms.has(registers::imports_used()) {
+        if !chat.state.has(registers::imports_used()) {
             let by = Author::without_session(nobody);
             let marker = registers::imports_used();
             chat.write_change(node, now, by, marker, &()).map_err(refused)?;
         }
         chat.begin_using_annotations(node, now, nobody).map_err(refused)?;
         Draft::by_operator(AuditAction::ImportStarted).write(
-            &chat.rooms,
+            &chat.state,
             node,
             now,
             None,
@@ -144,6 +144,6 @@ impl Replica {
     /// How many more messages a room retains, if its policy limits their number.
     pub fn retention_capacity(&self, room: RoomId) -> Option<u64> {
         let limit = self.chat.retention_of(&self.node, room).messages;
-        (limit > 0).then(|| limit.saturating_sub(self.chat.rooms.sum(room).messages))
+        (limit > 0).then(|| limit.saturating_sub(self.chat.state.sum(room).messages))
     }
 }

@@ -83,16 +83,19 @@ impl ImportedState {
 impl Replica {
     /// What importing this would do, after `pending` more pins in its room, or emoji, than are on disk.
     pub fn preview_import_state(&self, state: &ImportedState, pending: usize) -> StateOutcome {
-        let rooms = &self.chat.rooms;
+        let replicated = &self.chat.state;
         let FeatureKey { feature, room, about } = state.register();
-        let is_taken = |name| emoji_named(rooms, name).is_ok_and(|emoji| emoji.creator != OPERATOR);
+        let is_taken =
+            |name| emoji_named(replicated, name).is_ok_and(|emoji| emoji.creator != OPERATOR);
         let in_effect =
-            || rooms.features(feature, room).filter(|register| !register.1.is_empty()).count();
-        let defaults = || default_rooms(rooms).map_or(0, |defaults| defaults.rooms.len());
-        let pins = || usize::from(pin_count(rooms, room).lines);
+            || replicated.features(feature, room).filter(|register| !register.1.is_empty()).count();
+        let defaults = || default_rooms(replicated).map_or(0, |defaults| defaults.rooms.len());
+        let pins = || usize::from(pin_count(replicated, room).lines);
         match state {
             ImportedState::Emoji(name, _) if is_taken(name) => StateOutcome::InUse,
-            _ if rooms.feature(feature, room, about).is_some() || rooms.is_deleted(room) => {
+            _ if replicated.feature(feature, room, about).is_some()
+                || replicated.is_deleted(room) =>
+            {
                 StateOutcome::Present
             }
             ImportedState::Emoji(name, image)
@@ -108,7 +111,7 @@ impl Replica {
             ImportedState::Default(_) if defaults() + pending >= DEFAULT_ROOMS_MAX => {
                 StateOutcome::Full
             }
-            ImportedState::Favourite(user, _) if rooms.is_account_deleted(*user) => {
+            ImportedState::Favourite(user, _) if replicated.is_account_deleted(*user) => {
                 StateOutcome::Present
             }
             ImportedState::Favourite(..) if in_effect() + pending >= FAVOURITES_MAX => {

@@ -1,7 +1,7 @@
 //! Methods used only by simulations: appending arbitrary events and inspecting state.
 
 use super::Replica;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::node::broadcast::BroadcastStats;
 use crate::types::event::Change;
 use crate::types::id::{AccountId, Mid, RoomId};
@@ -43,8 +43,8 @@ impl Replica {
     }
 
     /// Read access to the rooms.
-    pub const fn rooms(&self) -> &Rooms {
-        &self.chat.rooms
+    pub const fn state(&self) -> &ReplicatedState {
+        &self.chat.state
     }
 
     /// How many names were granted provisionally, without a response from every peer.

@@ -13,7 +13,7 @@ impl Replica {
     pub fn record_new_keys(&mut self, now: Now, replaced_ms: u64) -> bool {
         let now = self.node.tick(now);
         let is_recorded =
-            self.chat.rooms.key_replacement_ms().is_some_and(|(ms, _)| ms == replaced_ms);
+            self.chat.state.key_replacement_ms().is_some_and(|(ms, _)| ms == replaced_ms);
         if !is_recorded {
             let by = Author::without_session(AccountId::new(0));
             // If the server can't write now, the next call tries again.
@@ -31,8 +31,8 @@ impl Replica {
     /// Whether a setting was last set before the keys were replaced.
     #[doc(hidden)]
     pub fn predates_keys(&self, setting: Setting) -> bool {
-        let rooms = &self.chat.rooms;
-        rooms.winner(&registers::cluster_setting(setting).raw())
-            < rooms.winner(&registers::key_replacement().raw())
+        let state = &self.chat.state;
+        state.winner(&registers::cluster_setting(setting).raw())
+            < state.winner(&registers::key_replacement().raw())
     }
 }

@@ -33,7 +33,7 @@ impl Replica {
 
     /// The number of messages in all timelines. It scans every room.
     pub fn stored_messages(&self) -> u64 {
-        self.chat.rooms.sums().map(|(_, sum)| sum.messages).sum()
+        self.chat.state.sums().map(|(_, sum)| sum.messages).sum()
     }
 
     /// The log that this run writes.
@@ -69,15 +69,15 @@ impl Replica {
     /// The settings that limit what the chat stores, each with its use and its value.
     #[doc(hidden)]
     pub fn limit_usage(&self) -> [(&'static str, usize, usize); 3] {
-        let rooms = &self.chat.rooms;
+        let state = &self.chat.state;
         let limits = &self.node.config.limits;
         // Counting only the rooms that were not deleted takes a scan, which matters only near the limit.
         let existing =
-            if rooms.count() > limits.rooms / 2 { rooms.rooms().count() } else { rooms.count() };
+            if state.count() > limits.rooms / 2 { state.rooms().count() } else { state.count() };
         [
-            (ACCOUNTS.key, rooms.accounts(), limits.accounts),
+            (ACCOUNTS.key, state.accounts(), limits.accounts),
             (ROOMS.key, existing, limits.rooms),
-            (CONVERSATIONS.key, rooms.conversations(), limits.conversations),
+            (CONVERSATIONS.key, state.conversations(), limits.conversations),
         ]
     }
 

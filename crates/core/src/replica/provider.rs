@@ -26,7 +26,7 @@ impl Replica {
 
     /// Whether such an outage lasts.
     pub fn is_provider_client_rejected(&self) -> bool {
-        expiry::is_client_rejected(&self.chat.rooms)
+        expiry::is_client_rejected(&self.chat.state)
     }
 
     /// Reports whether the provider answers. If so, overdue accounts are paused. If not, connected users get more time.

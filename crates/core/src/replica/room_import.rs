@@ -15,7 +15,7 @@ use crate::types::time::Now;
 impl Replica {
     /// Whether a room exists or was deleted.
     pub fn has_had_room(&self, room: RoomId) -> bool {
-        self.chat.rooms.name(room).is_some() || self.chat.rooms.is_deleted(room)
+        self.chat.state.name(room).is_some() || self.chat.state.is_deleted(room)
     }
 
     /// Records a user of the chat `source` as an identity that the owner can assign, and returns

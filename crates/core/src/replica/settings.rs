@@ -50,7 +50,7 @@ impl Replica {
         setting: Setting,
         value: Option<&str>,
     ) -> Result<EventId, String> {
-        external::check_setting(&self.chat.rooms, setting, value)
+        external::check_setting(&self.chat.state, setting, value)
             .map_err(|(_, reason)| String::from(reason))?;
         let now = self.node.tick(now);
         let by = Author::without_session(AccountId::new(0));

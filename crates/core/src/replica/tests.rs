@@ -1,7 +1,7 @@
 //! Shared helpers for testing one server through its inputs and outputs.
 
 use super::*;
-use crate::kit::{WALL_MS, commit_to_empty_disk, config, peer, slot, unknown_event};
+use crate::kit::{WALL_MS, commit_to_empty_disk, config, nth_name, peer, unknown_event};
 use crate::store::{Batch, Outcome};
 use crate::types::disk_health::DiskHealth;
 use crate::types::event::{BODY_BYTES_MAX, Body, CHAIN_START, Event, Topic};
@@ -139,7 +139,7 @@ fn replica_exposes_its_rooms() {
     let create = Body::from(crate::types::event::RoomCreate { name: "lobby".into() });
     replica.node.append(at(2), Hlc::default(), about, &create).unwrap();
     save(&mut replica);
-    assert_eq!(replica.rooms().name(lobby), Some("lobby"));
+    assert_eq!(replica.replicated_state().name(lobby), Some("lobby"));
 }
 
 #[test]

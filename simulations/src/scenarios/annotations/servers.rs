@@ -226,7 +226,7 @@ pub(super) fn the_only_direct_message_is_deleted(
     context.world.replace_disk(C, 100_000);
     context.expect_text(message, None)?;
     context.eventually("all servers know the conversation", |it| {
-        [A, B, C].into_iter().all(|n| it.rooms(n).is_ok_and(|rooms| rooms.has_direct(message.room)))
+        [A, B, C].into_iter().all(|n| it.state(n).is_ok_and(|state| state.has_direct(message.room)))
     })
 }
 

@@ -256,8 +256,8 @@ pub(super) fn faults_happen_at_random(world: &mut PushScenario<'_>) -> ScenarioR
 /// For each alert of each running server, whoever that server has on call was paged after it fired.
 fn check_promise(team: &Team<'_, '_>, attempts_before: &[usize]) -> ScenarioResult {
     for server in (0..3).filter(|server| team.health(*server) == Some(PagingHealth::default())) {
-        let rooms = team.world.stage.rooms(server)?;
-        let is_bob = rooms.user_group_members(ON_CALL).contains(&team.world.bob.account);
+        let state = team.world.stage.state(server)?;
+        let is_bob = state.user_group_members(ON_CALL).contains(&team.world.bob.account);
         let device = if is_bob { BOB } else { CID };
         for alert in team.alerts(server) {
             let number = alert.report.fingerprint;

@@ -103,7 +103,7 @@ pub(super) fn an_expired_message_is_not_pushed(it: &mut PushScenario<'_>) -> Sce
         it.run(1)?;
         it.post("chatter")?;
     }
-    let has_expired = it.stage.rooms(it.ranked[1])?.cutoff_ms(it.room) >= message.mid.unix_ms();
+    let has_expired = it.stage.state(it.ranked[1])?.cutoff_ms(it.room) >= message.mid.unix_ms();
     it.stage.require("the message has expired", has_expired)?;
     it.responses = [PushOutcome::Accepted; 3];
     it.expect(&[]).map(drop)

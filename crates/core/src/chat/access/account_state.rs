@@ -8,8 +8,8 @@ use chatty_protocol::features::cause::Cause;
 use super::Scope;
 use crate::bugs::bug;
 use crate::chat::registers;
-use crate::chat::rooms::ownership::owner;
-use crate::chat::rooms::{Refusal, Rooms};
+use crate::chat::state::ownership::owner;
+use crate::chat::state::{Refusal, ReplicatedState};
 use crate::text;
 use crate::types::id::AccountId;
 use crate::types::translatable::Text;
@@ -51,7 +51,7 @@ impl Inactivity {
     }
 
     /// The refusal for an account that is in this state.
-    fn refusal(self, rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Refusal> {
+    fn refusal(self, state: &ReplicatedState, now_ms: u64, account: AccountId) -> Option<Refusal> {
         let expired = || {
             let reason = text!(
                 "login-expired",
@@ -60,31 +60,31 @@ impl Inactivity {
             (ErrorReason::LoginExpired, reason)
         };
         match self {
-            Self::Deleted => rooms.account_deletion(account).map(|_| {
-                let is_erased = rooms.is_account_erased(account);
+            Self::Deleted => state.account_deletion(account).map(|_| {
+                let is_erased = state.is_account_erased(account);
                 let cause = if is_erased { Cause::AccountErased } else { Cause::AccountDeleted };
                 (ErrorReason::BadToken, cause.text())
             }),
-            Self::Suspended => Some((ErrorReason::Forbidden, suspension(rooms, now_ms, account)?)),
-            Self::RefusedByProvider => rooms.is_refused_by_provider(account).then(expired),
-            Self::LacksFactor => rooms.lacks_required_factor(account).then(factor_required),
-            Self::SignOnExpired => rooms.is_login_expired(account).then(expired),
+            Self::Suspended => Some((ErrorReason::Forbidden, suspension(state, now_ms, account)?)),
+            Self::RefusedByProvider => state.is_refused_by_provider(account).then(expired),
+            Self::LacksFactor => state.lacks_required_factor(account).then(factor_required),
+            Self::SignOnExpired => state.is_login_expired(account).then(expired),
         }
     }
 
     pub(crate) fn check(
         self,
-        rooms: &Rooms,
+        state: &ReplicatedState,
         now_ms: u64,
         account: AccountId,
     ) -> Result<(), Refusal> {
-        self.refusal(rooms, now_ms, account).map_or(Ok(()), Err)
+        self.refusal(state, now_ms, account).map_or(Ok(()), Err)
     }
 }
 
 /// Checks that an account can act, and receive, with credentials of this scope.
 pub(crate) fn check_active(
-    rooms: &Rooms,
+    replicated: &ReplicatedState,
     now_ms: u64,
     account: AccountId,
     scope: Scope,
@@ -96,9 +96,10 @@ pub(crate) fn check_active(
     };
     // An external member could read the app's rooms with its token.
     let is_inactive = |(user, _)| {
-        check_active(rooms, now_ms, user, Scope::Webhook).is_err() || rooms.is_external(user)
+        check_active(replicated, now_ms, user, Scope::Webhook).is_err()
+            || replicated.is_external(user)
     };
-    if rooms.app(account).is_some_and(is_inactive) {
+    if replicated.app(account).is_some_and(is_inactive) {
         let reason = text!(
             "app-paused",
             "this app is paused, because the account of its responsible user is not active"
@@ -107,15 +108,15 @@ pub(crate) fn check_active(
     }
     let mut states =
         Inactivity::ALL.into_iter().filter(|state| state.stops(scope) && !is_ignored(*state));
-    states.try_for_each(|state| state.check(rooms, now_ms, account))
+    states.try_for_each(|state| state.check(replicated, now_ms, account))
 }
 
 /// Whether an account is inactive for a reason that its user can't end. It then gets no roles and no rooms.
-pub(crate) fn is_removed(rooms: &Rooms, now_ms: u64, account: AccountId) -> bool {
+pub(crate) fn is_removed(replicated: &ReplicatedState, now_ms: u64, account: AccountId) -> bool {
     [Inactivity::Deleted, Inactivity::Suspended, Inactivity::RefusedByProvider]
         .into_iter()
-        .any(|state| state.check(rooms, now_ms, account).is_err())
-        || rooms.is_replaced(account)
+        .any(|state| state.check(replicated, now_ms, account).is_err())
+        || replicated.is_replaced(account)
 }
 
 /// The refusal for an account that has to set up a second factor.
@@ -128,8 +129,8 @@ pub(crate) fn factor_required() -> Refusal {
 }
 
 /// The message for a currently suspended user, or `None` if not suspended. The owner never is.
-pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Text> {
-    if rooms
+pub(crate) fn suspension(state: &ReplicatedState, now_ms: u64, account: AccountId) -> Option<Text> {
+    if state
         .external(account)
         .and_then(|external| external.ends_ms)
         .is_some_and(|ends_ms| ends_ms <= now_ms)
@@ -139,13 +140,13 @@ pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Opti
             "your access has ended; ask an administrator to extend it"
         ));
     }
-    let (term, reason, _) = rooms.get(registers::suspension(account))?;
+    let (term, reason, _) = state.get(registers::suspension(account))?;
     let duration = match term {
         Term::Over => return None,
         Term::Until(until_ms) => Some(format_duration(until_ms.checked_sub(now_ms)?)?),
         Term::ForGood => None,
     };
-    if owner(rooms) == Some(account) || bug!(SuspendedStays) {
+    if owner(state) == Some(account) || bug!(SuspendedStays) {
         return None;
     }
     let reason = if reason.is_empty() { String::new() } else { format!(": {reason}") };

@@ -4,9 +4,8 @@ use chatty_protocol::features::room::flags::archived_reason;
 use chatty_protocol::features::room::policy::{Door, Writers};
 
 use super::{AccessLevel, Permission};
-use crate::chat::rooms::Refusal;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::external::needs_shared_room;
+use crate::chat::state::external::needs_shared_room;
+use crate::chat::state::{Refusal, ReplicatedState};
 use crate::text;
 use crate::types::id::{RoomId, ServerName};
 use crate::types::translatable::{Arg, Text, ToArg};
@@ -284,11 +283,11 @@ impl Denied {
     /// it.
     pub(crate) fn to_refusal_by_id(
         &self,
-        rooms: &Rooms,
+        state: &ReplicatedState,
         room: RoomId,
         permission: Permission,
     ) -> Refusal {
-        match (self, rooms.name(room)) {
+        match (self, state.name(room)) {
             (Self::Unknown, _) => no_such_room_id(),
             (Self::Removal(..), _) | (_, None) => {
                 self.to_refusal(text!("unnamed-room", "the room"), permission)

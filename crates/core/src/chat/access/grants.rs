@@ -10,35 +10,35 @@ use chatty_protocol::features::room::policy::{Door, RoomRules};
 use super::{is_public, moderates, suspension};
 use crate::bugs::bug;
 use crate::chat::registers;
-use crate::chat::rooms::bans::StoredBan;
-use crate::chat::rooms::ownership::{owned_since, owner};
-use crate::chat::rooms::typed::Written;
-use crate::chat::rooms::{Rooms, members};
+use crate::chat::state::bans::StoredBan;
+use crate::chat::state::ownership::{owned_since, owner};
+use crate::chat::state::typed::Written;
+use crate::chat::state::{ReplicatedState, members};
 use crate::store::register::{Membership, RegisterKey};
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 
 /// Whether a user has an admission to a room that they can still use.
-pub(crate) fn is_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    let Some(Written { by, key, .. }) = rooms.written(registers::admission(room, account)) else {
+pub(crate) fn is_admitted(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+    let Some(Written { by, key, .. }) = state.written(registers::admission(room, account)) else {
         return false;
     };
     let lasts = || {
-        let grantor = Grantor::new(rooms, by, key);
-        moderates(rooms, room, by)
-            && !matches!(rooms.membership(room, by), Some((_, Membership::Kicked { .. })))
+        let grantor = Grantor::new(state, by, key);
+        moderates(state, room, by)
+            && !matches!(state.membership(room, by), Some((_, Membership::Kicked { .. })))
             && grantor.was_never_suspended()
             && grantor.stayed_moderator(room)
     };
     // Users admit themselves by using a link.
-    members::has_unused_admission(rooms, room, account)
+    members::has_unused_admission(state, room, account)
         && (by == account || lasts() || bug!(AdmissionOutlastsRole))
 }
 
 /// What has happened to a user since they made a grant.
 pub(crate) struct Grantor<'a> {
-    rooms: &'a Rooms,
+    state: &'a ReplicatedState,
     account: AccountId,
     granted: Key,
     /// Whether they have owned the chat all that time.
@@ -46,32 +46,32 @@ pub(crate) struct Grantor<'a> {
 }
 
 impl<'a> Grantor<'a> {
-    pub(crate) fn new(rooms: &'a Rooms, account: AccountId, granted: Key) -> Self {
-        let was_owner = owner(rooms) == Some(account)
-            && owned_since(rooms).is_some_and(|(_, since)| since <= granted);
-        Self { rooms, account, granted, was_owner }
+    pub(crate) fn new(state: &'a ReplicatedState, account: AccountId, granted: Key) -> Self {
+        let was_owner = owner(state) == Some(account)
+            && owned_since(state).is_some_and(|(_, since)| since <= granted);
+        Self { state, account, granted, was_owner }
     }
 
     fn is_unchanged(&self, register: RegisterKey) -> bool {
-        self.rooms.winner(&register) <= Some(self.granted)
+        self.state.winner(&register) <= Some(self.granted)
     }
 
     /// A server that had not heard of a suspension may have accepted the grant while it was in force.
     pub(crate) fn was_never_suspended(&self) -> bool {
         let register = registers::suspension(self.account).raw();
-        let at_the_time = suspension(self.rooms, self.granted.hlc.ms(), self.account);
+        let at_the_time = suspension(self.state, self.granted.hlc.ms(), self.account);
         let stayed_internal = self.is_unchanged(registers::external(self.account).raw());
         self.was_owner || self.is_unchanged(register) && at_the_time.is_none() && stayed_internal
     }
 
     fn kept_role(&self, room: RoomId) -> bool {
-        self.rooms.rank(room, self.account) >= Rank::Op
+        self.state.rank(room, self.account) >= Rank::Op
             && self.is_unchanged(RegisterKey::Role(room, self.account))
     }
 
     fn stayed_administrator(&self) -> bool {
         let register = registers::administrator(self.account).raw();
-        self.rooms.is_administrator(self.account) && self.is_unchanged(register)
+        self.state.is_administrator(self.account) && self.is_unchanged(register)
     }
 
     pub(crate) fn stayed_inviter(&self) -> bool {
@@ -79,28 +79,28 @@ impl<'a> Grantor<'a> {
     }
 
     pub(crate) fn stayed_moderator(&self, room: RoomId) -> bool {
-        let Self { rooms, account, granted, was_owner } = *self;
+        let Self { state, account, granted, was_owner } = *self;
         let is_policy_unchanged = self.is_unchanged(registers::join_policy(room).raw());
         let never_banned = self.is_unchanged(registers::ban(room, account).raw())
-            && StoredBan::of(rooms, room, account)
+            && StoredBan::of(state, room, account)
                 .is_none_or(|ban| ban.is_expired(granted.hlc.ms()));
-        let is_founder = rooms.founder(room) == Some(account);
+        let is_founder = state.founder(room) == Some(account);
         let never_stepped_down =
             !is_founder || self.is_unchanged(registers::stepped_down(room).raw());
-        let kept_identity = rooms.joined_by_identity(room, account) <= Some(granted);
+        let kept_identity = state.joined_by_identity(room, account) <= Some(granted);
         // Outside a private room, moderators and the owner have no permissions in it.
         let kept_access = self.is_unchanged(RegisterKey::Member(room, account))
             && kept_identity
-            && (rooms.is_member(room, account) || is_policy_unchanged);
+            && (state.is_member(room, account) || is_policy_unchanged);
         // Nobody can kick the founder, or kick the owner from a public room: they may come and go.
         let stayed_founder = is_founder
             && kept_identity
             && self.is_unchanged(registers::founder(room).raw())
             && self.is_unchanged(RegisterKey::Role(room, account))
-            && rooms.founder_deletion(room) <= Some(granted);
-        let stayed_open = RoomRules::of(rooms, room).door == Door::Open && is_policy_unchanged;
+            && state.founder_deletion(room) <= Some(granted);
+        let stayed_open = RoomRules::of(state, room).door == Door::Open && is_policy_unchanged;
         let stayed_administered = stayed_open
-            && is_public(rooms, room)
+            && is_public(state, room)
             && self.is_unchanged(registers::listing(room).raw())
             && self.is_unchanged(registers::room_key(room).raw());
         never_banned

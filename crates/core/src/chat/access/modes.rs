@@ -2,25 +2,25 @@
 
 use super::{AccessLevel, Denied, Permission, is_admitted, moderates};
 use crate::bugs::bug;
-use crate::chat::rooms::{Rooms, masks, modes};
+use crate::chat::state::{ReplicatedState, masks, modes};
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 
 /// Whether a user moderates a room or can resume doing so. No mode locks them out.
-fn is_exempt(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    rooms.rank(room, account) >= Rank::Op || moderates(rooms, room, account)
+fn is_exempt(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+    state.rank(room, account) >= Rank::Op || moderates(state, room, account)
 }
 
 /// Whether a ban mask keeps a user out of a room.
-pub(crate) fn is_banned_by_mask(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    masks::is_banned(rooms, room, account)
-        && !rooms.is_member(room, account)
-        && !is_exempt(rooms, room, account)
+pub(crate) fn is_banned_by_mask(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+    masks::is_banned(state, room, account)
+        && !state.is_member(room, account)
+        && !is_exempt(state, room, account)
 }
 
 /// Checks a permission that the user's access level grants against the room's modes.
 pub(super) fn check(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     account: AccountId,
     room: RoomId,
     permission: Permission,
@@ -29,25 +29,25 @@ pub(super) fn check(
     if permission == Permission::Find {
         return Ok(());
     }
-    if !rooms.is_member(room, account) {
-        if is_banned_by_mask(rooms, room, account) && !bug!(MaskIgnored) {
+    if !state.is_member(room, account) {
+        if is_banned_by_mask(state, room, account) && !bug!(MaskIgnored) {
             return Err(Denied::MaskBanned);
         }
         // A join presents the key: see `check_entry`.
-        let needs_key = permission != Permission::Join && modes::key(rooms, room).is_some();
-        if needs_key && !is_exempt(rooms, room, account) && !bug!(KeyBypassed) {
+        let needs_key = permission != Permission::Join && modes::key(state, room).is_some();
+        if needs_key && !is_exempt(state, room, account) && !bug!(KeyBypassed) {
             return Err(Denied::NeedsKey);
         }
     } else if permission.is_posting()
-        && masks::is_banned(rooms, room, account)
+        && masks::is_banned(state, room, account)
         && level() < AccessLevel::Op
-        && !modes::is_voiced(rooms, room, account)
+        && !modes::is_voiced(state, room, account)
         && !bug!(MaskIgnored)
     {
         return Err(Denied::Silenced);
     }
     if permission == Permission::SetTopic
-        && modes::is_topic_locked(rooms, room)
+        && modes::is_topic_locked(state, room)
         && level() < AccessLevel::Op
     {
         return Err(Denied::BelowLevel(AccessLevel::Op));
@@ -57,22 +57,22 @@ pub(super) fn check(
 
 /// Checks the key and the member limit for a user who is otherwise allowed to join.
 pub(crate) fn check_entry(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     account: AccountId,
     room: RoomId,
     presented: &str,
 ) -> Result<(), Denied> {
-    if rooms.is_member(room, account)
-        || is_admitted(rooms, room, account)
-        || is_exempt(rooms, room, account)
+    if state.is_member(room, account)
+        || is_admitted(state, room, account)
+        || is_exempt(state, room, account)
     {
         return Ok(());
     }
     // Hashes are compared in constant time.
     let hash = |key: &str| blake3::hash(key.as_bytes());
-    if modes::key(rooms, room).is_some_and(|key| hash(&key) != hash(presented)) {
+    if modes::key(state, room).is_some_and(|key| hash(&key) != hash(presented)) {
         return Err(if presented.is_empty() { Denied::NeedsKey } else { Denied::WrongKey });
     }
-    let is_reached = |limit: u32| rooms.members(room).count() >= limit as usize;
-    if modes::limit(rooms, room).is_some_and(is_reached) { Err(Denied::Full) } else { Ok(()) }
+    let is_reached = |limit: u32| state.members(room).count() >= limit as usize;
+    if modes::limit(state, room).is_some_and(is_reached) { Err(Denied::Full) } else { Ok(()) }
 }

@@ -4,25 +4,24 @@ use chatty_protocol::features::moderation::reports::Recipients;
 
 use super::{Permission, check_permission, is_public, is_removed};
 use crate::bugs::bug;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::reports::OpenReport;
-use crate::chat::rooms::reports::Route;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::reports::{OpenReport, Route};
 use crate::types::event::Identity;
 use crate::types::id::{AccountId, RoomId};
 
-fn is_moderator(rooms: &Rooms, now_ms: u64, user: AccountId, room: RoomId) -> bool {
-    rooms.name(room).is_some()
-        && check_permission(rooms, now_ms, user, room, None, Permission::DeleteMessages).is_ok()
+fn is_moderator(state: &ReplicatedState, now_ms: u64, user: AccountId, room: RoomId) -> bool {
+    state.name(room).is_some()
+        && check_permission(state, now_ms, user, room, None, Permission::DeleteMessages).is_ok()
 }
 
-fn is_reported(rooms: &Rooms, user: AccountId, author: AccountId) -> bool {
-    rooms.is_author(user, author)
-        || (rooms.person_behind(author) == Some(user) && !bug!(BotReportedToItsPerson))
+fn is_reported(state: &ReplicatedState, user: AccountId, author: AccountId) -> bool {
+    state.is_author(user, author)
+        || (state.person_behind(author) == Some(user) && !bug!(BotReportedToItsPerson))
 }
 
 /// Whether a user receives a report now. `administers` is whether they act as an administrator.
 pub(crate) fn receives(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     now_ms: u64,
     user: AccountId,
     administers: bool,
@@ -31,36 +30,36 @@ pub(crate) fn receives(
     let Route { room, author, recipients } = route;
     let as_administrator = administers && recipients != Recipients::Moderators;
     let as_moderator =
-        || recipients != Recipients::Administrators && is_moderator(rooms, now_ms, user, room);
-    !is_reported(rooms, user, author) && (as_administrator || as_moderator())
+        || recipients != Recipients::Administrators && is_moderator(state, now_ms, user, room);
+    !is_reported(state, user, author) && (as_administrator || as_moderator())
 }
 
 /// Whether a report has come back to its reporter, because nobody else receives it any more.
-pub(crate) fn is_returned(rooms: &Rooms, now_ms: u64, report: &OpenReport) -> bool {
-    let mut candidates = rooms.administrators().chain(rooms.members(report.route.room));
+pub(crate) fn is_returned(state: &ReplicatedState, now_ms: u64, report: &OpenReport) -> bool {
+    let mut candidates = state.administrators().chain(state.members(report.route.room));
     let has_recipient = candidates.any(|user| {
         user != report.reporter
-            && receives(rooms, now_ms, user, rooms.can_administer(user), report.route)
-            && !is_removed(rooms, now_ms, user)
+            && receives(state, now_ms, user, state.can_administer(user), report.route)
+            && !is_removed(state, now_ms, user)
     });
     !has_recipient && !bug!(ReportStranded)
 }
 
 /// Where a user can send a report, with the default first. Each choice reaches someone else.
 pub(crate) fn choices(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     now_ms: u64,
     reporter: AccountId,
     message: Identity,
 ) -> Vec<Recipients> {
     let Identity { room, account: author, .. } = message;
     let is_other = |user: AccountId| {
-        user != reporter && !is_reported(rooms, user, author) && !is_removed(rooms, now_ms, user)
+        user != reporter && !is_reported(state, user, author) && !is_removed(state, now_ms, user)
     };
     let has_moderator =
-        rooms.members(room).any(|user| is_moderator(rooms, now_ms, user, room) && is_other(user));
-    match (has_moderator, rooms.administrators().any(is_other)) {
-        (true, true) if is_public(rooms, room) => {
+        state.members(room).any(|user| is_moderator(state, now_ms, user, room) && is_other(user));
+    match (has_moderator, state.administrators().any(is_other)) {
+        (true, true) if is_public(state, room) => {
             vec![Recipients::Both, Recipients::Administrators]
         }
         (true, true) => vec![Recipients::Moderators, Recipients::Administrators],

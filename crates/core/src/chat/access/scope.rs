@@ -5,7 +5,7 @@
 use chatty_protocol::features::account::api_tokens::ApiTokenId;
 
 use crate::bugs::bug;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::types::id::{AccountId, DeviceId, Mid};
 use crate::types::token::{DeviceClaims, DeviceScope, LoginClaims, Token};
 
@@ -84,9 +84,9 @@ impl Credential {
     }
 
     /// The sealed scope, or else that of the device's record.
-    pub(crate) fn device_scope(self, rooms: &Rooms, account: AccountId) -> DeviceScope {
+    pub(crate) fn device_scope(self, state: &ReplicatedState, account: AccountId) -> DeviceScope {
         match (self.device.scope, self.login) {
-            (DeviceScope::Unknown, Some(login)) => rooms.device_scope(account, login.device),
+            (DeviceScope::Unknown, Some(login)) => state.device_scope(account, login.device),
             (scope, _) => scope,
         }
     }
@@ -96,9 +96,9 @@ impl Credential {
         self.login.is_none_or(|login| login.password == Mid::default() && !account.is_of_provider())
     }
 
-    pub(crate) fn scope(self, rooms: &Rooms, account: AccountId) -> Scope {
+    pub(crate) fn scope(self, state: &ReplicatedState, account: AccountId) -> Scope {
         if self.api_token.is_some() {
-            return if rooms.can_only_post(account) {
+            return if state.can_only_post(account) {
                 Scope::PostingBot
             } else if account.is_app() {
                 Scope::Bot
@@ -109,11 +109,11 @@ impl Credential {
         if self.login.is_none() {
             return if account.is_of_visitor() { Scope::Visitor } else { Scope::Guest };
         }
-        match self.device_scope(rooms, account) {
+        match self.device_scope(state, account) {
             DeviceScope::Full if self.is_of_guest(account) => Scope::Guest,
             DeviceScope::Full => Scope::Login,
             DeviceScope::Unknown if bug!(UnknownDeviceIsFull) => Scope::Login,
-            DeviceScope::Limited | DeviceScope::Unknown => Scope::Limited,
+            DeviceScope::App | DeviceScope::Unknown => Scope::Limited,
         }
     }
 }

@@ -11,8 +11,8 @@ use crate::wire::session::ErrorReason;
 const ROOM: RoomId = RoomId::new(7);
 
 /// A room with this join policy, and a user at each access level.
-fn room(join_policy: Door) -> (Rooms, [(AccountId, AccessLevel); 6]) {
-    let mut rooms = Rooms::default();
+fn room(join_policy: Door) -> (ReplicatedState, [(AccountId, AccessLevel); 6]) {
+    let mut replicated = ReplicatedState::default();
     let users = [
         AccessLevel::Kicked,
         AccessLevel::Outside,
@@ -29,7 +29,7 @@ fn room(join_policy: Door) -> (Rooms, [(AccountId, AccessLevel); 6]) {
         value,
         by: AccountId::new(6),
     };
-    let mut write = |name, value| rooms.write_for_tests(name, value);
+    let mut write = |name, value| replicated.write_for_tests(name, value);
     let founder = AccountId::new(6);
     write(RegisterKey::Room(ROOM), Register::Room { key, founder, name: "tea".into() });
     write(RegisterKey::Feature(3, ROOM, 1), stored(postcard::to_allocvec(&join_policy).unwrap()));
@@ -43,22 +43,22 @@ fn room(join_policy: Door) -> (Rooms, [(AccountId, AccessLevel); 6]) {
     }
     let op = RegisterKey::Role(ROOM, AccountId::new(5));
     write(op, Register::Role { key, rank: Rank::Op });
-    (rooms, users)
+    (replicated, users)
 }
 
 /// Writes a feature register of the room, after the setup.
-fn keep(rooms: &mut Rooms, feature: u16, about: u128, value: &impl serde::Serialize) {
+fn keep(state: &mut ReplicatedState, feature: u16, about: u128, value: &impl serde::Serialize) {
     let key = Key { seq: 6, ..Key::MIN };
     let merge = Merge::Last;
     let by = AccountId::new(6);
     let value = postcard::to_allocvec(value).unwrap();
     let value = Register::Feature { key, merge, value, by };
-    rooms.write_for_tests(RegisterKey::Feature(feature, ROOM, about), value);
+    state.write_for_tests(RegisterKey::Feature(feature, ROOM, about), value);
 }
 
 /// The reason that a user is denied a permission.
-fn denied(rooms: &Rooms, who: AccountId, permission: Permission) -> Denied {
-    check_permission(rooms, 9, who, ROOM, None, permission).unwrap_err()
+fn denied(state: &ReplicatedState, who: AccountId, permission: Permission) -> Denied {
+    check_permission(state, 9, who, ROOM, None, permission).unwrap_err()
 }
 
 #[test]
@@ -135,9 +135,9 @@ fn documentation_table_lists_permissions() {
 #[test]
 fn pending_ban_applies_and_pending_kick_does_not_lift_ban() {
     let (mut rooms, [(removed, _), (outside, _), ..]) = room(Door::Open);
-    let joins = |rooms: &Rooms, who, ban| {
+    let joins = |state: &ReplicatedState, who, ban| {
         let uncommitted = Removal { by: "ann".into(), reason: "spam".into(), ban };
-        check_permission(rooms, 9, who, ROOM, Some(uncommitted), Permission::Join).is_ok()
+        check_permission(state, 9, who, ROOM, Some(uncommitted), Permission::Join).is_ok()
     };
     assert_eq!(
         [None, Some(BanRemaining::Permanent)].map(|ban| joins(&rooms, removed, ban)),

@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::bugs::bug;
 use crate::chat::accounts::{GuestUsage, LAST_USED, NAME};
 use crate::chat::registers;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::visitors::Visitor;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::visitors::Visitor;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::id::{AccountId, Origin};
 use crate::types::small_map::SmallMap;
@@ -236,7 +236,7 @@ impl NickIndex {
     }
 }
 
-impl Rooms {
+impl ReplicatedState {
     /// An account's nickname: the requested one if it holds that, or else the same with the
     /// account's suffix.
     pub fn nick(&self, account: AccountId) -> Option<String> {
@@ -379,21 +379,26 @@ mod tests {
     use crate::types::event::Merge;
     use crate::types::id::{Origin, RoomId};
 
-    fn claim(rooms: &mut Rooms, account: u128, nick: &str, at: u64) -> BTreeSet<AccountId> {
+    fn claim(
+        state: &mut ReplicatedState,
+        account: u128,
+        nick: &str,
+        at: u64,
+    ) -> BTreeSet<AccountId> {
         let value = Register::Nick { key: key(at), nick: nick.into() };
-        rooms.write_for_tests(RegisterKey::Nick(AccountId::new(account)), value).renamed
+        state.write_for_tests(RegisterKey::Nick(AccountId::new(account)), value).renamed
     }
 
     #[test]
     fn earliest_claim_holds_nick_in_any_arrival_order() {
         let a = AccountId::new(1);
         let b = AccountId::new(2);
-        let mut late = Rooms::default();
+        let mut late = ReplicatedState::default();
         claim(&mut late, 2, "Bob", 20);
         assert_eq!(late.nick(b).as_deref(), Some("Bob"));
         let renamed = claim(&mut late, 1, "bob", 10);
         assert_eq!(renamed, [a, b].into(), "the later holder is told");
-        let mut early = Rooms::default();
+        let mut early = ReplicatedState::default();
         claim(&mut early, 1, "bob", 10);
         claim(&mut early, 2, "Bob", 20);
         for rooms in [&early, &late] {
@@ -407,32 +412,32 @@ mod tests {
 
     #[test]
     fn released_nick_goes_to_next_claimant() {
-        let mut rooms = Rooms::default();
-        claim(&mut rooms, 1, "bob", 10);
-        claim(&mut rooms, 2, "bob", 20);
-        let renamed = claim(&mut rooms, 1, "robert", 30);
+        let mut state = ReplicatedState::default();
+        claim(&mut state, 1, "bob", 10);
+        claim(&mut state, 2, "bob", 20);
+        let renamed = claim(&mut state, 1, "robert", 30);
         assert_eq!(renamed, [AccountId::new(1), AccountId::new(2)].into());
-        assert_eq!(rooms.nick(AccountId::new(2)).as_deref(), Some("bob"));
-        assert_eq!(rooms.account("robert"), Some(AccountId::new(1)));
+        assert_eq!(state.nick(AccountId::new(2)).as_deref(), Some("bob"));
+        assert_eq!(state.account("robert"), Some(AccountId::new(1)));
     }
 
     #[test]
     fn suffixes_tell_accounts_apart() {
-        let mut rooms = Rooms::default();
+        let mut state = ReplicatedState::default();
         for n in 1..=50 {
-            claim(&mut rooms, n, "bob", 10 + u64::try_from(n).unwrap());
+            claim(&mut state, n, "bob", 10 + u64::try_from(n).unwrap());
         }
         let nicks: BTreeSet<String> =
-            (1..=50).filter_map(|n| rooms.nick(AccountId::new(n))).collect();
+            (1..=50).filter_map(|n| state.nick(AccountId::new(n))).collect();
         assert_eq!(nicks.len(), 50);
         assert!(nicks.iter().all(|nick| nick == "bob" || nick.len() == "bob~".len() + 6));
         for n in 1..=50 {
             let account = AccountId::new(n);
-            assert_eq!(rooms.account(&rooms.nick(account).unwrap()), Some(account));
-            assert_eq!(rooms.wanted_nick(account), Some("bob"));
+            assert_eq!(state.account(&state.nick(account).unwrap()), Some(account));
+            assert_eq!(state.wanted_nick(account), Some("bob"));
         }
-        assert_eq!((rooms.accounts(), rooms.wanted_nick(AccountId::new(99))), (50, None));
-        assert_eq!((rooms.account("bob~zzzzzz"), rooms.account("eve")), (None, None));
+        assert_eq!((state.accounts(), state.wanted_nick(AccountId::new(99))), (50, None));
+        assert_eq!((state.account("bob~zzzzzz"), state.account("eve")), (None, None));
     }
 
     fn key(at: u64) -> Key {
@@ -440,11 +445,17 @@ mod tests {
     }
 
     /// Writes one of an account's registers.
-    fn keep(rooms: &mut Rooms, account: u128, about: u128, value: &impl Serialize, at: u64) {
+    fn keep(
+        state: &mut ReplicatedState,
+        account: u128,
+        about: u128,
+        value: &impl Serialize,
+        at: u64,
+    ) {
         let by = AccountId::new(account);
         let name = RegisterKey::Feature(ACCOUNT, RoomId::own(by), about);
         let value = postcard::to_allocvec(value).unwrap();
-        rooms.write_for_tests(
+        state.write_for_tests(
             name,
             Register::Feature { key: key(at), merge: Merge::Last, value, by },
         );
@@ -455,90 +466,90 @@ mod tests {
         let guest = AccountId::new(1);
         let late = AccountId::new(2);
         let early = AccountId::new(3);
-        let mut rooms = Rooms::default();
-        claim(&mut rooms, 1, "bob", 10);
-        claim(&mut rooms, 2, "bob", 20);
-        keep(&mut rooms, 2, NAME, &"Bob", 21);
-        assert_eq!((rooms.account("bob"), rooms.nick(late).as_deref()), (Some(late), Some("bob")));
-        claim(&mut rooms, 3, "bob", 15);
-        keep(&mut rooms, 3, NAME, &"bob", 16);
+        let mut state = ReplicatedState::default();
+        claim(&mut state, 1, "bob", 10);
+        claim(&mut state, 2, "bob", 20);
+        keep(&mut state, 2, NAME, &"Bob", 21);
+        assert_eq!((state.account("bob"), state.nick(late).as_deref()), (Some(late), Some("bob")));
+        claim(&mut state, 3, "bob", 15);
+        keep(&mut state, 3, NAME, &"bob", 16);
         assert_eq!(
-            (rooms.account("bob"), rooms.login_candidates("BOB")),
+            (state.account("bob"), state.login_candidates("BOB")),
             (Some(early), vec![early, late])
         );
-        let suffixed = rooms.nick(late).unwrap();
-        assert_eq!(rooms.login_candidates(&suffixed), [late]);
-        assert!(!rooms.is_free_for(guest, "Bob") && rooms.is_free_for(early, "Bob"));
+        let suffixed = state.nick(late).unwrap();
+        assert_eq!(state.login_candidates(&suffixed), [late]);
+        assert!(!state.is_free_for(guest, "Bob") && state.is_free_for(early, "Bob"));
     }
 
     #[test]
     fn login_tries_at_most_three_accounts_per_name() {
-        let mut rooms = Rooms::default();
+        let mut state = ReplicatedState::default();
         for (account, at) in (1..=5).zip([50, 40, 30, 20, 10]) {
-            claim(&mut rooms, account, "bob", at);
-            keep(&mut rooms, account, NAME, &"bob", at + 1);
+            claim(&mut state, account, "bob", at);
+            keep(&mut state, account, NAME, &"bob", at + 1);
         }
-        assert_eq!(rooms.login_candidates("bob"), [5, 4, 3].map(AccountId::new));
+        assert_eq!(state.login_candidates("bob"), [5, 4, 3].map(AccountId::new));
     }
 
     #[test]
     fn registered_name_stays_reserved_under_another_nick() {
         let bob = AccountId::new(1);
-        let mut rooms = Rooms::default();
-        claim(&mut rooms, 1, "bob", 10);
-        keep(&mut rooms, 1, NAME, &"bob", 11);
-        claim(&mut rooms, 1, "away", 12);
-        assert_eq!((rooms.nick(bob).as_deref(), rooms.account("bob")), (Some("away"), Some(bob)));
-        assert!(!rooms.is_free_for(AccountId::new(2), "bob"));
-        keep(&mut rooms, 1, NAME, &"robert", 13);
-        assert!(rooms.is_free_for(AccountId::new(2), "bob"), "the user registered another name");
+        let mut state = ReplicatedState::default();
+        claim(&mut state, 1, "bob", 10);
+        keep(&mut state, 1, NAME, &"bob", 11);
+        claim(&mut state, 1, "away", 12);
+        assert_eq!((state.nick(bob).as_deref(), state.account("bob")), (Some("away"), Some(bob)));
+        assert!(!state.is_free_for(AccountId::new(2), "bob"));
+        keep(&mut state, 1, NAME, &"robert", 13);
+        assert!(state.is_free_for(AccountId::new(2), "bob"), "the user registered another name");
     }
 
     #[test]
     fn name_is_contested_only_between_guests() {
         let bob = AccountId::new(1);
-        let mut rooms = Rooms::default();
-        claim(&mut rooms, 1, "bob", 10);
-        assert!(!rooms.is_contested(bob, "Bob"), "no other account has the name");
-        claim(&mut rooms, 2, "bob", 20);
-        assert!(rooms.is_contested(bob, "Bob"));
-        keep(&mut rooms, 2, LAST_USED, &GuestUsage::Freed, 21);
-        assert!(!rooms.is_contested(bob, "Bob"), "the other one was away for long");
-        claim(&mut rooms, 2, "bob", 30);
-        assert!(rooms.is_contested(bob, "Bob"));
-        keep(&mut rooms, 1, NAME, &"bob", 31);
-        assert!(!rooms.is_contested(bob, "Bob"));
+        let mut state = ReplicatedState::default();
+        claim(&mut state, 1, "bob", 10);
+        assert!(!state.is_contested(bob, "Bob"), "no other account has the name");
+        claim(&mut state, 2, "bob", 20);
+        assert!(state.is_contested(bob, "Bob"));
+        keep(&mut state, 2, LAST_USED, &GuestUsage::Freed, 21);
+        assert!(!state.is_contested(bob, "Bob"), "the other one was away for long");
+        claim(&mut state, 2, "bob", 30);
+        assert!(state.is_contested(bob, "Bob"));
+        keep(&mut state, 1, NAME, &"bob", 31);
+        assert!(!state.is_contested(bob, "Bob"));
     }
 
     #[test]
     fn released_guest_is_found_by_suffix_and_can_reclaim_name() {
         let bob = AccountId::new(1);
         let other = AccountId::new(2);
-        let mut rooms = Rooms::default();
-        claim(&mut rooms, 1, "bob", 10);
-        keep(&mut rooms, 1, LAST_USED, &GuestUsage::Now, 11);
-        assert_eq!(rooms.guests_idle_before(Hlc::from_bits(12)).collect::<Vec<_>>(), [bob]);
-        keep(&mut rooms, 1, LAST_USED, &GuestUsage::Freed, 20);
-        let suffixed = rooms.nick(bob).unwrap();
-        assert!(rooms.is_freed(bob) && rooms.is_free_for(other, "bob"));
-        assert_eq!((suffixed.len(), rooms.account(&suffixed)), (10, Some(bob)));
-        claim(&mut rooms, 1, "bob", 30);
-        assert_eq!((rooms.is_freed(bob), rooms.account("bob")), (false, Some(bob)));
-        assert_eq!(rooms.guests_idle_before(Hlc::from_bits(99)).count(), 0);
+        let mut state = ReplicatedState::default();
+        claim(&mut state, 1, "bob", 10);
+        keep(&mut state, 1, LAST_USED, &GuestUsage::Now, 11);
+        assert_eq!(state.guests_idle_before(Hlc::from_bits(12)).collect::<Vec<_>>(), [bob]);
+        keep(&mut state, 1, LAST_USED, &GuestUsage::Freed, 20);
+        let suffixed = state.nick(bob).unwrap();
+        assert!(state.is_freed(bob) && state.is_free_for(other, "bob"));
+        assert_eq!((suffixed.len(), state.account(&suffixed)), (10, Some(bob)));
+        claim(&mut state, 1, "bob", 30);
+        assert_eq!((state.is_freed(bob), state.account("bob")), (false, Some(bob)));
+        assert_eq!(state.guests_idle_before(Hlc::from_bits(99)).count(), 0);
     }
 
     #[test]
     fn last_visit_converges_in_any_order() {
         let guest = AccountId::of_guest(1, 2).bits();
-        let mut one = Rooms::default();
-        let mut other = Rooms::default();
+        let mut one = ReplicatedState::default();
+        let mut other = ReplicatedState::default();
         claim(&mut one, guest, "bob", 10);
         keep(&mut one, guest, LAST_USED, &GuestUsage::Now, 11);
         keep(&mut other, guest, LAST_USED, &GuestUsage::Now, 11);
         claim(&mut other, guest, "bob", 10);
         assert_eq!(one, other);
         // Older accounts have no recorded visit and keep their names.
-        let mut older = Rooms::default();
+        let mut older = ReplicatedState::default();
         claim(&mut older, 5, "ann", 10);
         assert_eq!(older.guests_idle_before(Hlc::from_bits(99)).count(), 0);
     }

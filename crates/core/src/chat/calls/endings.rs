@@ -143,8 +143,8 @@ pub(super) fn record(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64) {
 fn write(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64, call: &Followed) {
     let author = call.message.account;
     if node.writable().is_err()
-        || is_removed(&chat.rooms, now_ms, author)
-        || chat.rooms.is_deleted(call.message.room)
+        || is_removed(&chat.state, now_ms, author)
+        || chat.state.is_deleted(call.message.room)
     {
         return;
     }

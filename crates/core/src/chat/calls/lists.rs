@@ -40,14 +40,14 @@ pub(crate) fn show_declined(chat: &mut Chat, node: &mut Node, room: RoomId, acco
 fn sees(chat: &Chat, now_ms: u64, room: RoomId, id: SessionId) -> bool {
     let account = chat.sessions.account(id);
     let is_open = || chat.sessions.index.has_open(room, id);
-    (chat.rooms.is_member(room, account)
-        || chat.rooms.direct_with(room, account).is_some()
+    (chat.state.is_member(room, account)
+        || chat.state.direct_with(room, account).is_some()
         || is_open())
         && is_allowed(chat, now_ms, room, account, Permission::Watch)
 }
 
 fn audience(chat: &Chat, now_ms: u64, room: RoomId) -> BTreeSet<SessionId> {
-    let members = chat.rooms.members(room).flat_map(|account| chat.sessions.index.of(account));
+    let members = chat.state.members(room).flat_map(|account| chat.sessions.index.of(account));
     let sessions = members.chain(chat.sessions_in(room));
     sessions
         .filter(|id| chat.calls.watchers.contains(id) && sees(chat, now_ms, room, *id))

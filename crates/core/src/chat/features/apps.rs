@@ -24,7 +24,7 @@ pub(crate) use interact::{APP_EVENT, deliver};
 use crate::chat::features::Refusal;
 use crate::chat::features::account::api_tokens::ApiTokenId;
 use crate::chat::registers::{self, APP};
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::node::Node;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
@@ -32,20 +32,20 @@ use crate::types::secret::Secret;
 use crate::types::token::TokenKey;
 use crate::wire::session::ErrorReason;
 
-fn require(rooms: &Rooms, app: AccountId) -> Result<(AccountId, AppSetup), Refusal> {
-    rooms
+fn require(state: &ReplicatedState, app: AccountId) -> Result<(AccountId, AppSetup), Refusal> {
+    state
         .app(app)
         .ok_or_else(|| (ErrorReason::Unknown, text!("no-such-app", "there is no such app")))
 }
 
-fn all(rooms: &Rooms) -> impl Iterator<Item = AccountId> {
-    let apps = rooms.features(APP, RoomId::cluster()).map(|(id, ..)| AccountId::new(id));
-    apps.filter(|app| !rooms.is_account_deleted(*app))
+fn all(state: &ReplicatedState) -> impl Iterator<Item = AccountId> {
+    let apps = state.features(APP, RoomId::cluster()).map(|(id, ..)| AccountId::new(id));
+    apps.filter(|app| !state.is_account_deleted(*app))
 }
 
-pub(crate) fn socket(rooms: &Rooms, node: &Node, app: AccountId) -> AppSocket {
-    let mut socket = rooms.get(registers::app_socket(app)).unwrap_or_default();
-    let writer = rooms.written_by(&registers::app_socket(app).raw()).map(|key| key.origin);
+pub(crate) fn socket(state: &ReplicatedState, node: &Node, app: AccountId) -> AppSocket {
+    let mut socket = state.get(registers::app_socket(app)).unwrap_or_default();
+    let writer = state.written_by(&registers::app_socket(app).raw()).map(|key| key.origin);
     let mut running = node.links.values().map(|peer| peer.origin).chain([node.own_log().origin]);
     socket.is_open &= running.any(|origin| Some(origin) == writer);
     socket

@@ -10,8 +10,8 @@ use super::{Refusal, RequestContext};
 use crate::chat::access::suspension;
 use crate::chat::registers as kinds;
 use crate::chat::registers::TypedKey;
-use crate::chat::rooms::bans::StoredBan;
-use crate::chat::rooms::{Rooms, members, modes};
+use crate::chat::state::bans::StoredBan;
+use crate::chat::state::{ReplicatedState, members, modes};
 use crate::store::register::{FeatureKey, RegisterKey};
 use crate::text;
 use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
@@ -24,7 +24,7 @@ pub(crate) const RECENT_MS: u64 = 30 * 86_400_000;
 pub(crate) const ENDED_MAX: usize = 10_000;
 
 fn is_in_effect(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     now_ms: u64,
     register: FeatureKey,
     value: &[u8],
@@ -33,11 +33,11 @@ fn is_in_effect(
     let FeatureKey { feature, room, about } = register;
     let account = AccountId::new(about);
     match feature {
-        kinds::PINS => pins::pinned_message(rooms, room, Mid::new(about)).is_some(),
+        kinds::PINS => pins::pinned_message(state, room, Mid::new(about)).is_some(),
         kinds::API_TOKEN => {
-            api_tokens::check(rooms, by, api_tokens::ApiTokenId::of_subkey(about)).is_ok()
+            api_tokens::check(state, by, api_tokens::ApiTokenId::of_subkey(about)).is_ok()
         }
-        kinds::DEVICE => rooms.active_device(by, DeviceId::new(about)).is_some(),
+        kinds::DEVICE => state.active_device(by, DeviceId::new(about)).is_some(),
         kinds::NOTIFY_ALL => {
             kinds::notify_all(by, RoomId::new(about)).decode(value) == Some(Switch::On)
         }
@@ -46,14 +46,14 @@ fn is_in_effect(
         }
         kinds::FAVOURITE => kinds::favourite(by, RoomId::new(about)).decode(value) == Some(true),
         kinds::SETTINGS => matches!(kinds::setting(by, about).decode(value), Some((_, Switch::On))),
-        kinds::SUSPENDED => suspension(rooms, now_ms, account).is_some(),
+        kinds::SUSPENDED => suspension(state, now_ms, account).is_some(),
         kinds::INVITED => {
-            members::has_unused_admission(rooms, room, account) || rooms.is_member(room, account)
+            members::has_unused_admission(state, room, account) || state.is_member(room, account)
         }
         kinds::BANS => {
-            StoredBan::of(rooms, room, account).is_some_and(|ban| !ban.is_expired(now_ms))
+            StoredBan::of(state, room, account).is_some_and(|ban| !ban.is_expired(now_ms))
         }
-        kinds::VOICED => modes::is_voiced(rooms, room, account) && rooms.is_member(room, account),
+        kinds::VOICED => modes::is_voiced(state, room, account) && state.is_member(room, account),
         kinds::ROOM_MASKS => {
             kinds::room_mask(room, about).decode(value).is_some_and(|mask| mask.is_listed)
         }
@@ -69,7 +69,7 @@ fn is_in_effect(
 /// # Errors
 /// `full`, if the limit is reached.
 pub(crate) fn check(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     now_ms: u64,
     requester: AccountId,
     register: FeatureKey,
@@ -77,18 +77,18 @@ pub(crate) fn check(
     full: Text,
 ) -> Result<(), Refusal> {
     let FeatureKey { feature, room, about } = register;
-    if rooms.feature(feature, room, about).is_some()
-        || rooms.features(feature, room).count() < max.min(ENDED_MAX)
+    if state.feature(feature, room, about).is_some()
+        || state.features(feature, room).count() < max.min(ENDED_MAX)
     {
         return Ok(());
     }
     let written_ms = |about| {
-        rooms.written_by(&RegisterKey::Feature(feature, room, about)).map_or(0, |key| key.hlc.ms())
+        state.written_by(&RegisterKey::Feature(feature, room, about)).map_or(0, |key| key.hlc.ms())
     };
     let mut active = 0;
     let mut ended = 0;
-    for (about, value, by) in rooms.features(feature, room) {
-        if is_in_effect(rooms, now_ms, FeatureKey::new(feature, room, about), value, by) {
+    for (about, value, by) in state.features(feature, room) {
+        if is_in_effect(state, now_ms, FeatureKey::new(feature, room, about), value, by) {
             active += 1;
         } else if now_ms.saturating_sub(written_ms(about)) < RECENT_MS {
             // One user must not use up what the whole chat shares.
@@ -118,6 +118,6 @@ impl RequestContext<'_> {
         max: usize,
         full: Text,
     ) -> Result<(), Refusal> {
-        check(self.rooms(), self.clock_ms(), self.account(), register.key, max, full)
+        check(self.state(), self.clock_ms(), self.account(), register.key, max, full)
     }
 }

@@ -39,7 +39,7 @@ impl FeatureHandler for WatchRestriction {
         let rooms = self.rooms.iter().copied().take(RESTRICTED_ROOMS_MAX);
         let readable =
             rooms.filter(|room| context.authorize(*room, Permission::Read).is_ok()).collect();
-        let mut names = context.rooms().names_leading_to(&readable);
+        let mut names = context.state().names_leading_to(&readable);
         names.truncate(RESTRICTED_NAMES_MAX);
         context.answer(RestrictedRoomNames::new(self.key, names).to_item());
 

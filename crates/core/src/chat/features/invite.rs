@@ -40,7 +40,7 @@ use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
 use crate::chat::registers::values::{Invitation, InvitationAudience};
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::store::register::Membership;
 use crate::text;
 use crate::types::audit::AuditAction;
@@ -72,8 +72,12 @@ const SECRET_HASH_CONTEXT: &str = "chatty 1 invitations";
 
 impl Invitation {
     /// Finds an invitation by ID. If it is missing, the unreachable servers in `away` may know it.
-    pub(crate) fn find(rooms: &Rooms, id: u128, away: &[ServerName]) -> Result<Self, Refusal> {
-        StoredInvitation::find(rooms, id).map(|stored| stored.terms).ok_or_else(|| unknown(away))
+    pub(crate) fn find(
+        state: &ReplicatedState,
+        id: u128,
+        away: &[ServerName],
+    ) -> Result<Self, Refusal> {
+        StoredInvitation::find(state, id).map(|stored| stored.terms).ok_or_else(|| unknown(away))
     }
 
     /// Checks that another user can redeem it after `uses` uses.
@@ -162,7 +166,7 @@ pub(crate) fn authorize_invitation(
     let Some(room) = request.room else { return context.require_rank(ChatRank::Inviter) };
     context.authorize(room, Permission::LetIn)?;
     // Inviting through a role in the chat is administration.
-    if has_room_role(context.rooms(), room, context.account(), Rank::Op) {
+    if has_room_role(context.state(), room, context.account(), Rank::Op) {
         return Ok(());
     }
     context.require_rank(ChatRank::Administrator)
@@ -176,9 +180,9 @@ fn check_capacity(
     let mut all = 0;
     let mut own = 0;
     let mut good = 0;
-    for stored in StoredInvitation::all(context.rooms()) {
+    for stored in StoredInvitation::all(context.state()) {
         let is_active =
-            stored.terms.until_ms > context.clock_ms() && !stored.is_revoked(context.rooms());
+            stored.terms.until_ms > context.clock_ms() && !stored.is_revoked(context.state());
         if !is_active
             && context.clock_ms().saturating_sub(stored.created.hlc.ms())
                 >= super::capacity::RECENT_MS
@@ -233,7 +237,7 @@ impl FeatureHandler for Invite {
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let id = id(&context.new_secret(), context.token_key())?;
-        answer_with_links(context, StoredInvitation::find(context.rooms(), id));
+        answer_with_links(context, StoredInvitation::find(context.state(), id));
         Ok(())
     }
 }
@@ -271,14 +275,14 @@ pub(crate) fn create(
 }
 
 /// Whether an invitation's newcomers become external members.
-pub(crate) fn admits_external(rooms: &Rooms, id: u128) -> bool {
+pub(crate) fn admits_external(state: &ReplicatedState, id: u128) -> bool {
     let identity =
-        StoredInvitation::find(rooms, id).and_then(|stored| Some(stored.invitee?.identity.bits()));
-    identity.into_iter().chain([id]).any(|id| rooms.has(registers::admits_external(id)))
+        StoredInvitation::find(state, id).and_then(|stored| Some(stored.invitee?.identity.bits()));
+    identity.into_iter().chain([id]).any(|id| state.has(registers::admits_external(id)))
 }
 
 fn answer_with_links(context: &mut RequestContext<'_>, stored: Option<StoredInvitation>) {
-    let validator = Validator::new(context.rooms(), context.clock_ms());
+    let validator = Validator::new(context.state(), context.clock_ms());
     let info = stored.map(|stored| invitation_info(context, &validator, &stored));
     let secret = context.new_secret();
     let links = context.links(LinkPurpose::Join, &secret);
@@ -292,26 +296,26 @@ fn answer_with_links(context: &mut RequestContext<'_>, stored: Option<StoredInvi
 
 /// Whether a user was never admitted to the room. If so, the link with which they joined the
 /// cluster still admits them once.
-fn was_never_admitted(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    rooms.membership(room, account).is_none() && !was_admitted(rooms, room, account)
+fn was_never_admitted(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+    state.membership(room, account).is_none() && !was_admitted(state, room, account)
 }
 
 /// When an invitation was created.
-fn created_at(rooms: &Rooms, id: u128) -> Option<Key> {
-    rooms.winner(&registers::invitation(id).raw())
+fn created_at(state: &ReplicatedState, id: u128) -> Option<Key> {
+    state.winner(&registers::invitation(id).raw())
 }
 
 /// Whether a user was kicked from a room after the invitation was created.
-fn was_kicked_since(rooms: &Rooms, id: u128, room: RoomId, account: AccountId) -> bool {
-    match rooms.membership(room, account) {
-        Some((kicked_at, Membership::Kicked { .. })) => created_at(rooms, id) < Some(kicked_at),
+fn was_kicked_since(state: &ReplicatedState, id: u128, room: RoomId, account: AccountId) -> bool {
+    match state.membership(room, account) {
+        Some((kicked_at, Membership::Kicked { .. })) => created_at(state, id) < Some(kicked_at),
         _ => false,
     }
 }
 
 /// Checks that no ban prevents the requester from using this invitation to the room.
 fn check_not_banned(context: &RequestContext<'_>, id: u128, room: RoomId) -> Result<(), Refusal> {
-    let made_ms = created_at(context.rooms(), id).map_or(0, |made| made.hlc.ms());
+    let made_ms = created_at(context.state(), id).map_or(0, |made| made.hlc.ms());
     let (code, reason) = if context.is_banned(room, context.account()) {
         (
             ErrorReason::Banned,
@@ -321,7 +325,7 @@ fn check_not_banned(context: &RequestContext<'_>, id: u128, room: RoomId) -> Res
             ),
         )
     } else if context.address_banned_since(room).is_some_and(|since_ms| since_ms >= made_ms)
-        && !was_admitted(context.rooms(), room, context.account())
+        && !was_admitted(context.state(), room, context.account())
     {
         let reason = text!(
             "invitation-address-banned",
@@ -357,7 +361,7 @@ impl FeatureHandler for UseInvitation {
         }
         let id = id(&self.secret, context.token_key())?;
         let account = context.account();
-        let invitation = Invitation::find(context.rooms(), id, &context.unreachable())?;
+        let invitation = Invitation::find(context.state(), id, &context.unreachable())?;
         let is_first = !context.invitations().has_used(id, account);
         if is_first {
             invitation.check(context.clock_ms(), context.invitations().uses(id))?;
@@ -366,16 +370,16 @@ impl FeatureHandler for UseInvitation {
             Some(room) => Some((room, context.name_of(room)?)),
             None => None,
         };
-        let is_new_there = |room| was_never_admitted(context.rooms(), room, account);
+        let is_new_there = |room| was_never_admitted(context.state(), room, account);
         let is_for_user = is_first || invitation.room.is_some_and(is_new_there);
         if is_for_user {
-            Validator::new(context.rooms(), context.clock_ms())
+            Validator::new(context.state(), context.clock_ms())
                 .check(id, InvitationAudience::Accounts)?;
         }
         if let Some((room, _)) = room {
             check_not_banned(context, id, room)?;
-            let rooms = context.rooms();
-            if is_for_user && !was_kicked_since(rooms, id, room, account) {
+            let state = context.state();
+            if is_for_user && !was_kicked_since(state, id, room, account) {
                 admit_user(context, room, account)?;
             } else {
                 // A kicked user does not learn the room's new name.

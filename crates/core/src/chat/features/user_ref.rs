@@ -19,13 +19,13 @@ impl<'a> TextField<'a> {
 
 impl RequestContext<'_> {
     pub(crate) fn resolve_user(&self, user: &UserRef) -> Result<AccountId, Refusal> {
-        let rooms = self.rooms();
+        let state = self.state();
         match user {
             UserRef::Nick(nick) => self.account_named(nick),
             UserRef::Account(account)
-                if (rooms.wanted_nick(*account).is_some()
-                    || rooms.is_account_deleted(*account))
-                    && !rooms.hides_user(self.account(), *account) =>
+                if (state.wanted_nick(*account).is_some()
+                    || state.is_account_deleted(*account))
+                    && !state.hides_user(self.account(), *account) =>
             {
                 Ok(*account)
             }

@@ -76,13 +76,13 @@ impl Chat {
         author: AccountId,
         recipient: AccountId,
     ) -> Result<Writable, Refusal> {
-        if self.rooms.is_account_deleted(recipient) && !self.rooms.hides_user(author, recipient) {
+        if self.state.is_account_deleted(recipient) && !self.state.hides_user(author, recipient) {
             return Err((
                 ErrorReason::NoSuchPerson,
                 text!("recipient-deleted", "that account was deleted"),
             ));
         }
-        self.rooms.check_direct(author, recipient)?;
+        self.state.check_direct(author, recipient)?;
         Ok(Writable { room: RoomId::direct(author, recipient), recipient: Some(recipient) })
     }
 
@@ -161,7 +161,7 @@ impl RequestContext<'_> {
         let recipient = match target {
             Target::Room(name) => return self.room_to_write(name, Permission::Say),
             Target::Nick(nick) => self.account_named(nick)?,
-            Target::Account(account) if self.rooms().wanted_nick(*account).is_some() => *account,
+            Target::Account(account) if self.state().wanted_nick(*account).is_some() => *account,
             Target::Account(_) => {
                 return Err((
                     ErrorReason::NoSuchPerson,

@@ -6,8 +6,8 @@ use super::{Actor, Scopes, check_credential, outside_scope};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{Credential, Scope};
-use crate::chat::rooms::Refusal;
 use crate::chat::sessions::request::refuse::{SESSION, refusal};
+use crate::chat::state::Refusal;
 use crate::node::Node;
 use crate::types::id::{AccountId, SessionId};
 use crate::types::token::DeviceClaims;
@@ -21,7 +21,7 @@ impl Chat {
         let account = self.sessions.account(id);
         let credential = self.sessions.credential(id);
         let scope = credential
-            .map_or(Scope::Anonymous, |credential| credential.scope(&self.rooms, account));
+            .map_or(Scope::Anonymous, |credential| credential.scope(&self.state, account));
         Actor { account, scope }
     }
 
@@ -31,7 +31,7 @@ impl Chat {
             return Ok(());
         }
         let credential = self.sessions.credential(id).unwrap_or_default();
-        Err(outside_scope(scope, credential.device_scope(&self.rooms, account), allowed))
+        Err(outside_scope(scope, credential.device_scope(&self.state, account), allowed))
     }
 
     /// Checks the credential of an attach, and returns it with what this server knows of its device.
@@ -45,15 +45,15 @@ impl Chat {
         account: AccountId,
         credential: Credential,
     ) -> Result<Credential, Refusal> {
-        let rooms = &self.rooms;
-        check_credential(rooms, now_ms, account, credential)?;
+        let state = &self.state;
+        check_credential(state, now_ms, account, credential)?;
         let (Some(login), None) = (credential.login, credential.api_token) else {
             return Ok(credential);
         };
-        let record = rooms.active_device(account, login.device);
+        let record = state.active_device(account, login.device);
         let recorded = record.filter(|(_, device)| device.password == login.password);
         let known_ms = credential.device.known_ms;
-        let predates_restore = rooms.is_restored_since(known_ms);
+        let predates_restore = state.is_restored_since(known_ms);
         let is_lost = match recorded {
             // A later record is of a new login under the same name, and this token may have been revoked.
             Some((at, _)) => predates_restore && at.ms() > known_ms,
@@ -62,26 +62,26 @@ impl Chat {
             None => {
                 known_ms.saturating_add(RECORD_ARRIVES_WITHIN_MS) < now_ms
                     && node.is_fully_synced()
-                    && (rooms.generation(account).is_some() || credential.is_of_guest(account))
+                    && (state.generation(account).is_some() || credential.is_of_guest(account))
             }
         };
         if is_lost && !bug!(UnrecordedLoginWorks) {
             return Err((ErrorReason::BadToken, Cause::LoginNotRecorded.text()));
         }
         let known_ms = recorded.map_or(known_ms, |(at, _)| now_ms.max(at.ms()));
-        let device = DeviceClaims::new(credential.device_scope(rooms, account), known_ms);
+        let device = DeviceClaims::new(credential.device_scope(state, account), known_ms);
         Ok(Credential { device, ..credential })
     }
 
     /// Ends the sessions of an account and its apps that the gate would not admit now.
     pub(crate) fn review_sessions(&mut self, node: &mut Node, now_ms: u64, account: AccountId) {
-        for app in self.rooms.apps_of(account).collect::<Vec<_>>() {
+        for app in self.state.apps_of(account).collect::<Vec<_>>() {
             self.review_sessions(node, now_ms, app);
         }
         for id in self.sessions.index.of(account).into_iter().collect::<Vec<_>>() {
             let Some(credential) = self.sessions.credential(id) else { continue };
-            match check_credential(&self.rooms, now_ms, account, credential) {
-                Ok(()) if self.rooms.can_only_post(account) && self.sessions.is_listening(id) => {
+            match check_credential(&self.state, now_ms, account, credential) {
+                Ok(()) if self.state.can_only_post(account) && self.sessions.is_listening(id) => {
                     self.reject_session(
                         node,
                         id,

@@ -5,7 +5,7 @@ use chatty_reference::{Table, assert_current};
 use super::{Access, Audit, ChatRank, Needs};
 use crate::chat::access::{self, Inactivity, Scope};
 use crate::chat::features::*;
-use crate::chat::rooms::account_kinds::{Ability, AccountKind};
+use crate::chat::state::account_kinds::{Ability, AccountKind};
 
 const SCOPES: [(Scope, &str); 8] = [
     (Scope::Anonymous, "none"),

@@ -9,14 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::history::read_markers::staggered_deadline;
-use crate::chat::registers;
-use crate::chat::registers::TypedKey;
 use crate::chat::registers::values::Position;
-use crate::chat::registers::{DEVICE_CURSOR, READ_TIME};
-use crate::chat::rooms::Rooms;
+use crate::chat::registers::{DEVICE_CURSOR, READ_TIME, TypedKey};
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ReplicatedState;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::{Now, Time};
@@ -67,15 +65,15 @@ impl PositionKey {
         }
     }
 
-    fn stored(self, rooms: &Rooms) -> Option<Position> {
-        rooms.get(self.register())
+    fn stored(self, state: &ReplicatedState) -> Option<Position> {
+        state.get(self.register())
     }
 
     /// Whether it has a register, or the account can have another.
-    fn fits(self, rooms: &Rooms) -> bool {
+    fn fits(self, state: &ReplicatedState) -> bool {
         let own = RoomId::own(self.account);
         let max = if self.kind == DEVICE_CURSOR { CURSORS_MAX } else { READ_TIMES_MAX };
-        rooms.has(self.register()) || rooms.features(self.kind, own).count() < max
+        state.has(self.register()) || state.features(self.kind, own).count() < max
     }
 }
 
@@ -96,21 +94,21 @@ pub(crate) struct Positions {
 
 impl Positions {
     /// The latest position, stored or buffered.
-    pub(crate) fn get(&self, rooms: &Rooms, key: PositionKey) -> Option<Position> {
+    pub(crate) fn get(&self, state: &ReplicatedState, key: PositionKey) -> Option<Position> {
         let buffered = self.buffered.get(&key).map(|buffered| buffered.position.clone());
-        key.stored(rooms).into_iter().chain(buffered).max_by_key(|position| position.time_ms)
+        key.stored(state).into_iter().chain(buffered).max_by_key(|position| position.time_ms)
     }
 
     /// The conversations in which an account has a read time. Some may be listed twice.
     pub(crate) fn rooms_read<'a>(
         &'a self,
-        rooms: &'a Rooms,
+        state: &'a ReplicatedState,
         account: AccountId,
     ) -> impl Iterator<Item = RoomId> + 'a {
         let [first, last] =
             [0, u128::MAX].map(|bits| PositionKey::read_time(account, RoomId::new(bits)));
         let buffered = self.buffered.range(first..=last).map(|(key, _)| key.about);
-        let stored = rooms.features(READ_TIME, RoomId::own(account)).map(|(about, ..)| about);
+        let stored = state.features(READ_TIME, RoomId::own(account)).map(|(about, ..)| about);
         buffered.chain(stored).map(RoomId::new)
     }
 
@@ -174,7 +172,7 @@ pub(crate) fn save(
     key: PositionKey,
     position: Position,
 ) -> bool {
-    if !key.fits(&chat.rooms) {
+    if !key.fits(&chat.state) {
         return false;
     }
     if !bug!(CursorNotShared) {
@@ -182,7 +180,7 @@ pub(crate) fn save(
     }
     let is_shared = !node.links.is_empty();
     // Without a cursor nothing is replayed, whereas an old one only makes messages repeat.
-    let due = if key.kind == DEVICE_CURSOR && !(is_shared && key.stored(&chat.rooms).is_some()) {
+    let due = if key.kind == DEVICE_CURSOR && !(is_shared && key.stored(&chat.state).is_some()) {
         now.time
     } else {
         staggered_deadline(node, now, if is_shared { Duration::MAX } else { UNSHARED_WAIT })
@@ -203,7 +201,7 @@ pub(crate) fn on_remote(
     let (kind, position): (u16, Position) = postcard::from_bytes(&event.what).ok()?;
     let key = PositionKey { account: event.account, kind, about: event.room.bits() };
     let time_ms = position.time_ms;
-    let known = chat.positions.get(&chat.rooms, key);
+    let known = chat.positions.get(&chat.state, key);
     if ![DEVICE_CURSOR, READ_TIME].contains(&kind)
         || known.is_some_and(|known| known.time_ms >= time_ms)
     {
@@ -220,8 +218,8 @@ pub(crate) fn write_due(chat: &mut Chat, node: &mut Node, now: Now) {
         && let Some(Buffered { position, .. }) = chat.positions.take(key)
     {
         let is_stored =
-            key.stored(&chat.rooms).is_some_and(|stored| stored.time_ms >= position.time_ms);
-        if !is_stored && can_store(&chat.rooms, key) {
+            key.stored(&chat.state).is_some_and(|stored| stored.time_ms >= position.time_ms);
+        if !is_stored && can_store(&chat.state, key) {
             let is_written = write(chat, node, now, key, &position);
             chat.positions.put(key, Buffered { position, due: now.time + WRITE_WAIT, is_written });
         }
@@ -229,9 +227,9 @@ pub(crate) fn write_due(chat: &mut Chat, node: &mut Node, now: Now) {
 }
 
 /// Whether a position may go to disk. Those of a visitor, present or gone, never do.
-fn can_store(rooms: &Rooms, key: PositionKey) -> bool {
-    let has_account = rooms.wanted_nick(key.account).is_some() && !rooms.is_visitor(key.account);
-    has_account && !rooms.is_account_deleted(key.account) && key.fits(rooms)
+fn can_store(state: &ReplicatedState, key: PositionKey) -> bool {
+    let has_account = state.wanted_nick(key.account).is_some() && !state.is_visitor(key.account);
+    has_account && !state.is_account_deleted(key.account) && key.fits(state)
 }
 
 fn write(
@@ -243,6 +241,6 @@ fn write(
 ) -> bool {
     let by = Author::without_session(key.account);
 
-    can_store(&chat.rooms, key)
+    can_store(&chat.state, key)
         && chat.write_change(node, now, by, key.register(), position).is_ok()
 }

@@ -18,8 +18,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::chat::Chat;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::read_state::{LATE_MS, LOGS_MAX, ReadState};
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::read_state::{LATE_MS, LOGS_MAX, ReadState};
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::{Hlc, Key, Now, Time};
@@ -87,9 +87,9 @@ enum MarkerState {
 
 impl ReadMarkers {
     /// An account's read state in a room, stored and buffered.
-    pub(crate) fn read_state(&self, rooms: &Rooms, marker: MarkerKey) -> ReadState {
+    pub(crate) fn read_state(&self, state: &ReplicatedState, marker: MarkerKey) -> ReadState {
         let (account, room) = marker;
-        let mut seen = ReadState::with_legacy_marks(rooms, room, account);
+        let mut seen = ReadState::with_legacy_marks(state, room, account);
         if let Some(held) = self.held.get(&(account, room)) {
             seen.merge(&held.read);
         }
@@ -97,9 +97,9 @@ impl ReadMarkers {
     }
 
     /// The read state without what was only received from another server.
-    fn announced(&self, rooms: &Rooms, marker: MarkerKey) -> ReadState {
+    fn announced(&self, state: &ReplicatedState, marker: MarkerKey) -> ReadState {
         let (account, room) = marker;
-        let mut announced = ReadState::with_legacy_marks(rooms, room, account);
+        let mut announced = ReadState::with_legacy_marks(state, room, account);
         let held = self.held.get(&(account, room));
         if let Some(held) = held.filter(|held| held.state == MarkerState::Announced) {
             announced.merge(&held.read);
@@ -143,9 +143,9 @@ impl ReadMarkers {
 
     /// Drops the persisted part of a marker and restarts the delay for the rest. Otherwise each
     /// server would write shortly after the previous one for a user who keeps reading.
-    fn written(&mut self, rooms: &Rooms, marker: MarkerKey, at: Time) {
+    fn written(&mut self, state: &ReplicatedState, marker: MarkerKey, at: Time) {
         let Some(held) = self.take(marker) else { return };
-        let read = held.read.difference(&ReadState::with_legacy_marks(rooms, marker.1, marker.0));
+        let read = held.read.difference(&ReadState::with_legacy_marks(state, marker.1, marker.0));
         if !read.is_empty() {
             // This server may be shutting down.
             let is_due = held.at == Time::default();
@@ -233,7 +233,7 @@ impl Chat {
         let durable = node.broadcast.durable().clone();
         let mut rooms: BTreeMap<RoomId, Vec<Key>> = BTreeMap::new();
         for (room, key) in shown {
-            if durable.covers(key.event()) && self.rooms.is_member(*room, account) {
+            if durable.covers(key.event()) && self.state.is_member(*room, account) {
                 rooms.entry(*room).or_default().push(*key);
             }
         }
@@ -246,7 +246,7 @@ impl Chat {
     fn mark_room(&mut self, node: &mut Node, now: Now, marker: MarkerKey, keys: &[Key]) {
         let (account, room) = marker;
         let Some(last) = keys.iter().max().copied() else { return };
-        let messages = self.rooms.sum(room).messages;
+        let messages = self.state.sum(room).messages;
         if !self.tails.want(room, messages) && self.marks.defer_until_loaded(room, account, last) {
             return;
         }
@@ -254,8 +254,8 @@ impl Chat {
         let tail = self.tails.get(room);
         let mut read = tail.map_or_else(ReadState::default, |tail| tail.upto(last, long_ago));
         keys.iter().for_each(|key| read.add(*key));
-        let known = self.marks.read_state(&self.rooms, marker);
-        let announced = self.marks.announced(&self.rooms, marker);
+        let known = self.marks.read_state(&self.state, marker);
+        let announced = self.marks.announced(&self.state, marker);
         if read.difference(&announced).is_empty() {
             return;
         }
@@ -266,7 +266,7 @@ impl Chat {
         self.ephemeral_outbox.push(read_event(marker, &read));
         let at = self.marks.write_at(node, now);
         if !self.marks.hold(marker, &read, MarkerState::Announced, at) && node.writable().is_ok() {
-            write(node, now, &self.rooms, marker, &read);
+            write(node, now, &self.state, marker, &read);
         }
         if is_news {
             self.changed_for(now, account, room);
@@ -284,7 +284,7 @@ impl Chat {
     pub(crate) fn on_remote_read(&mut self, node: &Node, now: Now, event: &RawEphemeral) {
         let Ok(read) = postcard::from_bytes::<ReadState>(&event.what) else { return };
         let marker = (event.account, event.room);
-        let known = self.marks.read_state(&self.rooms, marker);
+        let known = self.marks.read_state(&self.state, marker);
         if read.len() > LOGS_MAX || read.difference(&known).is_empty() {
             return;
         }
@@ -307,11 +307,11 @@ impl Chat {
             let Some(held) = self.marks.take(marker) else { return };
             let (account, room) = marker;
             let read =
-                held.read.difference(&ReadState::with_legacy_marks(&self.rooms, room, account));
+                held.read.difference(&ReadState::with_legacy_marks(&self.state, room, account));
             if held.state == MarkerState::Written || read.is_empty() {
                 continue;
             }
-            write(node, now, &self.rooms, marker, &read);
+            write(node, now, &self.state, marker, &read);
             let state = MarkerState::Written;
             let at = now.time + HOLD_FOR;
             self.marks.put(marker, BufferedMarker { state, at, ..held });

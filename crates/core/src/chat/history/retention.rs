@@ -19,8 +19,8 @@ use crate::chat::features::admin::audit;
 use crate::chat::features::moderation::reports;
 use crate::chat::features::profiles::UserStatus;
 use crate::chat::registers::STATUS_FIELD;
-use crate::chat::rooms::{Rooms, modes};
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::{ReplicatedState, modes};
 use crate::chat::{Chat, registers};
 use crate::io::{Output, Severity};
 use crate::node::Node;
@@ -69,8 +69,8 @@ pub(crate) struct RetentionState {
 
 impl RetentionState {
     /// Resumes the erasures that a restart may have interrupted.
-    pub(crate) fn new(node: &Node, rooms: &Rooms, now: Now) -> Self {
-        let has_remains = rooms.cutoffs().any(|(room, ..)| needs_clearing(rooms, room));
+    pub(crate) fn new(node: &Node, state: &ReplicatedState, now: Now) -> Self {
+        let has_remains = state.cutoffs().any(|(room, ..)| needs_clearing(state, room));
         let wait = if has_remains { REPLICATION_CHECK } else { node.config.timing.floor_period };
         Self {
             check_at: now.time + wait,
@@ -144,9 +144,9 @@ impl Chat {
         }
         if self.retention.check_at <= now.time && !self.retention.postpone(node, now) {
             self.retention.check_at = now.time + node.config.timing.floor_period;
-            self.retention.rooms = self.rooms.sums().map(|(room, _)| room).collect();
+            self.retention.rooms = self.state.sums().map(|(room, _)| room).collect();
             self.check_rooms(node, now);
-            if let Some(cutoff_ms) = audit::due_cutoff_ms(&self.rooms, node, now)
+            if let Some(cutoff_ms) = audit::due_cutoff_ms(&self.state, node, now)
                 && self.is_cutoff_setter(node, now, AUDIT_ROOM)
             {
                 self.set_cutoff(node, now, AUDIT_ROOM, cutoff_ms, 0);
@@ -168,7 +168,7 @@ impl Chat {
 
     /// Makes the periodic check due if a deleted room still has a topic, a key or a section.
     pub(crate) fn clear_soon(&mut self, now: Now, room: RoomId) {
-        if needs_clearing(&self.rooms, room) {
+        if needs_clearing(&self.state, room) {
             self.retention.check_now(now);
         }
     }
@@ -195,7 +195,7 @@ impl Chat {
         let mut cutoffs = (*self.retention.cutoffs).clone();
         self.erase_deleted(node);
         let mut waiting = !self.retention.deletions.is_empty();
-        for (room, ms, key) in self.rooms.cutoffs() {
+        for (room, ms, key) in self.state.cutoffs() {
             let event = key.event();
             if cutoffs.get(&room).is_some_and(|held| *held >= ms) {
                 continue;
@@ -251,7 +251,7 @@ impl Chat {
             let Retention { age_ms, messages } = keep;
             if age_ms > 0 {
                 let now_ms = node.clock.client_time_ms(now);
-                let cutoff = if self.rooms.is_deleted(room) {
+                let cutoff = if self.state.is_deleted(room) {
                     now_ms
                 } else {
                     spare_backdated(node.expired_upto_ms(now.time, now_ms, age_ms), age_ms)
@@ -261,7 +261,7 @@ impl Chat {
             }
             // Allow some slack above the message limit.
             if messages > 0
-                && self.rooms.sum(room).messages > messages.saturating_add(messages / 16)
+                && self.state.sum(room).messages > messages.saturating_add(messages / 16)
             {
                 self.retention.moved = false;
                 let ahead_ms = node.config.timing.max_skew_ms;
@@ -271,11 +271,11 @@ impl Chat {
     }
 
     pub(crate) fn retention_of(&self, node: &Node, room: RoomId) -> Retention {
-        if self.rooms.is_deleted(room) {
+        if self.state.is_deleted(room) {
             // Messages that arrived after the deletion are from users who did not know of it.
             return Retention { age_ms: 1, messages: 0 };
         }
-        let keep = self.rooms.retention(room).unwrap_or_else(|| node.default_retention());
+        let keep = self.state.retention(room).unwrap_or_else(|| node.default_retention());
         Retention { messages: keep.messages.min(KEEP_MESSAGES_MAX), ..keep }
     }
 
@@ -336,7 +336,7 @@ impl Chat {
         // Allow for clock skew, so that no message being sent now falls before the cutoff.
         let highest = node.clock.client_time_ms(now).saturating_sub(node.config.timing.max_skew_ms);
         let ms = ms.min(highest);
-        if ms <= self.rooms.cutoff_ms(room).saturating_add(step_ms) {
+        if ms <= self.state.cutoff_ms(room).saturating_add(step_ms) {
             return;
         }
         if let Err(error) = write_cutoff(node, now, room, ms) {
@@ -371,20 +371,20 @@ pub(crate) fn pending_cutoffs(chat: &Chat) -> impl Iterator<Item = (Log, u64)> {
     let is_pending = |(room, ms, _): &(RoomId, u64, Key)| {
         chat.retention.cutoffs.get(room).is_none_or(|adopted| adopted < ms)
     };
-    chat.rooms.cutoffs().filter(is_pending).map(|(.., key)| (key.event().log, key.seq))
+    chat.state.cutoffs().filter(is_pending).map(|(.., key)| (key.event().log, key.seq))
 }
 
-fn needs_clearing(rooms: &Rooms, room: RoomId) -> bool {
-    rooms.is_deleted(room)
-        && (has_topic(rooms, room) || modes::key(rooms, room).is_some() || has_section(rooms, room))
+fn needs_clearing(state: &ReplicatedState, room: RoomId) -> bool {
+    state.is_deleted(room)
+        && (has_topic(state, room) || modes::key(state, room).is_some() || has_section(state, room))
 }
 
-fn has_topic(rooms: &Rooms, room: RoomId) -> bool {
-    !(rooms.topic(room).is_empty() && rooms.imported_topic(room).is_empty())
+fn has_topic(state: &ReplicatedState, room: RoomId) -> bool {
+    !(state.topic(room).is_empty() && state.imported_topic(room).is_empty())
 }
 
-fn has_section(rooms: &Rooms, room: RoomId) -> bool {
-    rooms.get(registers::section(room)).is_some_and(|name| !name.is_empty())
+fn has_section(state: &ReplicatedState, room: RoomId) -> bool {
+    state.get(registers::section(room)).is_some_and(|name| !name.is_empty())
 }
 
 /// Replaces expired statuses by empty ones. Not while a server is unreachable, where a newer status would lose.
@@ -401,7 +401,7 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
                 .is_some_and(|ms| ms <= now_ms)
             && chat.is_cutoff_setter(node, now, *room)
     };
-    let expired = chat.rooms.features_everywhere(registers::PROFILE).filter(is_expired);
+    let expired = chat.state.features_everywhere(registers::PROFILE).filter(is_expired);
     for user in expired.map(|(.., by)| by).collect::<Vec<_>>() {
         let by = Author::without_session(user);
         let status = registers::status(user);
@@ -413,27 +413,27 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
 /// Replaces the topics, keys and sections of deleted rooms by empty ones, as events with no author.
 fn clear_deleted_rooms(chat: &mut Chat, node: &mut Node, now: Now) {
     // Deleting a room sets its cutoff.
-    let rooms: Vec<RoomId> = (chat.rooms.cutoffs().map(|(room, ..)| room))
-        .filter(|room| needs_clearing(&chat.rooms, *room))
+    let rooms: Vec<RoomId> = (chat.state.cutoffs().map(|(room, ..)| room))
+        .filter(|room| needs_clearing(&chat.state, *room))
         .filter(|room| chat.is_cutoff_setter(node, now, *room))
         .collect();
     let nobody = AccountId::new(0);
     let by = Author::without_session(nobody);
     for room in rooms {
-        let had_topic = has_topic(&chat.rooms, room);
+        let had_topic = has_topic(&chat.state, room);
         let mut changes = Vec::new();
-        if !chat.rooms.imported_topic(room).is_empty() {
+        if !chat.state.imported_topic(room).is_empty() {
             changes.push(chat.write_change(node, now, by, registers::imported_topic(room), &""));
         }
-        if modes::key(&chat.rooms, room).is_some() {
+        if modes::key(&chat.state, room).is_some() {
             changes.push(chat.write_change(node, now, by, registers::room_key(room), &None));
         }
-        if has_section(&chat.rooms, room) {
+        if has_section(&chat.state, room) {
             changes.push(chat.write_change(node, now, by, registers::section(room), &""));
         }
         let mut writes: Vec<_> =
             changes.into_iter().map(|change| change.map_err(|(_, reason)| reason)).collect();
-        if had_topic && let Some(old) = chat.rooms.written_by(&RegisterKey::Topic(room)) {
+        if had_topic && let Some(old) = chat.state.written_by(&RegisterKey::Topic(room)) {
             let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
             writes.push(node.append(now, old.hlc, (room, nobody, Mid::new(0)), &empty));
         }

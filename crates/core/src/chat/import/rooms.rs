@@ -1,7 +1,7 @@
 //! Writes the rooms of an import, as present-time events in this server's own log.
 //!
 //! Each call writes only what is missing, so an import can be repeated or resumed on any server. A
-//! room's creation is written last: wherever the room exists, it is complete. `rooms/imported.rs`
+//! room's creation is written last: wherever the room exists, it is complete. `state/imported.rs`
 //! derives the effects.
 
 use std::collections::BTreeSet;
@@ -10,16 +10,13 @@ use chatty_protocol::features::room::policy::{Door, RoomRules};
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::features::room::group::name_of;
 pub use crate::chat::import::users::ImportedUser;
 pub(crate) use crate::chat::import::users::import_user;
-use crate::chat::registers;
-use crate::chat::registers::IMPORTED_DIRECT;
-use crate::chat::registers::TypedKey;
-use crate::chat::rooms::Naming;
-use crate::chat::rooms::imported_direct;
+use crate::chat::registers::{IMPORTED_DIRECT, TypedKey};
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::{Naming, imported_direct};
+use crate::chat::{Chat, registers};
 use crate::node::{Node, Unwritable};
 use crate::types::event::{Body, RoomCreate};
 use crate::types::id::{AccountId, Mid, RoomId};
@@ -131,16 +128,16 @@ impl Importer<'_> {
         user: &ImportedUser,
         preview: &mut ImportPreview,
     ) -> Result<bool, ImportError> {
-        let rooms = &self.chat.rooms;
+        let state = &self.chat.state;
         let identity = AccountId::imported(self.source, &user.id);
-        if rooms.identity(identity).is_some() || rooms.is_account_deleted(identity) {
+        if state.identity(identity).is_some() || state.is_account_deleted(identity) {
             return Ok(false);
         }
         let invalid =
             |reason| ImportError::Refused(format!("can't import user {:?}: {reason}", user.id));
         validate_nick(&user.name).map_err(invalid)?;
         preview.identities += 1;
-        check_limit(rooms.identity_count() + preview.identities, IDENTITIES_MAX, "imported users")?;
+        check_limit(state.identity_count() + preview.identities, IDENTITIES_MAX, "imported users")?;
         Ok(true)
     }
 
@@ -158,14 +155,14 @@ impl Importer<'_> {
         room: &ImportedRoom,
         preview: &mut ImportPreview,
     ) -> Result<RoomPlan, ImportError> {
-        let rooms = &self.chat.rooms;
+        let state = &self.chat.state;
         let id = RoomId::imported(self.source, &room.id);
         let without_members = |outcome| Ok(RoomPlan { outcome, members: Vec::new() });
-        if rooms.is_deleted(id) {
+        if state.is_deleted(id) {
             return without_members(RoomOutcome::Skipped("the room was deleted".into()));
         }
-        let is_public = RoomRules::of(rooms, id).door == Door::Open;
-        let was_chosen = rooms.has(registers::join_policy(id));
+        let is_public = RoomRules::of(state, id).door == Door::Open;
+        let was_chosen = state.has(registers::join_policy(id));
         let is_public_there = room.kind == ImportedRoomKind::Public;
         if is_public && !is_public_there && !was_chosen && !bug!(PrivateImportedInPublic) {
             let reason = "the room is private in the export, but was imported as public before; make \
@@ -173,7 +170,7 @@ impl Importer<'_> {
             return without_members(RoomOutcome::Skipped(reason.into()));
         }
         let pending = self.chat.sessions.uncommitted.importing.get(&id);
-        let outcome = match (rooms.name(id), pending) {
+        let outcome = match (state.name(id), pending) {
             (None, Some(name)) => return without_members(RoomOutcome::Exists(name.clone())),
             // Anyone could join it there, which must not admit them here.
             (Some(name), _) if is_public_there && !is_public => {
@@ -184,10 +181,10 @@ impl Importer<'_> {
         };
         let mut members: BTreeSet<AccountId> =
             room.members.iter().map(|user| AccountId::imported(self.source, &user.id)).collect();
-        rooms.imported_members(id).iter().for_each(|known| _ = members.remove(known));
+        state.imported_members(id).iter().for_each(|known| _ = members.remove(known));
         preview.memberships += members.len();
         if !members.is_empty() {
-            let total = rooms.imported_membership_count() + preview.memberships;
+            let total = state.imported_membership_count() + preview.memberships;
             check_limit(total, MEMBERSHIPS_MAX, "imported room memberships")?;
         }
         Ok(RoomPlan { outcome, members: members.into_iter().collect() })
@@ -202,7 +199,7 @@ impl Importer<'_> {
     ) -> Result<String, ImportError> {
         let pending = self.chat.sessions.uncommitted.creating.len() + preview.names.len();
         let max = self.node.config.limits.rooms;
-        if self.chat.rooms.existing_count() + pending >= max {
+        if self.chat.state.existing_count() + pending >= max {
             let reason = format!(
                 "the import exceeds the limit of {max} rooms; the server operator can raise the limit"
             );
@@ -244,13 +241,13 @@ impl Importer<'_> {
 
     /// Whether a name leads to no room, and is neither reserved nor about to be used.
     fn is_free(&self, name: &str, preview: &ImportPreview) -> bool {
-        let rooms = &self.chat.rooms;
+        let state = &self.chat.state;
         let uncommitted = &self.chat.sessions.uncommitted;
         let folded = fold(name);
-        let is_unused = rooms.find(name).is_none()
-            && rooms.check_unreserved(NOBODY, name, Naming::Implicit).is_ok()
+        let is_unused = state.find(name).is_none()
+            && state.check_unreserved(NOBODY, name, Naming::Implicit).is_ok()
             && self.chat.check_name(self.node, self.now, name).is_ok()
-            && !uncommitted.creating.contains(&rooms.next_id_for(name))
+            && !uncommitted.creating.contains(&state.next_id_for(name))
             && !uncommitted.importing.values().any(|pending| fold(pending) == folded)
             && !preview.names.contains(&folded);
         is_unused || bug!(ImportTakesName)
@@ -288,7 +285,7 @@ pub(crate) fn import_room(
     // Until every server is upgraded, it stays an ordinary private room.
     let lacks_mark = room.kind == ImportedRoomKind::Direct
         && !matches!(outcome, RoomOutcome::Skipped(_))
-        && !imported_direct::is_marked(&chat.rooms, id)
+        && !imported_direct::is_marked(&chat.state, id)
         && node.check_feature(IMPORTED_DIRECT).is_ok();
     if lacks_mark || !members.is_empty() || matches!(outcome, RoomOutcome::Created(_)) {
         check_ready(node)?;

@@ -5,15 +5,13 @@
 use chatty_protocol::features::admin::identities::{IdentityContact, IdentityProfileFields};
 use serde::{Deserialize, Serialize};
 
-use crate::chat::Chat;
 use crate::chat::features::profiles::imported_field;
 use crate::chat::import::rooms::{
     ImportError, ImportPreview, Importer, check_ready, shortened, write,
 };
-use crate::chat::registers;
-use crate::chat::registers::ADMITS_EXTERNAL;
-use crate::chat::registers::IDENTITY_CONTACT;
-use crate::chat::rooms::profiles::ProfileField;
+use crate::chat::registers::{ADMITS_EXTERNAL, IDENTITY_CONTACT};
+use crate::chat::state::profiles::ProfileField;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::types::id::AccountId;
 use crate::types::image::{ImageChange, check_image, digest};
@@ -101,11 +99,11 @@ pub(crate) fn import_user(
     let identity = AccountId::imported(source, &user.id);
     check_ready(node)?;
     let mark = registers::admits_external(identity.bits());
-    if user.is_external && !chat.rooms.has(mark) && node.check_feature(ADMITS_EXTERNAL).is_ok() {
+    if user.is_external && !chat.state.has(mark) && node.check_feature(ADMITS_EXTERNAL).is_ok() {
         write(chat, node, now, identity, mark, &())?;
     }
     // First, so that a deactivated user is never taken for an active one.
-    if !chat.rooms.is_account_deleted(identity) && node.check_feature(IDENTITY_CONTACT).is_ok() {
+    if !chat.state.is_account_deleted(identity) && node.check_feature(IDENTITY_CONTACT).is_ok() {
         write_profile(chat, node, now, identity, user)?;
     }
     if is_new {
@@ -129,7 +127,7 @@ fn write_profile(
     identity: AccountId,
     user: &ImportedUser,
 ) -> Result<(), ImportError> {
-    let stored = chat.rooms.identity_contact(identity);
+    let stored = chat.state.identity_contact(identity);
     let email = user.valid_email().unwrap_or(&stored.email).to_owned();
     let contact = IdentityContact::new(email, user.is_deactivated);
     if contact != stored {
@@ -137,13 +135,13 @@ fn write_profile(
     }
     for (field, value) in user.fields() {
         if let Some(value) = value.filter(|value| !value.is_empty())
-            && !chat.rooms.has(registers::profile_text(identity, field))
+            && !chat.state.has(registers::profile_text(identity, field))
         {
             write(chat, node, now, identity, registers::profile_text(identity, field), &value)?;
         }
     }
     if let Some(image) = user.photo.as_deref().filter(|image| check_image(image).is_ok())
-        && !chat.rooms.has(registers::photo(identity))
+        && !chat.state.has(registers::photo(identity))
     {
         let value = ImageChange { header: &to_bytes(&digest(image)), image };
         write(chat, node, now, identity, registers::photo(identity), &value)?;

@@ -12,14 +12,12 @@ pub(crate) mod watchers;
 
 use std::sync::Arc;
 
-use crate::chat::Chat;
 use crate::chat::features::Refusal;
-use crate::chat::features::account::settings::Setting;
-use crate::chat::features::account::settings::settings_of;
+use crate::chat::features::account::settings::{Setting, settings_of};
 use crate::chat::history::read_markers::ReadMarkers;
-use crate::chat::registers;
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ReplicatedState;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::Query;
 use crate::store::activity::{ActivityKind, ActivityQuery, Detail, FoundActivity, Membership};
@@ -39,14 +37,14 @@ const FLAG_MID: Mid = Mid::new(0x666c_6167);
 pub(crate) type NewFlag = (Identity, Flag);
 
 /// The event that marked the first use of Activity.
-fn first_use(rooms: &Rooms) -> Option<Key> {
-    rooms.written_by(&registers::activity_used().raw())
+fn first_use(state: &ReplicatedState) -> Option<Key> {
+    state.written_by(&registers::activity_used().raw())
 }
 
 /// Whether the cluster has begun to use Activity. Until then, the mentions that older servers stored are not indexed, so
 /// rooms count all mentions.
 pub(crate) fn has_begun(chat: &Chat) -> bool {
-    first_use(&chat.rooms).is_some()
+    first_use(&chat.state).is_some()
 }
 
 /// Prepares to use Activity. The first time, it writes a marker that keeps older servers away from the cluster and its
@@ -66,7 +64,7 @@ pub(crate) fn begin_using(
 
 /// The query for an account's Activity in one conversation or in all.
 pub(super) fn query(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     marks: &ReadMarkers,
     account: AccountId,
     room: Option<RoomId>,
@@ -74,10 +72,10 @@ pub(super) fn query(
     detail: Detail,
 ) -> Query {
     let membership = |room: RoomId| {
-        let is_direct = rooms.direct_with(room, account).is_some();
-        let joined = rooms.membership(room, account).filter(|_| rooms.is_member(room, account));
+        let is_direct = state.direct_with(room, account).is_some();
+        let joined = state.membership(room, account).filter(|_| state.is_member(room, account));
         let joined = joined.map(|(key, _)| key).or(is_direct.then_some(Key::MIN))?;
-        let read = marks.read_state(rooms, (account, room));
+        let read = marks.read_state(state, (account, room));
         Some((
             room,
             Membership { joined, read_upto: joined.max(read.since()), seen: read.to_vector() },
@@ -85,18 +83,18 @@ pub(super) fn query(
     };
     let memberships = match room {
         Some(room) => membership(room).into_iter().collect(),
-        None => rooms
+        None => state
             .memberships(account)
-            .chain(rooms.directs(account))
+            .chain(state.directs(account))
             .filter_map(membership)
             .collect(),
     };
     let blocked =
-        settings_of(rooms, account).settings.into_iter().filter_map(|setting| match setting {
+        settings_of(state, account).settings.into_iter().filter_map(|setting| match setting {
             Setting::Ignored(other) => Some(other),
             Setting::Muted(_) | Setting::Word(_) => None,
         });
-    let first_use = first_use(rooms).unwrap_or(Key::MAX);
+    let first_use = first_use(state).unwrap_or(Key::MAX);
     Query::Activity(Arc::new(ActivityQuery {
         account,
         room,

@@ -27,8 +27,8 @@ pub(super) fn describe(
     event: &Event,
     chars_max: usize,
 ) -> Option<Description> {
-    let rooms = context.rooms;
-    let name_of = |account| user_profile(rooms, context.presence, now_ms, account).label();
+    let state = context.state;
+    let name_of = |account| user_profile(state, context.presence, now_ms, account).label();
     let name = match event.body()? {
         Body::Msg(message) if event.actor.is_webhook() => message.nick,
         _ => name_of(event.actor),
@@ -39,13 +39,13 @@ pub(super) fn describe(
     }
     let title = if event.room.is_conversation() {
         let others =
-            group_members(rooms, event.room, reader).into_iter().flat_map(|group| group.others);
+            group_members(state, event.room, reader).into_iter().flat_map(|group| group.others);
         Some(Title::Group(others.map(|(account, _)| name_of(account)).collect()))
     } else {
-        rooms.name(event.room).map(Title::Room)
+        state.name(event.room).map(Title::Room)
     };
     Some(Description {
-        author: labelled_name(event.actor, &name, rooms.is_external(event.actor)),
+        author: labelled_name(event.actor, &name, state.is_external(event.actor)),
         room: title.map(|title| shorten(title.text().into(), TITLE_CHARS_MAX)),
         summary,
     })

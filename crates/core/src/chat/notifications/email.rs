@@ -15,8 +15,8 @@ use super::Effect;
 use crate::bugs::bug;
 use crate::chat::features::admin::chat_name;
 use crate::chat::notifications::Context;
-use crate::chat::rooms::Rooms;
 use crate::chat::servers::readiness::Readiness;
+use crate::chat::state::ReplicatedState;
 use crate::node::Node;
 use crate::node::setting_table::EMAIL_HOST;
 use crate::types::event::Identity;
@@ -143,8 +143,8 @@ pub(crate) struct Emails {
 }
 
 impl Emails {
-    pub(crate) fn load(rooms: &Rooms, now: Time) -> Self {
-        Self { missed: Missed::load(rooms, now), ..Self::default() }
+    pub(crate) fn load(state: &ReplicatedState, now: Time) -> Self {
+        Self { missed: Missed::load(state, now), ..Self::default() }
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Time> {
@@ -237,7 +237,7 @@ impl Emails {
             message_id: node.config.token_key.sign(MESSAGE_ID_CONTEXT, &identity),
             to,
             language,
-            chat_name: chat_name::name(context.rooms),
+            chat_name: chat_name::name(context.state),
             web_address: web_address.to_owned(),
             content,
         });
@@ -245,7 +245,7 @@ impl Emails {
 
     pub(crate) fn on_sent(
         &mut self,
-        rooms: &Rooms,
+        state: &ReplicatedState,
         node: &Node,
         now: Now,
         id: u64,
@@ -271,7 +271,7 @@ impl Emails {
             (Job::Letter(_), _) => {}
             (Job::Missed(account, _), Some(due)) => self.missed.plan(account, due, failures + 1),
             (Job::Missed(account, keys), None) => {
-                return Some(self.record(rooms, node, now, account, &keys));
+                return Some(self.record(state, node, now, account, &keys));
             }
         }
         None

@@ -35,7 +35,7 @@ use super::Effect;
 use crate::bugs::bug;
 use crate::chat::features::account::push::subscriptions;
 use crate::chat::notifications::Context;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::io::Severity;
 use crate::node::Node;
 use crate::store::{Batch, Committed, LoadedState, Outcome, Rows};
@@ -174,11 +174,11 @@ struct Task {
 }
 
 impl Pushes {
-    pub(crate) fn load(rooms: &Rooms, loaded: &LoadedState, now: Time) -> Self {
-        let interests = Interests::load(rooms, loaded);
+    pub(crate) fn load(state: &ReplicatedState, loaded: &LoadedState, now: Time) -> Self {
+        let interests = Interests::load(state, loaded);
         let mut pushes = Self { interests, pages: Pages::starting_at(now), ..Self::default() };
-        pushes.open_alerts.plan_load(rooms, now);
-        pushes.reminders.plan_load(rooms, now);
+        pushes.open_alerts.plan_load(state, now);
+        pushes.reminders.plan_load(state, now);
         pushes
     }
 
@@ -200,8 +200,8 @@ impl Pushes {
     }
 
     /// Handles a change to an account's subscriptions.
-    pub(crate) fn on_subscribed(&mut self, rooms: &Rooms, account: AccountId) {
-        self.interests.add_subscriber(rooms, account);
+    pub(crate) fn on_subscribed(&mut self, state: &ReplicatedState, account: AccountId) {
+        self.interests.add_subscriber(state, account);
         self.pages.on_working(account, None);
     }
 
@@ -343,7 +343,7 @@ impl Pushes {
                 self.reminders.moved(&message, line);
             }
         }
-        self.open_alerts.on_persisted(context.rooms, now.time, batch, committed);
+        self.open_alerts.on_persisted(context.state, now.time, batch, committed);
         let Pushes { messages, reminders, alerts, .. } = self;
         for (message, annotations) in committed.annotated.iter().filter(|_| !bug!(PushDeleted)) {
             if annotations.is_deleted {
@@ -353,7 +353,7 @@ impl Pushes {
             }
         }
         reminders.refresh(now.time, &committed.annotated);
-        reminders.plan_load(context.rooms, now.time);
+        reminders.plan_load(context.state, now.time);
         alerts.refresh(&committed.annotated);
         self.due_alerts(context, node, now)
     }
@@ -387,7 +387,7 @@ impl Pushes {
             self.reminders.track(node, now, line.clone(), round);
         }
         if self.settings.is_some() && !self.interests.is_empty() {
-            let accounts = self.interests.candidates(context.rooms, &message, &followers);
+            let accounts = self.interests.candidates(context.state, &message, &followers);
             let recipients =
                 accounts.into_iter().map(|account| message.recipient(account, &followers, round));
             let recipients = recipients.filter(|recipient| !is_alert || recipient.round.is_none());
@@ -440,7 +440,7 @@ impl Pushes {
                 .plan
                 .map_or_else(|| reminders::start_ms(key, round.unwrap_or(0)), |(_, ms)| ms);
             let latest_ms = due_ms.saturating_add(node.config.timing.max_skew_ms);
-            for (since, subscription) in subscriptions(context.rooms, account) {
+            for (since, subscription) in subscriptions(context.state, account) {
                 if subscription.is_ntfy() && round.is_none() {
                     continue;
                 }

@@ -20,18 +20,18 @@ use super::values::{
 };
 use super::{Audience, RegisterKind, Revokes, Trailing, TypedKey};
 use crate::chat::accounts::{GuestUsage, LAST_USED, NAME, PASSWORD, StoredDevice};
-use crate::chat::rooms::bans::AddressBan;
-use crate::chat::rooms::logins::{
+use crate::chat::state::bans::AddressBan;
+use crate::chat::state::logins::{
     CONFIRMED, CURRENT, Confirmation, EXTENDED, LAPSED, Lapse, StoredFactor, Subject,
 };
-use crate::chat::rooms::masks::StoredMask;
-use crate::chat::rooms::modes::Posting;
-use crate::chat::rooms::ownership::Grant;
-use crate::chat::rooms::profiles::ProfileField;
-use crate::chat::rooms::read_state::ReadState;
-use crate::chat::rooms::reports::{Evidence, Route};
-use crate::chat::rooms::rules::{DELETED, FOUNDER, JOIN_POLICY, LISTING, WRITERS};
-use crate::chat::rooms::visitors::VisitorTrace;
+use crate::chat::state::masks::StoredMask;
+use crate::chat::state::modes::Posting;
+use crate::chat::state::ownership::Grant;
+use crate::chat::state::profiles::ProfileField;
+use crate::chat::state::read_state::ReadState;
+use crate::chat::state::reports::{Evidence, Route};
+use crate::chat::state::rules::{DELETED, FOUNDER, JOIN_POLICY, LISTING, WRITERS};
+use crate::chat::state::visitors::VisitorTrace;
 use crate::store::register::FeatureKey;
 use crate::store::{FeatureVersions, deleted_accounts};
 use crate::types::event::Merge;
@@ -363,7 +363,7 @@ registers! {
         /// The newcomers of this invitation, or of this imported identity's, become external members.
         admits_external(id: u128) at (cluster(), id) => (), First;
     }
-    // See `rooms/reports.rs`.
+    // See `state/reports.rs`.
     REPORT = 88 since 6, revokes Nothing, notifies [] {
         /// Its route, and the message's ID and the evidence unless it was closed.
         report(reporter: AccountId, subkey: u128) at (own(reporter), subkey) => (Route, Option<(Mid, Evidence<'a>)>), Last;

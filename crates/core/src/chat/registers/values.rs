@@ -29,7 +29,7 @@ pub(crate) enum InvitationAudience {
 /// What a personal invitation stores before the value of an ordinary one.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Invitee {
-    /// `Rooms` reads this first field for its index.
+    /// `ReplicatedState` reads this first field for its index.
     pub(crate) identity: AccountId,
     /// The identity's last assignment at that time.
     pub(crate) assignment: Option<Key>,

@@ -3,19 +3,16 @@
 use super::{LATE_MAX_MS, Pass, TURN_MS, WAIT_MAX_MS};
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::access::Credential;
-use crate::chat::access::{Scope, check_active};
+use crate::chat::access::{Credential, Scope, check_active};
 use crate::chat::accounts::DeviceAccess;
 use crate::chat::features::Refusal;
 use crate::chat::features::timeline::plans::{NotSent, PlansChanged};
 use crate::chat::features::timeline::previews;
-use crate::chat::gate::Writable;
-use crate::chat::gate::check_credential;
-use crate::chat::notifications::Notifiers;
-use crate::chat::notifications::{activity, push};
-use crate::chat::rooms::logins::Generation;
+use crate::chat::gate::{Writable, check_credential};
+use crate::chat::notifications::{Notifiers, activity, push};
 use crate::chat::sessions::messages::attention::Draft;
 use crate::chat::sessions::messages::mentions::with_current_nicks;
+use crate::chat::state::logins::Generation;
 use crate::node::Node;
 use crate::store::Committed;
 use crate::store::scheduled::{FoundPlans, FoundScheduled};
@@ -112,14 +109,14 @@ pub(crate) fn check_author(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> R
     let credential = Credential::of_ticket(plan.login);
     let is_guests_device = credential.api_token.is_none()
         && credential.login.is_none_or(|login| {
-            let device = chat.rooms.device(account, login.device);
+            let device = chat.state.device(account, login.device);
             login.password == Generation::default().id
                 && device.is_none_or(|(_, device)| device.access != DeviceAccess::TakenBack)
         });
     if is_guests_device && !account.is_of_provider() && !bug!(PasswordEndsSchedule) {
-        check_active(&chat.rooms, now_ms, account, Scope::Guest)
+        check_active(&chat.state, now_ms, account, Scope::Guest)
     } else {
-        check_credential(&chat.rooms, now_ms, account, credential)
+        check_credential(&chat.state, now_ms, account, credential)
     }
 }
 
@@ -127,7 +124,7 @@ fn permit(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> Option<Writable> {
     let Identity { room, account, .. } = plan.message;
     let permit = match plan.content.to {
         Some(to) => chat.permit_direct(account, to).ok(),
-        None => chat.rooms.name(room).and_then(|_| chat.permit_posting(now_ms, account, room).ok()),
+        None => chat.state.name(room).and_then(|_| chat.permit_posting(now_ms, account, room).ok()),
     };
     permit.or_else(|| Writable::unchecked(room, plan.content.to))
 }
@@ -135,7 +132,7 @@ fn permit(chat: &Chat, now_ms: u64, plan: &FoundScheduled) -> Option<Writable> {
 /// A scheduled message's text, with the current nicknames of those whom it mentions.
 pub(crate) fn current_text(chat: &Chat, plan: &FoundScheduled) -> String {
     let recorded = plan.content.extensions.mentioned();
-    let renamed = recorded.map(|users| with_current_nicks(&plan.content.text, &users, &chat.rooms));
+    let renamed = recorded.map(|users| with_current_nicks(&plan.content.text, &users, &chat.state));
     renamed.filter(|text| text.len() <= TEXT_BYTES_MAX).unwrap_or_else(|| plan.content.text.clone())
 }
 

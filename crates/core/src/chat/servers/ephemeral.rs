@@ -43,7 +43,7 @@ impl Chat {
                 }
             }
             login_cache::LOGIN_EVENT | address_bans::ADDRESS_EVENT
-                if self.rooms.is_account_deleted(event.account) => {}
+                if self.state.is_account_deleted(event.account) => {}
             login_cache::LOGIN_EVENT => self.login_cache.record_remote(now.wall_ms, &event),
             address_bans::ADDRESS_EVENT => {
                 if let Ok((address, since_ms)) = postcard::from_bytes(&event.what) {

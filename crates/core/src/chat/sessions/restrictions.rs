@@ -20,7 +20,7 @@ use crate::chat::features::durability::{
     ChangeStatus, Dependents, RESTRICTED_NAMES_MAX, UnreplicatedRestriction,
 };
 use crate::chat::registers::AUDIT;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::node::Node;
 use crate::store::register::{RegisterKey, write_of};
 use crate::store::{Batch, Entry, LoadedState};
@@ -72,7 +72,7 @@ impl Restriction {
 
 impl Restrictions {
     /// The state after a start. The events of earlier runs are not in memory, so their restrictions can't be resent.
-    pub(crate) fn load(node: &Node, rooms: &Rooms, loaded: &LoadedState) -> Self {
+    pub(crate) fn load(node: &Node, state: &ReplicatedState, loaded: &LoadedState) -> Self {
         let logs = loaded.logs.iter().map(|log| log.log);
         let replicated: BTreeMap<Log, u64> =
             logs.map(|log| (log, node.broadcast.replicated_upto(log))).collect();
@@ -82,7 +82,7 @@ impl Restrictions {
         let mut restrictions = Self::default();
         for (register, value) in &loaded.registers {
             if let Some(key) = value.winner().filter(is_unreplicated)
-                && let Some(kind) = RestrictionKind::of(rooms, register, value)
+                && let Some(kind) = RestrictionKind::of(state, register, value)
                 && kind.dependents != Dependents::None
                 && let RegisterKey::Member(room, _) | RegisterKey::Feature(_, room, _) = register
             {
@@ -139,7 +139,7 @@ pub(crate) fn on_persisted(chat: &mut Chat, node: &mut Node, now: Now, batch: &B
 
 fn record(chat: &mut Chat, node: &mut Node, entry: &Entry, previous: Option<&Entry>) {
     let Some((register, value)) = write_of(entry.log, &entry.event) else { return };
-    let Some(kind) = RestrictionKind::of(&chat.rooms, &register, &value) else {
+    let Some(kind) = RestrictionKind::of(&chat.state, &register, &value) else {
         return end_lifted(chat, node, &register);
     };
     let key = entry.event.key(entry.log.origin);
@@ -206,7 +206,7 @@ fn hand_over_to_members(chat: &mut Chat, node: &mut Node, sessions: &[SessionId]
             let account = chat.sessions.account(*session);
             if is_for_everyone
                 || chat.sessions.has_open(*session, room)
-                || chat.rooms.is_member(room, account)
+                || chat.state.is_member(room, account)
             {
                 hand_over(chat, node, *session, *key, None);
             }
@@ -223,7 +223,7 @@ fn hand_over_to_sender(chat: &mut Chat, node: &mut Node, event: &Event) {
     let is_resent = event.identity().is_some() || event.annotation().is_some();
     // A room without a name is a direct conversation.
     let is_public =
-        chat.rooms.name(event.room).is_some() && !is_restricted(&chat.rooms, event.room);
+        chat.state.name(event.room).is_some() && !is_restricted(&chat.state, event.room);
     if !is_resent || is_public || bug!(OthersRestrictionStays) {
         return;
     }
@@ -265,9 +265,9 @@ fn hand_over(
     if restriction.holders.entry(session).or_default().insert(dependents) {
         let mut update = UnreplicatedRestriction::new(key, dependents, restriction.sealed.clone());
         if let Dependents::Room(room) = dependents
-            && chat.rooms.is_member(room, chat.sessions.account(session))
+            && chat.state.is_member(room, chat.sessions.account(session))
         {
-            let names = chat.rooms.names_leading_to(&BTreeSet::from([room])).into_iter();
+            let names = chat.state.names_leading_to(&BTreeSet::from([room])).into_iter();
             update.room_names = names.map(|(_, name)| name).take(RESTRICTED_NAMES_MAX).collect();
         }
         chat.send_update(node, vec![session], &update);
@@ -292,7 +292,7 @@ fn end_lifted(chat: &mut Chat, node: &mut Node, register: &RegisterKey) {
     if !matches!(register, RegisterKey::Feature(..)) {
         return;
     }
-    let winner = chat.rooms.winner(register);
+    let winner = chat.state.winner(register);
 
     let mut ended = Vec::new();
     chat.restrictions.unreplicated.retain(|_, of_log| {

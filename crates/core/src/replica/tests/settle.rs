@@ -124,7 +124,7 @@ fn exactly_one_concurrent_name_request_succeeds() {
     servers.request_name(bob);
     servers.run_until_idle();
     assert_eq!([ann, bob].map(|id| servers.transcript(id)), [["zoe"], [TAKEN]]);
-    let goes_by_it = |replica: &Replica| replica.rooms().account("bob").is_some();
+    let goes_by_it = |replica: &Replica| replica.replicated_state().account("bob").is_some();
     assert!(servers.replicas().all(goes_by_it), "the user has their own name again");
     assert_eq!(servers.provisional_names(), [0, 0]);
 }

@@ -20,7 +20,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::API_TOKEN;
 use crate::chat::registers::values::StoredApiToken;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
@@ -35,27 +35,34 @@ impl StoredApiToken {
 }
 
 /// A token's register, or `None` if this server has none.
-fn register(rooms: &Rooms, account: AccountId, id: ApiTokenId) -> Option<Option<StoredApiToken>> {
+fn register(
+    state: &ReplicatedState,
+    account: AccountId,
+    id: ApiTokenId,
+) -> Option<Option<StoredApiToken>> {
     let key = registers::api_token(account, id);
-    rooms.get_or(key, None).map(|token| token.filter(|_| !rooms.predates_keys(key)))
+    state.get_or(key, None).map(|token| token.filter(|_| !state.predates_keys(key)))
 }
 
 /// An account's working tokens.
-pub(crate) fn active(rooms: &Rooms, account: AccountId) -> impl Iterator<Item = ApiToken> {
-    rooms.features(API_TOKEN, RoomId::own(account)).filter_map(move |(subkey, ..)| {
+pub(crate) fn active(
+    state: &ReplicatedState,
+    account: AccountId,
+) -> impl Iterator<Item = ApiToken> {
+    state.features(API_TOKEN, RoomId::own(account)).filter_map(move |(subkey, ..)| {
         let id = ApiTokenId::of_subkey(subkey);
-        check(rooms, account, id).ok()?;
-        Some(register(rooms, account, id)??.info(id))
+        check(state, account, id).ok()?;
+        Some(register(state, account, id)??.info(id))
     })
 }
 
 /// Checks that a token has not been revoked or outlived its login, and returns that login.
 pub(crate) fn check(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     account: AccountId,
     id: ApiTokenId,
 ) -> Result<Option<LoginClaims>, Refusal> {
-    let Some(stored) = register(rooms, account, id) else {
+    let Some(stored) = register(state, account, id) else {
         let reason = "this server has not received that API token yet; try another server";
         return Err((ErrorReason::NotReady, reason.into()));
     };
@@ -64,7 +71,7 @@ pub(crate) fn check(
             text!("token-revoked", "this API token was revoked; create a new one")
         }
         Some(StoredApiToken { login, .. })
-            if rooms.accepts_token(account, login.as_ref()).is_err()
+            if state.accepts_token(account, login.as_ref()).is_err()
                 && !bug!(ApiTokenOutlivesLogin) =>
         {
             text!(
@@ -131,7 +138,7 @@ impl FeatureHandler for CreateApiToken {
         }
         let account = context.account();
         let id = new_id(context);
-        if let Some(stored) = register(context.rooms(), account, id) {
+        if let Some(stored) = register(context.state(), account, id) {
             let revoked = || {
                 (
                     ErrorReason::Conflict,
@@ -171,7 +178,7 @@ impl FeatureHandler for ListApiTokens {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let mut tokens: Vec<ApiToken> = active(context.rooms(), context.account()).collect();
+        let mut tokens: Vec<ApiToken> = active(context.state(), context.account()).collect();
         tokens.sort_by_key(|token| (std::cmp::Reverse(token.created_ms), token.id));
         context.answer(ApiTokenList::new(tokens).to_item());
         context.done();
@@ -191,7 +198,7 @@ impl FeatureHandler for RevokeApiToken {
         let account = context.account();
         let reason =
             text!("no-such-token", "your account has no such API token; check the list of tokens");
-        let stored = register(context.rooms(), account, self.id);
+        let stored = register(context.state(), account, self.id);
         if stored.ok_or((ErrorReason::Unknown, reason))?.is_none() {
             context.done();
             return Ok(());

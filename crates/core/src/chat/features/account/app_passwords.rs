@@ -51,14 +51,14 @@ impl FeatureHandler for CreateAppPassword {
         check_device(self.name.trim())?;
         context.require_login_features()?;
         let name = format!("{APP_PASSWORD_PREFIX}{}", self.name.trim());
-        if context.rooms().devices(account).iter().any(|(.., device)| device.name == name) {
+        if context.state().devices(account).iter().any(|(.., device)| device.name == name) {
             let reason = text!(
                 "app-password-exists",
                 "you already have an app password with that name; revoke it, or choose another name"
             );
             return Err((ErrorReason::Conflict, reason));
         }
-        let mut origin = DeviceOrigin::inherited(context.rooms(), account, login.device);
+        let mut origin = DeviceOrigin::inherited(context.state(), account, login.device);
         origin.sources.insert(login.device);
         context.add_device(login, device_of(&new_password(context, login)), name, origin)?;
         self.execute_retry(context)

@@ -17,7 +17,7 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::CONVERSATION;
-use crate::chat::rooms::logins::Generation;
+use crate::chat::state::logins::Generation;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, DeviceId, RoomId};
@@ -102,9 +102,9 @@ impl FeatureHandler for AwaitApproval {
         let now_ms = context.clock_ms();
         let approval = context.chat.logins.approvals.approved.get(&device.bits()).copied();
         if let Some((_, account)) = approval.filter(|(expires_ms, _)| now_ms < *expires_ms)
-            && let Some(claims) = context.rooms().claims_of(account, device)
+            && let Some(claims) = context.state().claims_of(account, device)
         {
-            let scope = context.rooms().device_scope(account, device);
+            let scope = context.state().device_scope(account, device);
             context.answer_logged_in(account, claims, scope);
             return Ok(());
         }
@@ -148,11 +148,11 @@ impl FeatureHandler for ApproveDevice {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let login = context.login().unwrap_or(Generation::default().claims(GUEST_DEVICE));
         let (device, name) = waiting_device(context, &self.code)?;
-        let mut origin = DeviceOrigin::inherited(context.rooms(), context.account(), login.device);
+        let mut origin = DeviceOrigin::inherited(context.state(), context.account(), login.device);
         origin.approvers.insert(login.device);
         // Older servers would ignore the approvers.
         context.require_login_features()?;
-        if context.rooms().generation(context.account()).is_none() {
+        if context.state().generation(context.account()).is_none() {
             // Servers before 0.4.0 would ignore that a guest's device is revoked.
             context
                 .node

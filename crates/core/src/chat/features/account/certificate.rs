@@ -12,8 +12,8 @@ use crate::chat::access::Scope;
 use crate::chat::accounts::{DeviceAccess, DeviceOrigin};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::connect::tokens::logged_in;
+use crate::chat::state::ReplicatedState;
 use crate::node::Node;
 use crate::text;
 use crate::types::audit::AuditAction;
@@ -38,14 +38,14 @@ impl FeatureHandler for AddCertificate {
         let account = context.account();
         let id = self.0.device();
         let login = context.require_login()?;
-        let before = context.rooms().device(account, id);
+        let before = context.state().device(account, id);
         if before.is_some_and(|(_, device)| device.access == DeviceAccess::TakenBack) {
             return Err((
                 ErrorReason::Conflict,
                 text!("certificate-revoked", "that certificate was revoked; create a new one"),
             ));
         }
-        let mut origin = DeviceOrigin::inherited(context.rooms(), account, login.device);
+        let mut origin = DeviceOrigin::inherited(context.state(), account, login.device);
         origin.sources.insert(login.device);
         if origin.sources.len() > SOURCES_MAX {
             return Err((
@@ -65,14 +65,14 @@ impl FeatureHandler for AddCertificate {
 /// Issues a token for the account with this name, if it has added the certificate since its password
 /// last changed. The caller must have verified that the client holds the certificate's key.
 pub(crate) fn log_in(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     node: &Node,
     name: &str,
     certificate: Fingerprint,
 ) -> Option<LoggedIn> {
     let device = certificate.device();
-    rooms.login_candidates(name).into_iter().find_map(|account| {
-        let claims = rooms.claims_of(account, device)?;
+    state.login_candidates(name).into_iter().find_map(|account| {
+        let claims = state.claims_of(account, device)?;
         Some(logged_in(node, account, claims, DeviceScope::Limited))
     })
 }

@@ -21,7 +21,7 @@ impl FeatureHandler for CheckName {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.admits_newcomer() && context.rooms().account(&self.name).is_some() {
+        if context.admits_newcomer() && context.state().account(&self.name).is_some() {
             return Err((ErrorReason::NameTaken, Cause::NameInUse.text()));
         }
         context.done();

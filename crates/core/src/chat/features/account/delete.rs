@@ -1,6 +1,6 @@
 //! Deleting an account, with or without its messages.
 //!
-//! A deletion is one event, so no crash can leave half of it. `rooms/deleted_accounts.rs` and
+//! A deletion is one event, so no crash can leave half of it. `state/deleted_accounts.rs` and
 //! `store/deleted_accounts.rs` derive its effects. If its messages go too, each imported identity that
 //! it holds is first erased in the same way.
 //!
@@ -20,8 +20,8 @@ use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestConte
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::ERASED_ACCOUNT;
-use crate::chat::rooms::ownership::{granted_by, owners};
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ownership::{granted_by, owners};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
@@ -42,10 +42,10 @@ impl FeatureHandler for DeleteAccount {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let rooms = context.rooms();
-        let is_unerased = |id: &AccountId| self.messages && !rooms.is_account_erased(*id);
-        let identities: Vec<_> = rooms.identities_of(self.account).filter(is_unerased).collect();
-        if !rooms.is_account_deleted(self.account) {
+        let state = context.state();
+        let is_unerased = |id: &AccountId| self.messages && !state.is_account_erased(*id);
+        let identities: Vec<_> = state.identities_of(self.account).filter(is_unerased).collect();
+        if !state.is_account_deleted(self.account) {
             if !check_deletable(*self, context)? {
                 return Ok(());
             }
@@ -86,19 +86,19 @@ fn check_deletable(
     request: DeleteAccount,
     context: &mut RequestContext<'_>,
 ) -> Result<bool, Refusal> {
-    let rooms = context.rooms();
-    if !rooms.may_be_author(request.account) {
+    let state = context.state();
+    if !state.may_be_author(request.account) {
         return Err((
             ErrorReason::NoSuchPerson,
             text!("no-such-account", "there is no such account"),
         ));
     }
-    if owner(rooms) == Some(request.account) {
+    if owner(state) == Some(request.account) {
         let reason =
             text!("delete-owner", "the owner's account can't be deleted; transfer ownership first");
         return Err((ErrorReason::Forbidden, reason));
     }
-    if rooms.deleted_accounts() >= DELETED_MAX {
+    if state.deleted_accounts() >= DELETED_MAX {
         let reason = text!(
             "limit-deleted-accounts",
             "this cluster has reached the limit of {max} deleted accounts",
@@ -108,7 +108,7 @@ fn check_deletable(
     }
     // A server that has not heard of the current owner could still delete their account, and
     // ownership would then return to a former owner.
-    let grant = granted_by(rooms).filter(|_| owners(rooms).contains(&request.account));
+    let grant = granted_by(state).filter(|_| owners(state).contains(&request.account));
     let Some(grant) = grant.map(|key| key.event()) else { return Ok(true) };
     if context.is_everywhere(grant) {
         return Ok(context.has_heard_peers(grant));
@@ -132,7 +132,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     if context.change.feature == ERASED_ACCOUNT {
         context.hide_messages_of(account);
     }
-    if owners(context.rooms()).contains(&account) {
+    if owners(context.state()).contains(&account) {
         owner::changed(context);
         context.changed_for_all_devices();
     }

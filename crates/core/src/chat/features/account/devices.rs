@@ -36,7 +36,7 @@ impl FeatureHandler for ListDevices {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let this = context.device();
-        let stored = context.rooms().devices(context.account()).into_iter();
+        let stored = context.state().devices(context.account()).into_iter();
         let mut devices: Vec<Device> = stored
             .map(|(id, since, device)| Device {
                 id,
@@ -48,10 +48,10 @@ impl FeatureHandler for ListDevices {
         hide_needless_tags(&mut devices);
         devices.sort_by_key(|device| (std::cmp::Reverse(device.since_ms), device.id));
         context.answer(DeviceList { devices }.to_item());
-        if let Some(resets) = password_resets(context.rooms(), context.account()) {
+        if let Some(resets) = password_resets(context.state(), context.account()) {
             context.answer(resets.to_item());
         }
-        if let Some(warning) = wrong_codes(context.rooms(), context.clock_ms(), context.account()) {
+        if let Some(warning) = wrong_codes(context.state(), context.clock_ms(), context.account()) {
             context.answer(warning.to_item());
         }
         context.done();
@@ -85,10 +85,10 @@ fn authorize_revocation(
     request: &RevokeDevice,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let account = context.account();
-    let is_certificate = rooms.device_scope(account, request.device) == DeviceScope::Limited
-        && rooms
+    let is_certificate = state.device_scope(account, request.device) == DeviceScope::Limited
+        && state
             .device(account, request.device)
             .is_some_and(|(_, device)| device.name.starts_with(DEVICE_PREFIX));
     if is_certificate { Ok(()) } else { context.chat.check_scope(context.id, Scopes::FULL) }
@@ -111,7 +111,7 @@ impl FeatureHandler for RevokeDevice {
                 text!("device-in-use", "you are using that device; log it out from another one");
             return Err((ErrorReason::Forbidden, reason));
         }
-        let Some((_, device)) = context.rooms().device(context.account(), self.device) else {
+        let Some((_, device)) = context.state().device(context.account(), self.device) else {
             let reason =
                 text!("no-such-device", "your account has no such device; check the device list");
             return Err((ErrorReason::Unknown, reason));
@@ -119,7 +119,7 @@ impl FeatureHandler for RevokeDevice {
         if device.access != DeviceAccess::TakenBack || !context.is_caught_up() {
             let device = accounts::StoredDevice { access: DeviceAccess::TakenBack, ..device };
             // The devices that it has approved depend on its origin.
-            let origin = context.rooms().device_origin(context.account(), self.device);
+            let origin = context.state().device_origin(context.account(), self.device);
             let value = (device, Trailing::of(origin.sources), Trailing::of(origin.approvers));
             context.change(registers::device(context.account(), self.device), &value)?;
         }
@@ -134,7 +134,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     super::ntfy::on_login_changed(context);
     let account = context.event.actor;
     let device = DeviceId::new(context.change.about);
-    if !context.rooms().device_origin(account, device).approvers.is_empty() {
+    if !context.state().device_origin(account, device).approvers.is_empty() {
         let at_ms = context.event.hlc.ms();
         context.approvals().on_approved(at_ms, device, account);
     }

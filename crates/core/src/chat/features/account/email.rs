@@ -23,8 +23,8 @@ use crate::chat::notifications::email::letters::Letter;
 use crate::chat::notifications::email::limits::Limit;
 use crate::chat::registers;
 use crate::chat::registers::values::StoredAddress;
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::auth::credentials::PasswordCheck;
+use crate::chat::state::ReplicatedState;
 use crate::io::PasswordWork;
 use crate::node::setting_table::EMAIL_HOST;
 use crate::text;
@@ -72,12 +72,12 @@ impl Link {
     }
 }
 
-pub(crate) fn is_enabled(rooms: &Rooms) -> bool {
-    rooms.cluster_setting(EMAIL_HOST).is_some()
+pub(crate) fn is_enabled(state: &ReplicatedState) -> bool {
+    state.cluster_setting(EMAIL_HOST).is_some()
 }
 
 pub(crate) fn require_email(context: &RequestContext<'_>) -> Result<(), Refusal> {
-    if is_enabled(context.rooms()) && context.chat.listeners.main_web_address().is_some() {
+    if is_enabled(context.state()) && context.chat.listeners.main_web_address().is_some() {
         return Ok(());
     }
     Err((ErrorReason::Forbidden, text!("mail-not-set-up", "this chat doesn't send email")))
@@ -101,38 +101,45 @@ pub(crate) fn parse_address(text: &str) -> Result<String, Refusal> {
     })
 }
 
-pub(crate) fn confirmed_address(rooms: &Rooms, account: AccountId) -> Option<StoredAddress> {
-    rooms.get(registers::email_address(account))?
+pub(crate) fn confirmed_address(
+    state: &ReplicatedState,
+    account: AccountId,
+) -> Option<StoredAddress> {
+    state.get(registers::email_address(account))?
 }
 
 /// The address whose confirmation link works.
 pub(crate) fn pending_address(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     now_ms: u64,
     account: AccountId,
 ) -> Option<StoredAddress> {
-    let (pending, login) = rooms.get(registers::pending_email(account))??;
+    let (pending, login) = state.get(registers::pending_email(account))??;
     let is_valid = now_ms < pending.requested_ms.saturating_add(VALID_MS)
-        && rooms.accepts_token(account, Some(&login)).is_ok()
-        && check_active(rooms, now_ms, account, Scope::Login).is_ok();
+        && state.accepts_token(account, Some(&login)).is_ok()
+        && check_active(state, now_ms, account, Scope::Login).is_ok();
     is_valid.then_some(pending)
 }
 
-pub(crate) fn email_preferences(rooms: &Rooms, account: AccountId) -> EmailPreferences {
-    rooms.get(registers::email_preferences(account)).unwrap_or_default()
+pub(crate) fn email_preferences(state: &ReplicatedState, account: AccountId) -> EmailPreferences {
+    state.get(registers::email_preferences(account)).unwrap_or_default()
 }
 
 /// Returns `None` if email was never set up.
-pub(crate) fn email_status(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<EmailStatus> {
-    if !is_enabled(rooms) {
-        return rooms.was_ever_set(EMAIL_HOST).then(EmailStatus::default);
+pub(crate) fn email_status(
+    state: &ReplicatedState,
+    now_ms: u64,
+    account: AccountId,
+) -> Option<EmailStatus> {
+    if !is_enabled(state) {
+        return state.was_ever_set(EMAIL_HOST).then(EmailStatus::default);
     }
     let status = EmailStatusFields {
         is_enabled: true,
-        address: confirmed_address(rooms, account).map(|confirmed| confirmed.address),
-        pending: pending_address(rooms, now_ms, account).map(|pending| pending.address),
-        is_from_provider: rooms.is_provider_managed(account),
-        preferences: email_preferences(rooms, account),
+        address: confirmed_address(state, account).map(|confirmed| confirmed.address),
+        pending: pending_address(state, now_ms, account).map(|pending| pending.address),
+        is_from_provider: state.is_provider_managed(account),
+        preferences: email_preferences(state, account),
     };
     Some(status.build())
 }
@@ -149,7 +156,7 @@ fn replace_address(
     account: AccountId,
     new: Option<StoredAddress>,
 ) -> Result<(), Refusal> {
-    let old = confirmed_address(context.rooms(), account);
+    let old = confirmed_address(context.state(), account);
     context.write_own_of(account, registers::email_address(account), &new)?;
     if let Some(old) = old.filter(|old| new.is_none_or(|new| new.address != old.address)) {
         context.queue_email(Letter::AddressChanged { account, old });
@@ -159,11 +166,11 @@ fn replace_address(
 
 /// Adopts the address that the sign-on provider has verified. The owner, who keeps a password, also keeps their address.
 pub(super) fn adopt_verified(context: &mut RequestContext<'_>, account: AccountId, claim: &str) {
-    let rooms = context.rooms();
+    let state = context.state();
     let requested_ms = context.clock_ms();
     let Ok(address) = parse_address(claim) else { return };
-    let is_kept = |old: StoredAddress| old.address == address || rooms.owner == Some(account);
-    if is_enabled(rooms) && !confirmed_address(rooms, account).is_some_and(is_kept) {
+    let is_kept = |old: StoredAddress| old.address == address || state.owner == Some(account);
+    if is_enabled(state) && !confirmed_address(state, account).is_some_and(is_kept) {
         // The login goes on even if an older server prevents this.
         _ = replace_address(context, account, Some(StoredAddress { address, requested_ms }));
     }
@@ -205,7 +212,7 @@ impl FeatureHandler for SetEmail {
         let login = context.require_login()?;
         let address = self.address.as_deref().map(parse_address).transpose()?;
         let hashes: Vec<_> =
-            context.rooms().password(account).map(|password| password.hash.to_string()).collect();
+            context.state().password(account).map(|password| password.hash.to_string()).collect();
         let work = PasswordWork::Check { given: self.password.clone(), hashes };
         if context.check_password(work)? != PasswordCheck::Correct {
             return Ok(());
@@ -214,10 +221,10 @@ impl FeatureHandler for SetEmail {
         let pending = address.map(|address| StoredAddress { address, requested_ms });
         if pending.is_some() {
             context.pay_emails(&[Limit::Confirmations(account), Limit::Strangers], 1)?;
-        } else if confirmed_address(context.rooms(), account).is_some() {
+        } else if confirmed_address(context.state(), account).is_some() {
             replace_address(context, account, None)?;
         }
-        let mut preferences = email_preferences(context.rooms(), account);
+        let mut preferences = email_preferences(context.state(), account);
         preferences.language.clone_from(&self.language);
         context.store_own(registers::email_preferences(account), &preferences)?;
         context.change(
@@ -269,12 +276,12 @@ impl FeatureHandler for ConfirmEmail {
         if !context.has_caught_up() {
             return Ok(());
         }
-        let rooms = context.rooms();
+        let state = context.state();
         let account = link.account;
         let is_its =
             |stored: &StoredAddress| link.is_for(context.token_key(), CONFIRMATIONS, stored);
-        if confirmed_address(rooms, account).filter(is_its).is_none() {
-            let pending = pending_address(rooms, context.clock_ms(), account).filter(is_its);
+        if confirmed_address(state, account).filter(is_its).is_none() {
+            let pending = pending_address(state, context.clock_ms(), account).filter(is_its);
             replace_address(context, account, Some(pending.ok_or_else(link_ended)?))?;
             context.write_own_of(account, registers::pending_email(account), &None)?;
         }
@@ -297,12 +304,12 @@ impl FeatureHandler for UnsubscribeEmail {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         require_email(context)?;
         let link = Link::parse(&self.secret).ok_or_else(link_ended)?;
-        let rooms = context.rooms();
+        let state = context.state();
         let account = link.account;
         let is_its =
             |stored: &StoredAddress| link.is_for(context.token_key(), UNSUBSCRIPTIONS, stored);
-        confirmed_address(rooms, account).filter(is_its).ok_or_else(link_ended)?;
-        let mut preferences = email_preferences(rooms, account);
+        confirmed_address(state, account).filter(is_its).ok_or_else(link_ended)?;
+        let mut preferences = email_preferences(state, account);
         if std::mem::take(&mut preferences.sends_missed) {
             context.write_own_of(account, registers::email_preferences(account), &preferences)?;
         }
@@ -323,7 +330,7 @@ impl FeatureHandler for GetEmailAddresses {
         require_email(context)?;
         let accounts = self.accounts.iter().take(ACCOUNTS_PER_PAGE);
         let addresses = accounts.filter_map(|account| {
-            Some((*account, confirmed_address(context.rooms(), *account)?.address))
+            Some((*account, confirmed_address(context.state(), *account)?.address))
         });
         context.answer(EmailAddresses::new(addresses.collect()).to_item());
         context.done();

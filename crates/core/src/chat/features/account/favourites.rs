@@ -10,7 +10,7 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::FAVOURITE;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::ErrorReason;
@@ -28,7 +28,7 @@ impl FeatureHandler for SetFavourite {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { room, is_favourite, .. } = *self;
         let account = context.account();
-        let current = favourites_of(context.rooms(), account).unwrap_or_default().rooms;
+        let current = favourites_of(context.state(), account).unwrap_or_default().rooms;
         let is_change = current.contains(&room) != is_favourite;
         let full = text!(
             "rooms-favourites-limit",
@@ -47,18 +47,18 @@ impl FeatureHandler for SetFavourite {
     }
 }
 
-pub(crate) fn favourites_of(rooms: &Rooms, account: AccountId) -> Option<Favourites> {
-    let users = std::iter::once(account).chain(rooms.identities_of(account));
-    let rooms_of = |user| rooms.subjects(FAVOURITE, RoomId::own(user)).map(RoomId::new);
+pub(crate) fn favourites_of(state: &ReplicatedState, account: AccountId) -> Option<Favourites> {
+    let users = std::iter::once(account).chain(state.identities_of(account));
+    let rooms_of = |user| state.subjects(FAVOURITE, RoomId::own(user)).map(RoomId::new);
     let ever_chosen: BTreeSet<RoomId> = users.flat_map(rooms_of).collect();
     if ever_chosen.is_empty() {
         return None;
     }
-    let chosen = ever_chosen.into_iter().filter(|room| is_favourite(rooms, account, *room));
+    let chosen = ever_chosen.into_iter().filter(|room| is_favourite(state, account, *room));
     Some(Favourites::new(chosen.take(SENT_MAX).collect()))
 }
 
 /// The favourites of a user's imported identities count until the user decides otherwise.
-pub(crate) fn is_favourite(rooms: &Rooms, account: AccountId, room: RoomId) -> bool {
-    rooms.profile_value(account, |user| registers::favourite(user, room))
+pub(crate) fn is_favourite(state: &ReplicatedState, account: AccountId, room: RoomId) -> bool {
+    state.profile_value(account, |user| registers::favourite(user, room))
 }

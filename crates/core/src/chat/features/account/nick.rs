@@ -1,5 +1,5 @@
 //! Changing a nickname. The first claim wins unless the name is registered; see
-//! [`crate::chat::rooms::Rooms::nick`].
+//! [`crate::chat::state::ReplicatedState::nick`].
 
 pub use chatty_protocol::features::account::nick::Nick;
 
@@ -25,7 +25,7 @@ impl FeatureHandler for Nick {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         validate_nick(&self.nick).map_err(|error| (ErrorReason::Invalid, error))?;
-        if context.rooms().is_visitor(context.account()) {
+        if context.state().is_visitor(context.account()) {
             let id = context.id;
             match context.gateway().name_visitor(id, &self.nick)? {
                 Progress::Done => context.answer_with_name(),

@@ -7,7 +7,7 @@ pub use chatty_protocol::features::account::notifications::{
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::ErrorReason;
@@ -19,15 +19,18 @@ const ZONE_NAME_BYTES_MAX: usize = 64;
 
 /// An account's preferences, if it ever set any.
 pub(crate) fn stored_preferences(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     account: AccountId,
 ) -> Option<NotificationPreferences> {
-    rooms.get(registers::notifications(account))
+    state.get(registers::notifications(account))
 }
 
 /// The preferences that apply to an account.
-pub(crate) fn preferences_of(rooms: &Rooms, account: AccountId) -> NotificationPreferences {
-    stored_preferences(rooms, account).unwrap_or_default()
+pub(crate) fn preferences_of(
+    state: &ReplicatedState,
+    account: AccountId,
+) -> NotificationPreferences {
+    stored_preferences(state, account).unwrap_or_default()
 }
 
 fn check_preferences(preferences: &NotificationPreferences) -> Result<(), Refusal> {
@@ -73,7 +76,7 @@ impl FeatureHandler for SetNotificationPreferences {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_preferences(&self.preferences)?;
         let account = context.account();
-        let current = preferences_of(context.rooms(), account);
+        let current = preferences_of(context.state(), account);
         if current != self.preferences || !context.is_caught_up() {
             // An account has one such register, so it needs no limit.
             context.change(registers::notifications(account), &self.preferences)?;

@@ -8,8 +8,8 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::values::StoredSubscription;
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::messages::format::require_format_7;
+use crate::chat::state::ReplicatedState;
 use crate::chat::{Chat, registers};
 use crate::text;
 use crate::types::id::AccountId;
@@ -31,18 +31,18 @@ fn split(url: &str) -> Option<(Authority, &str)> {
 
 /// The account's subscription, if it gets pages.
 fn active(chat: &Chat, account: AccountId) -> Option<Subscription> {
-    let mut all = subscriptions(&chat.rooms, account).map(|(_, subscription)| subscription);
+    let mut all = subscriptions(&chat.state, account).map(|(_, subscription)| subscription);
     all.find(|subscription| subscription.is_ntfy() && chat.pushes.allows(subscription))
 }
 
 /// Whether the account has a subscription, even one that has ended.
-pub(crate) fn is_set_up(rooms: &Rooms, account: AccountId) -> bool {
-    rooms.get(registers::push_subscription(account, SUBKEY.into())).flatten().is_some()
+pub(crate) fn is_set_up(state: &ReplicatedState, account: AccountId) -> bool {
+    state.get(registers::push_subscription(account, SUBKEY.into())).flatten().is_some()
 }
 
 /// `None` if the account has never had a subscription.
 pub(crate) fn status(chat: &Chat, account: AccountId) -> Option<NtfyStatus> {
-    let stored = chat.rooms.get(registers::push_subscription(account, SUBKEY.into()))?;
+    let stored = chat.state.get(registers::push_subscription(account, SUBKEY.into()))?;
     let Some(ntfy) = stored.and_then(|stored| stored.subscription.ntfy()) else {
         return Some(NtfyStatus::default());
     };
@@ -52,7 +52,7 @@ pub(crate) fn status(chat: &Chat, account: AccountId) -> Option<NtfyStatus> {
 
 /// Lets the user's devices know if that has ended their subscription.
 pub(super) fn on_login_changed(context: &mut CommitContext<'_>) {
-    if context.rooms().has(registers::push_subscription(context.event.actor, SUBKEY.into())) {
+    if context.state().has(registers::push_subscription(context.event.actor, SUBKEY.into())) {
         context.changed_for_own_devices();
     }
 }

@@ -34,7 +34,7 @@ impl FeatureHandler for ChangePassword {
             .check_new_with(context.node.config.limits.password_chars)
             .map_err(|error| (ErrorReason::Invalid, error))?;
         let hash =
-            context.rooms().password(context.account()).map(|password| password.hash.to_string());
+            context.state().password(context.account()).map(|password| password.hash.to_string());
         let Some(hash) = hash else {
             let reason = text!(
                 "no-password-yet",

@@ -88,11 +88,11 @@ impl FeatureHandler for ReadTime {
                 ));
             }
         } else {
-            let Chat { positions, rooms, .. } = &*context.chat;
+            let Chat { positions, state, .. } = &*context.chat;
             let time = |room| {
-                Some((room, positions.get(rooms, PositionKey::read_time(account, room))?.time_ms))
+                Some((room, positions.get(state, PositionKey::read_time(account, room))?.time_ms))
             };
-            let read: BTreeSet<_> = positions.rooms_read(rooms, account).collect();
+            let read: BTreeSet<_> = positions.rooms_read(state, account).collect();
             let times = ReadTimes(read.into_iter().filter_map(time).collect());
             context.answer(times.to_item());
         }
@@ -106,14 +106,14 @@ impl RequestContext<'_> {
     /// already pay for the writes.
     pub(crate) fn advance_read_times(&mut self, shown: &[(RoomId, Key)]) {
         let account = self.account();
-        if self.chat.positions.rooms_read(self.rooms(), account).next().is_none() {
+        if self.chat.positions.rooms_read(self.state(), account).next().is_none() {
             return;
         }
         let newest: Vec<_> = shown.iter().copied().collect::<BTreeSet<_>>().into_iter().collect();
         for entries in newest.chunk_by(|one, other| one.0 == other.0) {
             if let Some((room, key)) = entries.last().copied()
-                && (self.rooms().is_member(room, account)
-                    || self.rooms().direct_with(room, account).is_some())
+                && (self.state().is_member(room, account)
+                    || self.state().direct_with(room, account).is_some())
             {
                 self.advance_read_time(room, key.hlc.ms());
             }
@@ -124,7 +124,7 @@ impl RequestContext<'_> {
     fn advance_read_time(&mut self, room: RoomId, time_ms: u64) -> bool {
         let key = PositionKey::read_time(self.account(), room);
         let time_ms = time_ms.min(self.clock_ms().saturating_add(self.max_skew_ms()));
-        if self.chat.positions.get(self.rooms(), key).is_some_and(|known| known.time_ms >= time_ms)
+        if self.chat.positions.get(self.state(), key).is_some_and(|known| known.time_ms >= time_ms)
         {
             return true;
         }
@@ -149,7 +149,7 @@ pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, now: Now, event: &RawE
 fn announce(chat: &mut Chat, node: &mut Node, key: PositionKey, time_ms: u64) {
     let room = RoomId::new(key.about);
     let changed =
-        ReadTimeChanged { room, peer: chat.rooms.direct_with(room, key.account), time_ms };
+        ReadTimeChanged { room, peer: chat.state.direct_with(room, key.account), time_ms };
     let sessions = chat.sessions.live_gateways_of(key.account);
     chat.send_update(node, sessions, &changed);
 }

@@ -19,8 +19,8 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, 
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::logins::Subject;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::logins::Subject;
 use crate::node::setting_table::SSO_ISSUER;
 use crate::text;
 use crate::types::audit::AuditAction;
@@ -97,7 +97,7 @@ impl Proof {
         context: &RequestContext<'_>,
         account: AccountId,
     ) -> Result<(), Refusal> {
-        if context.rooms().last_revocation_ms(account) < self.issued_ms {
+        if context.state().last_revocation_ms(account) < self.issued_ms {
             Ok(())
         } else {
             Err(proof_ended())
@@ -108,7 +108,7 @@ impl Proof {
         let bytes = sealed
             .bytes()
             .and_then(|encrypted| context.token_key().decrypt(PROOF_CONTEXT, &encrypted));
-        let issuer = context.rooms().cluster_setting(SSO_ISSUER).map(|issuer| hash(&issuer));
+        let issuer = context.state().cluster_setting(SSO_ISSUER).map(|issuer| hash(&issuer));
         let is_valid = |proof: &Self| {
             context.clock_ms().abs_diff(proof.issued_ms) < PROOF_VALID_MS
                 && Some(proof.identity.subject.issuer) == issuer
@@ -132,9 +132,9 @@ fn chosen_account(
     context: &RequestContext<'_>,
     found: &Resolution,
 ) -> Result<AccountId, Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let token = match &request.choice {
-        AccountChoice::Existing if rooms.wanted_nick(found.account).is_none() => {
+        AccountChoice::Existing if state.wanted_nick(found.account).is_none() => {
             let reason =
                 text!("provider-no-account", "you have no account here yet; create or link one");
             return Err((ErrorReason::NoAccountYet, reason));
@@ -150,9 +150,9 @@ fn chosen_account(
             context.chat.admit_credential(context.node, context.clock_ms(), account, credential);
         // Signing on is how an account with an expired sign-on resumes.
         !matches!(admitted, Err((code, _)) if code != ErrorReason::LoginExpired)
-            && credential.scope(rooms, account).is_full()
-            && rooms.wanted_nick(account).is_some()
-            && rooms.password(account).is_none()
+            && credential.scope(state, account).is_full()
+            && state.wanted_nick(account).is_some()
+            && state.password(account).is_none()
     };
     let token = Token::open(token, context.token_key(), context.node.config.me.cluster);
     let token = token.filter(|token| token.account == found.account || can_link(token));
@@ -189,15 +189,15 @@ impl FeatureHandler for ProviderLogin {
         }
         let found = resolve(context, proof.identity.subject);
         let account = chosen_account(self, context, &found)?;
-        let rooms = context.rooms();
+        let state = context.state();
         proof.check_unrevoked(context, account)?;
-        if !found.is_linked_to(rooms, account) {
+        if !found.is_linked_to(state, account) {
             check_linkable(context, &found, account)?;
             link(context, &found, account, &proof)?;
-        } else if rooms.confirmation(account).at_ms < proof.issued_ms {
+        } else if state.confirmation(account).at_ms < proof.issued_ms {
             confirm(context, &found, account, &proof)?;
         } else {
-            let generation = rooms.generation(account).unwrap_or_default();
+            let generation = state.generation(account).unwrap_or_default();
             return context.log_in_device(account, generation, &self.device);
         }
         context.rerun_when_settled();
@@ -222,11 +222,11 @@ impl FeatureHandler for UnlinkProvider {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = self.account;
-        if context.rooms().link(account).flatten().is_none() {
+        if context.state().link(account).flatten().is_none() {
             let reason = text!("provider-not-linked", "that account doesn't use single sign-on");
             return Err((ErrorReason::Invalid, reason));
         }
-        if account == context.account() && context.rooms().password(account).is_none() {
+        if account == context.account() && context.state().password(account).is_none() {
             let reason =
                 text!("unlink-needs-password", "set a password first, or you would be locked out");
             return Err((ErrorReason::Forbidden, reason));
@@ -234,7 +234,7 @@ impl FeatureHandler for UnlinkProvider {
         let value = (
             Mid::at(context.clock_ms(), context.node.rng.bits128()),
             None::<Subject>,
-            context.rooms().password(account).is_some(),
+            context.state().password(account).is_some(),
         );
         let register = registers::provider_link(account);
         context.store_for(account, register, &value, register.raw())?;
@@ -244,9 +244,9 @@ impl FeatureHandler for UnlinkProvider {
 }
 
 /// Whether an account is linked under an issuer that has been replaced, so that its user has to link it again.
-pub(crate) fn has_former_issuer(rooms: &Rooms, account: AccountId) -> bool {
-    let issuer = rooms.cluster_setting(SSO_ISSUER).map(|issuer| hash(&issuer));
-    rooms.link(account).flatten().is_some_and(|subject| Some(subject.issuer) != issuer)
+pub(crate) fn has_former_issuer(state: &ReplicatedState, account: AccountId) -> bool {
+    let issuer = state.cluster_setting(SSO_ISSUER).map(|issuer| hash(&issuer));
+    state.link(account).flatten().is_some_and(|subject| Some(subject.issuer) != issuer)
 }
 
 /// The refusal of a password for an account that the provider manages.

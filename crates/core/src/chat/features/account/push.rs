@@ -16,9 +16,9 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::push::Test;
 use crate::chat::registers::values::StoredSubscription;
 use crate::chat::registers::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::imported_direct::is_marked;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::imported_direct::is_marked;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::text;
@@ -33,30 +33,30 @@ const NOTIFY_ALL_MAX: usize = 10_000;
 
 impl StoredSubscription {
     /// A subscription lasts as long as the token of the device that made it.
-    fn is_active(&self, rooms: &Rooms, account: AccountId) -> bool {
-        rooms.accepts_token(account, self.login.as_ref()).is_ok() || bug!(PushAfterLogout)
+    fn is_active(&self, state: &ReplicatedState, account: AccountId) -> bool {
+        state.accepts_token(account, self.login.as_ref()).is_ok() || bug!(PushAfterLogout)
     }
 }
 
 /// An account's subscription registers, with their subkeys.
 fn stored_subscriptions(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     account: AccountId,
 ) -> impl Iterator<Item = (u128, Option<StoredSubscription>)> {
-    rooms.subjects(PUSH_SUBSCRIPTION, RoomId::own(account)).map(move |subkey| {
+    state.subjects(PUSH_SUBSCRIPTION, RoomId::own(account)).map(move |subkey| {
         let key = registers::push_subscription(account, subkey);
-        (subkey, rooms.get(key).flatten().filter(|_| !rooms.predates_keys(key)))
+        (subkey, state.get(key).flatten().filter(|_| !state.predates_keys(key)))
     })
 }
 
 /// An account's active subscriptions, and since when it has had each.
 pub(crate) fn subscriptions(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     account: AccountId,
 ) -> impl Iterator<Item = (Hlc, Subscription)> {
-    stored_subscriptions(rooms, account).filter_map(move |(subkey, stored)| {
-        let stored = stored.filter(|stored| stored.is_active(rooms, account))?;
-        let written = rooms.winner(&registers::push_subscription(account, subkey).raw())?;
+    stored_subscriptions(state, account).filter_map(move |(subkey, stored)| {
+        let stored = stored.filter(|stored| stored.is_active(state, account))?;
+        let written = state.winner(&registers::push_subscription(account, subkey).raw())?;
         Some((written.hlc, stored.subscription))
     })
 }
@@ -70,9 +70,9 @@ pub(crate) fn end_subscription(
     id: SubscriptionId,
 ) {
     let found =
-        subscriptions(&chat.rooms, account).find(|(_, subscription)| subscription.id() == id);
+        subscriptions(&chat.state, account).find(|(_, subscription)| subscription.id() == id);
     let Some((_, Subscription { endpoint, .. })) = found else { return };
-    for subkey in subkeys_of(&chat.rooms, account, &endpoint) {
+    for subkey in subkeys_of(&chat.state, account, &endpoint) {
         let by = Author::without_session(account);
         let register = registers::push_subscription(account, subkey);
         // If this server can't write, the next one to try the subscription ends it.
@@ -81,27 +81,27 @@ pub(crate) fn end_subscription(
 }
 
 /// The subkeys of the registers that hold an endpoint. Concurrent writes can leave more than one.
-fn subkeys_of(rooms: &Rooms, account: AccountId, endpoint: &str) -> Vec<u128> {
+fn subkeys_of(state: &ReplicatedState, account: AccountId, endpoint: &str) -> Vec<u128> {
     let holds = |stored: StoredSubscription| stored.subscription.endpoint == endpoint;
-    let all = stored_subscriptions(rooms, account);
+    let all = stored_subscriptions(state, account);
     all.filter_map(|(subkey, stored)| stored.is_some_and(holds).then_some(subkey)).collect()
 }
 
 /// The subkey for a new endpoint. Registers are never removed, so at the limit it reuses one that
 /// has ended, or else the oldest.
-fn free_subkey(rooms: &Rooms, account: AccountId, endpoint: &str) -> u128 {
+fn free_subkey(state: &ReplicatedState, account: AccountId, endpoint: &str) -> u128 {
     let fresh = first_sixteen(&blake3::hash(endpoint.as_bytes()));
-    if stored_subscriptions(rooms, account).count() < SUBSCRIPTIONS_MAX {
+    if stored_subscriptions(state, account).count() < SUBSCRIPTIONS_MAX {
         return fresh;
     }
-    let browsers = stored_subscriptions(rooms, account);
+    let browsers = stored_subscriptions(state, account);
     let reused = browsers
         .filter(|(subkey, _)| *subkey != u128::from(super::ntfy::SUBKEY))
         .min_by_key(|(subkey, stored)| {
             let register = registers::push_subscription(account, *subkey).raw();
             (
-                stored.as_ref().is_some_and(|subscription| subscription.is_active(rooms, account)),
-                rooms.winner(&register),
+                stored.as_ref().is_some_and(|subscription| subscription.is_active(state, account)),
+                state.winner(&register),
             )
         });
     reused.map_or(fresh, |(subkey, _)| subkey)
@@ -154,17 +154,17 @@ impl FeatureHandler for SubscribePush {
             let reason = "p256dh must be an uncompressed P-256 point, and auth must have 16 bytes";
             return Err((ErrorReason::Invalid, reason.into()));
         }
-        let rooms = context.rooms();
+        let state = context.state();
         let account = context.account();
         let new = Some(StoredSubscription {
             subscription: self.subscription.clone(),
             login: context.login(),
         });
-        if stored_subscriptions(rooms, account).all(|(_, stored)| stored != new)
+        if stored_subscriptions(state, account).all(|(_, stored)| stored != new)
             || !context.is_caught_up()
         {
-            let held = subkeys_of(rooms, account, endpoint).pop();
-            let subkey = held.unwrap_or_else(|| free_subkey(rooms, account, endpoint));
+            let held = subkeys_of(state, account, endpoint).pop();
+            let subkey = held.unwrap_or_else(|| free_subkey(state, account, endpoint));
             context.change(registers::push_subscription(account, subkey), &new)?;
         }
         context.done();
@@ -185,12 +185,12 @@ impl FeatureHandler for UnsubscribePush {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = context.account();
-        let mut subkeys = subkeys_of(context.rooms(), account, &self.endpoint);
+        let mut subkeys = subkeys_of(context.state(), account, &self.endpoint);
         // The subscription may still be on its way to this server.
         let is_below_limit =
-            stored_subscriptions(context.rooms(), account).count() < SUBSCRIPTIONS_MAX;
+            stored_subscriptions(context.state(), account).count() < SUBSCRIPTIONS_MAX;
         if subkeys.is_empty() && is_below_limit && !context.is_caught_up() {
-            subkeys.push(free_subkey(context.rooms(), account, &self.endpoint));
+            subkeys.push(free_subkey(context.state(), account, &self.endpoint));
         }
         for subkey in subkeys {
             context.change(
@@ -216,7 +216,7 @@ impl FeatureHandler for TestPush {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
-        let found = subscriptions(context.rooms(), context.account())
+        let found = subscriptions(context.state(), context.account())
             .find(|(_, subscription)| subscription.endpoint == self.0);
         let reason = text!(
             "push-not-subscribed",
@@ -271,7 +271,7 @@ impl FeatureHandler for SetNotifyAll {
         let is_on = self.to == Switch::On;
 
         let register = registers::notify_all(context.account(), self.room);
-        let was_on = notifies_all(context.rooms(), context.account(), self.room);
+        let was_on = notifies_all(context.state(), context.account(), self.room);
         if was_on != is_on || !context.is_caught_up() {
             let full = text!(
                 "limit-notify-all",
@@ -292,11 +292,11 @@ pub(crate) fn notify_all_by_default(
     account: AccountId,
     room: RoomId,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let own = RoomId::own(account);
-    if rooms.is_visitor(account)
-        || rooms.has(registers::notify_all(account, room))
-        || rooms.features(NOTIFY_ALL, own).count() >= NOTIFY_ALL_MAX
+    if state.is_visitor(account)
+        || state.has(registers::notify_all(account, room))
+        || state.features(NOTIFY_ALL, own).count() >= NOTIFY_ALL_MAX
     {
         return Ok(());
     }
@@ -304,23 +304,26 @@ pub(crate) fn notify_all_by_default(
 }
 
 /// Messages in a group conversation notify as direct messages do.
-pub(crate) fn notifies_all_by_default(rooms: &Rooms, room: RoomId) -> bool {
-    room.is_conversation() || is_marked(rooms, room)
+pub(crate) fn notifies_all_by_default(state: &ReplicatedState, room: RoomId) -> bool {
+    room.is_conversation() || is_marked(state, room)
 }
 
 /// Whether an account is notified of every message in a room.
-pub(crate) fn notifies_all(rooms: &Rooms, account: AccountId, room: RoomId) -> bool {
-    let chosen = rooms.get_or(registers::notify_all(account, room), Switch::Off);
-    chosen.map_or_else(|| notifies_all_by_default(rooms, room), |switch| switch == Switch::On)
+pub(crate) fn notifies_all(state: &ReplicatedState, account: AccountId, room: RoomId) -> bool {
+    let chosen = state.get_or(registers::notify_all(account, room), Switch::Off);
+    chosen.map_or_else(|| notifies_all_by_default(state, room), |switch| switch == Switch::On)
 }
 
-pub(crate) fn notify_all_rooms(rooms: &Rooms, account: AccountId) -> Option<NotifyAllRooms> {
-    let chosen = rooms.features(NOTIFY_ALL, RoomId::own(account));
+pub(crate) fn notify_all_rooms(
+    state: &ReplicatedState,
+    account: AccountId,
+) -> Option<NotifyAllRooms> {
+    let chosen = state.features(NOTIFY_ALL, RoomId::own(account));
     let mut all: BTreeSet<_> = chosen.map(|(room, ..)| RoomId::new(room)).collect();
-    let imported = rooms.memberships(account).filter(|room| notifies_all_by_default(rooms, *room));
+    let imported = state.memberships(account).filter(|room| notifies_all_by_default(state, *room));
     all.extend(imported.take(NOTIFY_ALL_MAX));
     all.first()?;
     Some(NotifyAllRooms::new(
-        all.into_iter().filter(|room| notifies_all(rooms, account, *room)).collect(),
+        all.into_iter().filter(|room| notifies_all(state, account, *room)).collect(),
     ))
 }

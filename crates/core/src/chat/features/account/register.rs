@@ -38,7 +38,7 @@ impl FeatureHandler for RegisterAccount {
         check_device(&self.device)?;
         context.require_free_nick(&self.name)?;
         let hash =
-            context.rooms().password(context.account()).map(|password| password.hash.to_string());
+            context.state().password(context.account()).map(|password| password.hash.to_string());
         let work = match hash {
             Some(hash) => PasswordWork::Check { given: self.password.clone(), hashes: vec![hash] },
             None => {
@@ -89,7 +89,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.changed_everywhere(context.event.actor);
     context.review_sessions(context.event.actor);
     super::ntfy::on_login_changed(context);
-    if login_status_if_in_use(context.rooms(), context.event.actor).is_some() {
+    if login_status_if_in_use(context.state(), context.event.actor).is_some() {
         context.changed_for_own_devices();
     }
 }

@@ -35,10 +35,10 @@ use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::values::StoredLink;
 use crate::chat::registers::{RESET_CLAIM, RESET_RECORD, Trailing};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::account_kinds::{Ability, not_a_person};
-use crate::chat::rooms::typed::Written;
 use crate::chat::sessions::auth::credentials::PasswordCheck;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::account_kinds::{Ability, not_a_person};
+use crate::chat::state::typed::Written;
 use crate::io::PasswordWork;
 use crate::node::setting_table::EMAIL_FROM;
 use crate::text;
@@ -69,24 +69,24 @@ const ATTEMPTS: &str = "chatty 1 password reset attempts";
 impl StoredLink {
     /// Prepares a link for an account, from 16 random bytes.
     pub(crate) fn new(
-        rooms: &Rooms,
+        state: &ReplicatedState,
         key: &TokenKey,
         now_ms: u64,
         account: AccountId,
         by: Option<AccountId>,
         random: &[u8],
     ) -> Result<Self, Refusal> {
-        let Some(nick) = rooms.nick(account) else {
+        let Some(nick) = state.nick(account) else {
             return Err((
                 ErrorReason::NoSuchPerson,
                 text!("reset-no-such-account", "There is no such account."),
             ));
         };
-        rooms.require_account(account)?;
-        if !rooms.account_kind(account).can(Ability::LogIn) {
+        state.require_account(account)?;
+        if !state.account_kind(account).can(Ability::LogIn) {
             return Err(not_a_person());
         }
-        if rooms.is_provider_managed(account) {
+        if state.is_provider_managed(account) {
             let reason = text!(
                 "reset-user-linked",
                 "{nick} uses single sign-on. To give them a password, unlink their account first.",
@@ -94,7 +94,7 @@ impl StoredLink {
             );
             return Err((ErrorReason::Forbidden, reason));
         }
-        if suspension(rooms, now_ms, account).is_some() {
+        if suspension(state, now_ms, account).is_some() {
             return Err((
                 ErrorReason::Forbidden,
                 text!(
@@ -104,7 +104,7 @@ impl StoredLink {
                 ),
             ));
         }
-        if rooms.features(RESET_CLAIM, RoomId::own(account)).count() >= RESETS_MAX {
+        if state.features(RESET_CLAIM, RoomId::own(account)).count() >= RESETS_MAX {
             let reason = text!(
                 "limit-resets",
                 "{nick} has reached the limit of {max} password resets.",
@@ -113,15 +113,15 @@ impl StoredLink {
             );
             return Err((ErrorReason::Full, reason));
         }
-        let name = rooms.registered_name(account).map_or(nick, str::to_owned);
+        let name = state.registered_name(account).map_or(nick, str::to_owned);
         let target = ResetTarget { name, account };
         Ok(Self {
             digest: digest(key, &target.secret(random)),
             name: target.name,
             expires_ms: now_ms.saturating_add(VALID_MS),
-            replaces: rooms.password(account).map(|password| password.event),
+            replaces: state.password(account).map(|password| password.event),
             by,
-            owners: owners(rooms),
+            owners: owners(state),
         })
     }
 
@@ -129,8 +129,8 @@ impl StoredLink {
         self.expires_ms == REVOKED
     }
 
-    fn of(rooms: &Rooms, account: AccountId) -> Option<Self> {
-        rooms.get(registers::reset_link(account)).map(|(link, _)| link)
+    fn of(state: &ReplicatedState, account: AccountId) -> Option<Self> {
+        state.get(registers::reset_link(account)).map(|(link, _)| link)
     }
 
     /// The response to the link's creator, with a link to each of `base_urls`.
@@ -146,28 +146,33 @@ impl StoredLink {
         ResetLinkFields { name: target.name, links, secret, expires_ms: self.expires_ms }.build()
     }
 
-    fn check(&self, rooms: &Rooms, now_ms: u64, account: AccountId) -> Result<(), Refusal> {
-        if rooms.is_account_deleted(account) {
+    fn check(
+        &self,
+        state: &ReplicatedState,
+        now_ms: u64,
+        account: AccountId,
+    ) -> Result<(), Refusal> {
+        if state.is_account_deleted(account) {
             let reason = text!(
                 "reset-account-deleted",
                 "This password reset link is for an account that was deleted."
             );
             return Err((ErrorReason::BadLink, reason));
         }
-        if rooms.is_provider_managed(account) {
+        if state.is_provider_managed(account) {
             return Err(provider::password_refused());
         }
-        let current = rooms.password(account).map(|password| password.event);
+        let current = state.password(account).map(|password| password.event);
         if current != self.replaces && !bug!(ResetLinkReused) {
             return Err(ended(text!(
                 "reset-link-outdated",
                 "This password reset link was already used, or the password has changed since it was made."
             )));
         }
-        let made_ms = rooms.written_ms(registers::reset_link(account));
+        let made_ms = state.written_ms(registers::reset_link(account));
         if self.is_revoked()
-            || made_ms < rooms.credential_changes(account).factor.since.ms()
-            || rooms.predates_keys(registers::reset_link(account))
+            || made_ms < state.credential_changes(account).factor.since.ms()
+            || state.predates_keys(registers::reset_link(account))
         {
             return Err(ended(text!(
                 "reset-link-revoked",
@@ -180,31 +185,31 @@ impl StoredLink {
                 "This password reset link has expired."
             )));
         }
-        if self.by.is_some() && self.owners != owners(rooms) {
+        if self.by.is_some() && self.owners != owners(state) {
             return Err(ended(text!(
                 "reset-link-former-owner",
                 "This password reset link was made before the chat changed owner."
             )));
         }
-        if is_maker_logged_out(rooms, account) == Some(true) {
+        if is_maker_logged_out(state, account) == Some(true) {
             return Err(ended(text!(
                 "reset-link-logged-out",
                 "This password reset link was made on a device that has been logged out."
             )));
         }
-        suspension(rooms, now_ms, account)
+        suspension(state, now_ms, account)
             .map_or(Ok(()), |reason| Err((ErrorReason::Forbidden, reason)))
     }
 }
 
 /// Checks the owner's login that is stored after a link. Links of operators and of 0.2.0 have none.
-fn is_maker_logged_out(rooms: &Rooms, account: AccountId) -> Option<bool> {
-    let (link, login) = rooms.get(registers::reset_link(account))?;
-    Some(rooms.accepts_token(link.by?, login.or_default().as_ref()).is_err())
+fn is_maker_logged_out(state: &ReplicatedState, account: AccountId) -> Option<bool> {
+    let (link, login) = state.get(registers::reset_link(account))?;
+    Some(state.accepts_token(link.by?, login.or_default().as_ref()).is_err())
 }
 
-fn owners(rooms: &Rooms) -> usize {
-    rooms.features(registers::OWNER, RoomId::cluster()).count()
+fn owners(state: &ReplicatedState) -> usize {
+    state.features(registers::OWNER, RoomId::cluster()).count()
 }
 
 fn digest(key: &TokenKey, secret: &Secret) -> u128 {
@@ -265,14 +270,14 @@ impl FeatureHandler for MakeResetLink {
         let by = Some(context.account());
         let random = random_part(context);
         let link =
-            StoredLink::new(context.rooms(), key, context.clock_ms(), self.account, by, &random)?;
+            StoredLink::new(context.state(), key, context.clock_ms(), self.account, by, &random)?;
         let value = (link, Trailing::of(context.login()));
         context.change(registers::reset_link(self.account), &value)?;
         answer_with_link(*self, context, value.0)
     }
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        match StoredLink::of(context.rooms(), self.account) {
+        match StoredLink::of(context.state(), self.account) {
             Some(link) => answer_with_link(*self, context, link),
             None => self.execute(context),
         }
@@ -299,8 +304,8 @@ fn valid_link(
         return Err((ErrorReason::NotReady, reason));
     }
     let digest = digest(context.token_key(), &request.secret);
-    let link = StoredLink::of(context.rooms(), account).filter(|link| link.digest == digest);
-    if link.is_none() && email::is_enabled(context.rooms()) {
+    let link = StoredLink::of(context.state(), account).filter(|link| link.digest == digest);
+    if link.is_none() && email::is_enabled(context.state()) {
         let reason = text!(
             "mail-reset-ended",
             "This password reset link was already used, or no longer works. Ask for a new one."
@@ -313,16 +318,16 @@ fn valid_link(
             "This password reset link is unknown, or a newer link has replaced it."
         ))
     })?;
-    link.check(context.rooms(), context.clock_ms(), account)?;
+    link.check(context.state(), context.clock_ms(), account)?;
     Ok(link)
 }
 
 fn emailed_link(context: &RequestContext<'_>, secret: &Secret) -> Option<StoredLink> {
-    let rooms = context.rooms();
+    let state = context.state();
     let key = context.token_key();
     let target = ResetTarget::of(secret)?;
     let valid =
-        forgot::reset_secret(rooms, key, context.clock_ms(), &target, forgot::minute_of(secret)?)?;
+        forgot::reset_secret(state, key, context.clock_ms(), &target, forgot::minute_of(secret)?)?;
     (digest(key, &valid) == digest(key, secret)).then(|| StoredLink {
         digest: digest(key, secret),
         name: target.name,
@@ -341,15 +346,15 @@ fn write_reset(
     link: &StoredLink,
     hash: &str,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let password = attempt_id(request, context);
-    let id = rooms.device_named(account, &request.device);
+    let id = state.device_named(account, &request.device);
     let id = id.ok_or_else(|| (ErrorReason::Forbidden, device_name_exhausted()))?;
     // A guest's name is registered too, or it would be freed after a month away.
-    let name = rooms.wanted_nick(account).filter(|_| !rooms.has_registered(account));
-    let name = name.filter(|name| rooms.is_free_for(account, name)).map(str::to_owned);
-    let mut changes = rooms.credential_changes(account);
-    let has_factor = rooms.has_second_factor(account);
+    let name = state.wanted_nick(account).filter(|_| !state.has_registered(account));
+    let name = name.filter(|name| state.is_free_for(account, name)).map(str::to_owned);
+    let mut changes = state.credential_changes(account);
+    let has_factor = state.has_second_factor(account);
     let keeps_factor = has_factor && link.by == Some(account);
     let removal = (has_factor && !keeps_factor).then(|| Mid::new(password.bits().rotate_left(1)));
     changes.password.id = password;
@@ -382,13 +387,13 @@ fn completed_login(
     context: &RequestContext<'_>,
     account: AccountId,
 ) -> Result<Option<LoginClaims>, Refusal> {
-    let rooms = context.rooms();
-    if rooms.password(account).is_none_or(|set| set.event != attempt_id(request, context)) {
+    let state = context.state();
+    if state.password(account).is_none_or(|set| set.event != attempt_id(request, context)) {
         return Ok(None);
     }
     // An emailed link keeps the second factor, and a repeated reset must not bypass one that was set up since.
-    if rooms.has_second_factor(account) {
-        let maker = rooms.get(registers::reset_record(account, attempt_id(request, context)));
+    if state.has_second_factor(account) {
+        let maker = state.get(registers::reset_record(account, attempt_id(request, context)));
         let reason = text!(
             "reset-needs-code",
             "Your password was changed. Log in with it and a code from your authenticator app."
@@ -399,9 +404,9 @@ fn completed_login(
             Ok(None)
         };
     }
-    let mut devices = rooms.devices(account).into_iter();
+    let mut devices = state.devices(account).into_iter();
     let found = devices.find(|(.., device)| device.name == request.device);
-    Ok(found.and_then(|(device, ..)| rooms.claims_of(account, device)))
+    Ok(found.and_then(|(device, ..)| state.claims_of(account, device)))
 }
 
 impl FeatureHandler for ResetPassword {
@@ -440,7 +445,7 @@ impl FeatureHandler for ResetPassword {
         }
         let link = valid_link(self, context, account)?;
         let attempt = attempt_id(self, context);
-        let Some((claim, winner)) = claim(context.rooms(), account, &link) else {
+        let Some((claim, winner)) = claim(context.state(), account, &link) else {
             context.write_own_of(
                 account,
                 registers::reset_claim(account, link.digest),
@@ -477,21 +482,21 @@ impl FeatureHandler for ResetPassword {
 }
 
 /// The earliest claim of a link: its event, and the attempt that wrote it.
-fn claim(rooms: &Rooms, account: AccountId, link: &StoredLink) -> Option<(EventId, Mid)> {
-    rooms
+fn claim(state: &ReplicatedState, account: AccountId, link: &StoredLink) -> Option<(EventId, Mid)> {
+    state
         .written(registers::reset_claim(account, link.digest))
         .map(|claim| (claim.key.event(), claim.value))
 }
 
 /// All resets of an account, newest first.
-fn history(rooms: &Rooms, account: AccountId) -> Vec<(Hlc, PasswordReset)> {
-    let records = rooms.subjects(RESET_RECORD, RoomId::own(account)).filter_map(|password| {
+fn history(state: &ReplicatedState, account: AccountId) -> Vec<(Hlc, PasswordReset)> {
+    let records = state.subjects(RESET_RECORD, RoomId::own(account)).filter_map(|password| {
         let Written { value: by, key, .. } =
-            rooms.written(registers::reset_record(account, Mid::new(password)))?;
+            state.written(registers::reset_record(account, Mid::new(password)))?;
         let at = key.hlc;
-        let sender = rooms.cluster_setting(EMAIL_FROM).filter(|_| by == Some(account));
+        let sender = state.cluster_setting(EMAIL_FROM).filter(|_| by == Some(account));
         let by = by.map(|author| {
-            sender.or_else(|| rooms.nick(author)).unwrap_or_else(|| author.to_string())
+            sender.or_else(|| state.nick(author)).unwrap_or_else(|| author.to_string())
         });
         Some((at, PasswordReset::new(by, at.ms())))
     });
@@ -501,8 +506,11 @@ fn history(rooms: &Rooms, account: AccountId) -> Vec<(Hlc, PasswordReset)> {
 }
 
 /// Returns `None` if the account's password was never reset.
-pub(crate) fn password_resets(rooms: &Rooms, account: AccountId) -> Option<PasswordResets> {
-    let latest = history(rooms, account).into_iter().take(REPORTED_MAX);
+pub(crate) fn password_resets(
+    state: &ReplicatedState,
+    account: AccountId,
+) -> Option<PasswordResets> {
+    let latest = history(state, account).into_iter().take(REPORTED_MAX);
     let resets: Vec<PasswordReset> = latest.map(|(_, reset)| reset).collect();
     (!resets.is_empty()).then_some(PasswordResets::new(resets))
 }
@@ -510,12 +518,12 @@ pub(crate) fn password_resets(rooms: &Rooms, account: AccountId) -> Option<Passw
 /// The reason to give a device whose token was rejected: the first reset since it logged in, or else `otherwise`.
 /// Changing the password again after a reset does not hide it.
 pub(crate) fn logout_reason(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     account: AccountId,
     given: Option<&LoginClaims>,
     otherwise: Text,
 ) -> Text {
-    let mut resets = history(rooms, account).into_iter();
+    let mut resets = history(state, account).into_iter();
     match resets.rfind(|(at, _)| given.is_none_or(|given| given.set_at < *at)) {
         Some((_, reset)) => text!(
             "password-reset-log-in",

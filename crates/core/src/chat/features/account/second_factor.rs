@@ -10,8 +10,8 @@ use crate::bugs::bug;
 use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::registers;
 use crate::chat::registers::values::CodeUse;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::logins::{CURRENT, StoredFactor};
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::logins::{CURRENT, StoredFactor};
 use crate::text;
 use crate::types::first_sixteen;
 use crate::types::id::{AccountId, Mid};
@@ -48,22 +48,26 @@ pub(crate) struct CodeGuard {
     used: BTreeMap<(AccountId, u128), CodeUse>,
 }
 
-pub(crate) fn recovery_codes_left(rooms: &Rooms, account: AccountId) -> u32 {
-    let Some((enrolment, _)) = rooms.second_factor(account) else { return 0 };
+pub(crate) fn recovery_codes_left(state: &ReplicatedState, account: AccountId) -> u32 {
+    let Some((enrolment, _)) = state.second_factor(account) else { return 0 };
     let is_unused = |n: u8| {
-        let stored = rooms.get(registers::code_use(account, n.into()));
+        let stored = state.get(registers::code_use(account, n.into()));
         stored.is_none_or(|used| used.enrolment != enrolment)
     };
     (1..=RECOVERY_CODES).map(is_unused).map(u32::from).sum()
 }
 
 /// The warning that someone else may have an account's password.
-pub(crate) fn wrong_codes(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<WrongCodes> {
-    let at_ms = rooms.get(registers::code_use(account, WRONG))?.at_ms;
+pub(crate) fn wrong_codes(
+    state: &ReplicatedState,
+    now_ms: u64,
+    account: AccountId,
+) -> Option<WrongCodes> {
+    let at_ms = state.get(registers::code_use(account, WRONG))?.at_ms;
     let mut uses =
-        (0..=RECOVERY_CODES).filter_map(|n| rooms.get(registers::code_use(account, n.into())));
+        (0..=RECOVERY_CODES).filter_map(|n| state.get(registers::code_use(account, n.into())));
     let is_current = now_ms.saturating_sub(at_ms) < WARNING_MS
-        && rooms.password(account)?.set_at.ms() <= at_ms
+        && state.password(account)?.set_at.ms() <= at_ms
         && !uses.any(|used| (at_ms..at_ms.saturating_add(TYPO_MS)).contains(&used.at_ms));
     is_current.then(|| WrongCodes::new(at_ms))
 }
@@ -83,7 +87,7 @@ impl Attempt {
         context: &mut RequestContext<'_>,
         code: &Secret,
     ) -> Result<(), Refusal> {
-        let Some((enrolment, factor)) = context.rooms().second_factor(self.account) else {
+        let Some((enrolment, factor)) = context.state().second_factor(self.account) else {
             return Ok(());
         };
         let typed = code.as_typed_code();
@@ -113,7 +117,7 @@ impl Attempt {
     fn record_wrong(self, context: &mut RequestContext<'_>, enrolment: Mid) {
         let register = registers::code_use(self.account, WRONG);
         let at_ms = context.clock_ms();
-        let last = wrong_codes(context.rooms(), at_ms, self.account);
+        let last = wrong_codes(context.state(), at_ms, self.account);
         if last.is_none_or(|last| at_ms.saturating_sub(last.at_ms) >= WRONG_INTERVAL_MS) {
             let record = CodeUse { enrolment, step: 0, attempt: self.id, at_ms };
             // The login is refused whether or not this server can write.
@@ -161,7 +165,7 @@ impl Attempt {
     ) -> Result<(), Refusal> {
         let account = self.account;
         let at_ms = context.clock_ms();
-        let stored = context.rooms().get(registers::code_use(account, subkey));
+        let stored = context.state().get(registers::code_use(account, subkey));
         let own = context.chat.logins.codes.used.get(&(account, subkey)).copied();
         let mut records = stored.into_iter().chain(own).filter(|_| !bug!(CodeReused));
         if let Some(earlier) =

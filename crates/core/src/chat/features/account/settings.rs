@@ -11,15 +11,15 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::SETTINGS;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::ErrorReason;
 
 /// Reads an account's settings.
-pub(crate) fn settings_of(rooms: &Rooms, account: AccountId) -> Settings {
-    let hashes = rooms.subjects(SETTINGS, RoomId::own(account));
-    let stored = hashes.filter_map(|hash| rooms.get(registers::setting(account, hash)));
+pub(crate) fn settings_of(state: &ReplicatedState, account: AccountId) -> Settings {
+    let hashes = state.subjects(SETTINGS, RoomId::own(account));
+    let stored = hashes.filter_map(|hash| state.get(registers::setting(account, hash)));
     let mut settings: Vec<Setting> =
         stored.filter_map(|(setting, switch)| (switch == Switch::On).then_some(setting)).collect();
     settings.sort_unstable();
@@ -27,9 +27,9 @@ pub(crate) fn settings_of(rooms: &Rooms, account: AccountId) -> Settings {
 }
 
 /// Whether one user ignores another.
-pub(crate) fn ignores(rooms: &Rooms, account: AccountId, other: AccountId) -> bool {
+pub(crate) fn ignores(state: &ReplicatedState, account: AccountId, other: AccountId) -> bool {
     matches!(
-        rooms.get(registers::setting(account, Setting::Ignored(other).subkey())),
+        state.get(registers::setting(account, Setting::Ignored(other).subkey())),
         Some((_, Switch::On))
     )
 }
@@ -64,7 +64,7 @@ impl FeatureHandler for ChangeSetting {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_setting(&self.what)?;
         let register = registers::setting(context.account(), self.what.subkey());
-        let Settings { settings } = settings_of(context.rooms(), context.account());
+        let Settings { settings } = settings_of(context.state(), context.account());
         let is_made = settings.contains(&self.what);
         let full = text!(
             "limit-settings",

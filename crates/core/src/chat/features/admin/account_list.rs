@@ -12,13 +12,13 @@ use crate::chat::features::{
     FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::profiles::{ProfileField, searchable};
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::profiles::{ProfileField, searchable};
 use crate::types::id::AccountId;
 use crate::wire::session::Item;
 
-fn chat_role(rooms: &Rooms, account: AccountId) -> ChatRole {
-    match ChatRank::of(rooms, account) {
+fn chat_role(state: &ReplicatedState, account: AccountId) -> ChatRole {
+    match ChatRank::of(state, account) {
         ChatRank::Owner => ChatRole::Owner,
         ChatRank::Administrator => ChatRole::Administrator,
         ChatRank::Inviter => ChatRole::Inviter,
@@ -27,21 +27,21 @@ fn chat_role(rooms: &Rooms, account: AccountId) -> ChatRole {
 }
 
 fn account_info(context: &RequestContext<'_>, account: AccountId) -> AccountInfo {
-    let rooms = context.rooms();
+    let state = context.state();
     AccountInfoFields {
         account,
         nick: context.nick_of(account),
-        full_name: rooms.profile_field(account, ProfileField::Name),
-        role: chat_role(rooms, account),
-        is_provider_admin: rooms.is_provider_admin(account),
-        login: match rooms.password(account) {
-            _ if rooms.is_linked(account) => LoginMethod::Provider,
+        full_name: state.profile_field(account, ProfileField::Name),
+        role: chat_role(state, account),
+        is_provider_admin: state.is_provider_admin(account),
+        login: match state.password(account) {
+            _ if state.is_linked(account) => LoginMethod::Provider,
             Some(_) => LoginMethod::Password,
             None => LoginMethod::Guest,
         },
-        has_second_factor: rooms.has_second_factor(account),
-        is_login_expired: rooms.is_login_expired(account),
-        suspension: active_term(rooms, context.clock_ms(), account),
+        has_second_factor: state.has_second_factor(account),
+        is_login_expired: state.is_login_expired(account),
+        suspension: active_term(state, context.clock_ms(), account),
         seen: last_seen(context.presence(), account),
     }
     .build()
@@ -64,10 +64,10 @@ impl FeatureHandler for ListAccounts {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.pay_list(context.rooms().accounts() / SCANNED_PER_ENTRY) {
+        if context.pay_list(context.state().accounts() / SCANNED_PER_ENTRY) {
             let page = account_page(self, context);
             let terms = page.accounts.iter().filter_map(|entry| {
-                Some((entry.account, context.rooms().external(entry.account)?))
+                Some((entry.account, context.state().external(entry.account)?))
             });
             super::external::announce(context, terms.collect());
             context.answer(page.to_item());
@@ -78,14 +78,14 @@ impl FeatureHandler for ListAccounts {
 }
 
 fn account_page(request: &ListAccounts, context: &RequestContext<'_>) -> AccountPage {
-    let rooms = context.rooms();
+    let state = context.state();
     let query = searchable(request.query.trim().trim_start_matches('@'));
     let is_selected = |account: AccountId| match request.filter {
-        AccountFilter::Administrators => rooms.can_administer(account),
-        AccountFilter::Suspended => active_term(rooms, context.clock_ms(), account).is_some(),
+        AccountFilter::Administrators => state.can_administer(account),
+        AccountFilter::Suspended => active_term(state, context.clock_ms(), account).is_some(),
         _ => true,
     };
-    let mut matches = rooms
+    let mut matches = state
         .directory(request.after.as_ref().map(|cursor| (cursor.key.as_str(), cursor.account)))
         .filter(|(text, account)| text.contains(&query) && is_selected(*account));
     let found: Vec<_> = matches.by_ref().take(ACCOUNTS_PER_PAGE).collect();

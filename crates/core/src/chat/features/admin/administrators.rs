@@ -6,19 +6,19 @@ use super::appoint::require_can_administer;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
 use crate::wire::session::ErrorReason;
 
 pub(crate) fn administrator_status(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     account: AccountId,
 ) -> Option<AdministratorStatus> {
-    let was_appointed = rooms.has(registers::administrator(account));
-    (was_appointed || rooms.link(account).is_some())
-        .then(|| AdministratorStatus::new(rooms.is_administrator(account)))
+    let was_appointed = state.has(registers::administrator(account));
+    (was_appointed || state.link(account).is_some())
+        .then(|| AdministratorStatus::new(state.is_administrator(account)))
 }
 
 impl FeatureHandler for SetAdministrator {
@@ -34,18 +34,18 @@ impl FeatureHandler for SetAdministrator {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { account, is_administrator, .. } = *self;
-        let rooms = context.rooms();
-        let Some(nick) = rooms.nick(account) else {
+        let state = context.state();
+        let Some(nick) = state.nick(account) else {
             return Err((
                 ErrorReason::NoSuchPerson,
                 text!("no-such-account", "there is no such account"),
             ));
         };
-        rooms.require_account(account)?;
-        let is_change = rooms.is_appointed_administrator(account) != is_administrator;
+        state.require_account(account)?;
+        let is_change = state.is_appointed_administrator(account) != is_administrator;
         if is_administrator {
             require_can_administer(context, account)?;
-        } else if !is_change && rooms.is_provider_admin(account) {
+        } else if !is_change && state.is_provider_admin(account) {
             let reason = text!(
                 "administrator-by-group",
                 "{nick} is an administrator through single sign-on; remove them from the group at the provider",

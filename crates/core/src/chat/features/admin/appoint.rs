@@ -9,7 +9,7 @@ use crate::chat::access::is_removed;
 use crate::chat::features::moderation::roles::set_rank;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
-use crate::chat::rooms::account_kinds::Ability;
+use crate::chat::state::account_kinds::Ability;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
@@ -33,19 +33,19 @@ impl FeatureHandler for Appoint {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.rooms().nick(self.account).is_none() {
+        if context.state().nick(self.account).is_none() {
             return Err((
                 ErrorReason::NoSuchPerson,
                 text!("no-such-account", "there is no such account"),
             ));
         }
         if self.room == RoomId::cluster() {
-            context.rooms().require_account(self.account)?;
+            context.state().require_account(self.account)?;
         }
 
         match (self.room == RoomId::cluster(), self.rank) {
             // A cluster never loses its owner: ownership can only be transferred.
-            (true, Rank::Founder) if owner(context.rooms()) != Some(self.account) => {
+            (true, Rank::Founder) if owner(context.state()) != Some(self.account) => {
                 require_can_administer(context, self.account)?;
                 context.transfer_cluster(self.account)?;
             }
@@ -74,7 +74,7 @@ pub(super) fn require_can_administer(
     account: AccountId,
 ) -> Result<(), Refusal> {
     context.require_able(account, Ability::HoldRole)?;
-    if !context.rooms().lacks_required_login(account) {
+    if !context.state().lacks_required_login(account) {
         return Ok(());
     }
     let reason = text!(
@@ -88,12 +88,12 @@ pub(super) fn require_can_administer(
 /// Checks that the room has no active moderators. The appointee must already be a member, so
 /// this grants no new read access.
 fn check_unmoderated(request: &Appoint, context: &RequestContext<'_>) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let name = context.name_of(request.room)?;
-    let is_there = |account| !is_removed(rooms, context.clock_ms(), account);
-    let mut moderators = rooms
+    let is_there = |account| !is_removed(state, context.clock_ms(), account);
+    let mut moderators = state
         .members(request.room)
-        .filter(|account| rooms.rank(request.room, *account) > Rank::Member);
+        .filter(|account| state.rank(request.room, *account) > Rank::Member);
     if moderators.any(is_there) && !bug!(OwnerMeddles) {
         let reason = text!(
             "room-has-moderator",
@@ -102,7 +102,7 @@ fn check_unmoderated(request: &Appoint, context: &RequestContext<'_>) -> Result<
         );
         return Err((ErrorReason::Forbidden, reason));
     }
-    if !rooms.is_member(request.room, request.account) {
+    if !state.is_member(request.room, request.account) {
         let nick = context.nick_of(request.account);
         let reason = text!(
             "appoint-non-member",
@@ -120,7 +120,7 @@ fn write_rank(
     context: &mut RequestContext<'_>,
     rank: Rank,
 ) -> Result<(), Refusal> {
-    if context.rooms().rank(request.room, request.account) == rank && context.is_caught_up() {
+    if context.state().rank(request.room, request.account) == rank && context.is_caught_up() {
         return Ok(());
     }
     set_rank(context, request.room, request.account, rank)

@@ -10,8 +10,8 @@ use crate::chat::features::room::group::generated_name;
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::presence::Presence;
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::delivery::lists::ListEntry;
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
@@ -31,33 +31,33 @@ pub(super) fn last_seen(presence: &Presence, account: AccountId) -> Seen {
 
 /// Why a user can't use the chat, if they can't change that themselves.
 fn removal(context: &RequestContext<'_>, account: AccountId) -> Option<Text> {
-    suspension(context.rooms(), context.clock_ms(), account).or_else(|| {
-        let is_refused = context.rooms().is_refused_by_provider(account);
+    suspension(context.state(), context.clock_ms(), account).or_else(|| {
+        let is_refused = context.state().is_refused_by_provider(account);
         is_refused.then(|| text!("refused-by-provider", "refused by the sign-on provider"))
     })
 }
 
 fn user_entry(context: &RequestContext<'_>, account: AccountId) -> Resident {
-    let rooms = context.rooms();
+    let state = context.state();
     Resident {
         account,
         nick: context.nick_of(account),
-        kind: if rooms.has_registered(account) { Kind::Registered } else { Kind::Guest },
+        kind: if state.has_registered(account) { Kind::Registered } else { Kind::Guest },
         seen: last_seen(context.presence(), account),
-        rooms: bounded(rooms.memberships(account).count()),
-        rank: cluster_role(rooms, account),
+        rooms: bounded(state.memberships(account).count()),
+        rank: cluster_role(state, account),
         suspended: removal(context, account).map(String::from),
     }
 }
 
-fn room_entry(rooms: &Rooms, room: RoomId, name: &str, reader: AccountId) -> Place {
-    let is_moderator = |account: &AccountId| rooms.rank(room, *account) > Rank::Member;
-    let members = bounded(rooms.members(room).count());
-    let moderators = bounded(rooms.members(room).filter(is_moderator).count());
+fn room_entry(state: &ReplicatedState, room: RoomId, name: &str, reader: AccountId) -> Place {
+    let is_moderator = |account: &AccountId| state.rank(room, *account) > Rank::Member;
+    let members = bounded(state.members(room).count());
+    let moderators = bounded(state.members(room).filter(is_moderator).count());
     // A generated name consists of the members' nicknames.
-    let is_telling = generated_name(rooms, room)
+    let is_telling = generated_name(state, room)
         .is_some_and(|generated| name.starts_with(&generated))
-        && directory_visibility(rooms, reader, room) == DirectoryVisibility::Nothing;
+        && directory_visibility(state, reader, room) == DirectoryVisibility::Nothing;
     let name =
         if is_telling { format!("group-{:08x}", room.bits() >> 96) } else { name.to_owned() };
     Place { room, name, members, ops: moderators }
@@ -95,7 +95,7 @@ impl FeatureHandler for GetCensus {
         let entries = match self {
             Self::People(_) => LIST_ENTRIES_MAX,
             // This scans all rooms, and the members of those listed.
-            Self::Rooms(_) => context.rooms().count(),
+            Self::Rooms(_) => context.state().count(),
         };
         if !context.pay_list(entries) {
             return Ok(());
@@ -113,21 +113,21 @@ impl FeatureHandler for GetCensus {
                 context.answer_list(users, |users, _| page_item(users, Vec::new()));
             }
             Self::Rooms(after) => {
-                let rooms = context.rooms();
+                let state = context.state();
                 let is_owner = context.chat_rank() == ChatRank::Owner;
                 let is_visible = |room: RoomId| {
                     is_owner
-                        || directory_visibility(rooms, context.account(), room)
+                        || directory_visibility(state, context.account(), room)
                             == DirectoryVisibility::All
                 };
-                let behind = rooms
+                let behind = state
                     .rooms()
                     .filter(|(room, _)| {
                         *room > after && !room.is_conversation() && is_visible(*room)
                     })
                     .take(LIST_ENTRIES_MAX);
                 let rooms: Vec<Place> = behind
-                    .map(|(room, name)| room_entry(rooms, room, name, context.account()))
+                    .map(|(room, name)| room_entry(state, room, name, context.account()))
                     .collect();
                 context.answer_list(rooms, |rooms, _| page_item(Vec::new(), rooms));
             }

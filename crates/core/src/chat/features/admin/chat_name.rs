@@ -11,7 +11,7 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
@@ -20,19 +20,19 @@ use crate::types::strings::invisible::visible_label;
 use crate::types::translatable::Text;
 use crate::wire::session::{ErrorReason, Item};
 
-pub(crate) fn chat_info(rooms: &Rooms, user: AccountId) -> ChatInfo {
-    let role = cluster_role(rooms, user);
+pub(crate) fn chat_info(state: &ReplicatedState, user: AccountId) -> ChatInfo {
+    let role = cluster_role(state, user);
     ChatInfoFields {
-        name: name(rooms),
+        name: name(state),
         is_owner: role == Rank::Founder,
-        can_invite: ChatRank::of(rooms, user) >= ChatRank::Inviter,
+        can_invite: ChatRank::of(state, user) >= ChatRank::Inviter,
     }
     .build()
 }
 
 /// The chat's name, if it has one.
-pub(crate) fn name(rooms: &Rooms) -> Option<String> {
-    rooms.get(registers::chat_name()).filter(|name| !name.is_empty()).map(str::to_owned)
+pub(crate) fn name(state: &ReplicatedState) -> Option<String> {
+    state.get(registers::chat_name()).filter(|name| !name.is_empty()).map(str::to_owned)
 }
 
 /// The name as it is stored: on one line, with single spaces between its words.
@@ -84,7 +84,7 @@ impl FeatureHandler for GetChatInfo {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.answer(chat_info(context.rooms(), context.account()).to_item());
+        context.answer(chat_info(context.state(), context.account()).to_item());
         context.done();
         Ok(())
     }

@@ -38,7 +38,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
 /// Puts the registers into effect.
 pub(crate) fn apply(chat: &mut Chat, node: &mut Node) {
     let mut stored = SettingValues::default();
-    ALL.iter().for_each(|setting| stored.set(*setting, chat.rooms.cluster_setting(*setting)));
+    ALL.iter().for_each(|setting| stored.set(*setting, chat.state.cluster_setting(*setting)));
     if stored != node.settings.stored && !bug!(SettingsIgnored) {
         node.apply_settings(stored);
         chat.emails.resume();
@@ -64,9 +64,9 @@ pub(crate) fn erasure_query(
     }
     let excess = |count: u64, limit: u64| if limit == 0 { 0 } else { count.saturating_sub(limit) };
     let rooms = chat
-        .rooms
+        .state
         .sums()
-        .filter(|(room, _)| chat.rooms.retention(*room).is_none() && !chat.rooms.is_deleted(*room));
+        .filter(|(room, _)| chat.state.retention(*room).is_none() && !chat.state.is_deleted(*room));
     Some(Query::Expiring {
         rooms: rooms.map(|(room, sum)| (room, excess(sum.messages, new.messages))).collect(),
         before_ms: excess(now_ms, new.age_ms),
@@ -164,11 +164,11 @@ impl FeatureHandler for SetClusterSetting {
             .as_deref()
             .map(|typed| setting.parse(typed).map_err(|_| invalid(typed)))
             .transpose()?;
-        super::external::check_setting(context.rooms(), setting, value.as_deref())?;
+        super::external::check_setting(context.state(), setting, value.as_deref())?;
         if setting == REQUIRE_SECOND_FACTOR
             && value.as_deref() == Some("yes")
-            && context.rooms().password(context.account()).is_some()
-            && !context.rooms().has_second_factor(context.account())
+            && context.state().password(context.account()).is_some()
+            && !context.state().has_second_factor(context.account())
         {
             let reason = text!("own-second-factor-first", "set up your own second factor first");
             return Err((ErrorReason::Forbidden, reason));

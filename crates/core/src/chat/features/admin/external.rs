@@ -1,11 +1,11 @@
-//! Inviting external members, and converting accounts. `rooms/external.rs` says what is hidden from them.
+//! Inviting external members, and converting accounts. `state/external.rs` says what is hidden from them.
 
 pub use chatty_protocol::features::admin::external::*;
 
 use super::audit::Draft;
 use crate::chat::features::moderation::transfer::transfer_to_heirs;
-use crate::chat::rooms::account_kinds::Ability;
-use crate::types::id::RoomId;
+use crate::chat::state::account_kinds::Ability;
+use crate::types::id::{AccountId, RoomId};
 
 use crate::chat::features::invite::{self, InvitationId, Invite};
 use crate::chat::features::{
@@ -13,17 +13,16 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, EXTERNAL};
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ReplicatedState;
 use crate::node::setting_table::{GUESTS, Setting};
 use crate::text;
 use crate::types::audit::AuditAction;
-use crate::types::id::AccountId;
 use crate::wire::session::{ErrorReason, Item};
 
-pub(crate) fn status(rooms: &Rooms, account: AccountId) -> Option<ExternalStatus> {
-    let external = rooms.external(account);
-    (external.is_some() || rooms.has(registers::external(account)))
+pub(crate) fn status(state: &ReplicatedState, account: AccountId) -> Option<ExternalStatus> {
+    let external = state.external(account);
+    (external.is_some() || state.has(registers::external(account)))
         .then(|| ExternalStatus::new(external))
 }
 
@@ -36,11 +35,11 @@ pub(super) fn announce(context: &mut RequestContext<'_>, accounts: Vec<(AccountI
 
 /// Refuses a setting with which an external member could come back as a stranger, and see everything.
 pub(crate) fn check_setting(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     setting: Setting,
     value: Option<&str>,
 ) -> Result<(), Refusal> {
-    if setting != GUESTS || value != Some("yes") || !rooms.has_external_members() {
+    if setting != GUESTS || value != Some("yes") || !state.has_external_members() {
         return Ok(());
     }
     let reason = text!(
@@ -74,9 +73,9 @@ pub(crate) fn keep_guest_external(
     context: &mut RequestContext<'_>,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
-    let was_member = rooms.identities_of(account).any(|identity| !rooms.was_guest(identity));
-    if was_member || rooms.can_administer(account) || rooms.has(registers::external(account)) {
+    let state = context.state();
+    let was_member = state.identities_of(account).any(|identity| !state.was_guest(identity));
+    if was_member || state.can_administer(account) || state.has(registers::external(account)) {
         return Ok(());
     }
     context.write_own_of(account, registers::external(account), &Some(External::default()))
@@ -142,24 +141,24 @@ impl FeatureHandler for SetExternal {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { account, external, .. } = *self;
-        let rooms = context.rooms();
+        let state = context.state();
         context.require_authority_over(account, None)?;
-        if rooms.wanted_nick(account).is_none() {
+        if state.wanted_nick(account).is_none() {
             return Err((
                 ErrorReason::NoSuchPerson,
                 text!("no-such-account", "there is no such account"),
             ));
         }
-        rooms.require_account(account)?;
+        state.require_account(account)?;
         // A write would end a full member's roles.
-        if rooms.external(account) == external && (external.is_none() || context.is_caught_up()) {
+        if state.external(account) == external && (external.is_none() || context.is_caught_up()) {
             context.done();
             return Ok(());
         }
         let mut draft = Draft::new(AuditAction::MadeFullMember, context.account());
         if let Some(External { ends_ms, .. }) = external {
             if account == context.account()
-                || !context.rooms().account_kind(account).can(Ability::LogIn)
+                || !context.state().account_kind(account).can(Ability::LogIn)
             {
                 return Err((
                     ErrorReason::Forbidden,
@@ -183,28 +182,28 @@ impl FeatureHandler for SetExternal {
     }
 }
 
-pub(crate) fn members(rooms: &Rooms, room: RoomId) -> Option<ExternalMembers> {
+pub(crate) fn members(state: &ReplicatedState, room: RoomId) -> Option<ExternalMembers> {
     let mut accounts =
-        rooms.subjects(registers::EXTERNAL, RoomId::cluster()).map(AccountId::new).peekable();
+        state.subjects(registers::EXTERNAL, RoomId::cluster()).map(AccountId::new).peekable();
     accounts.peek()?;
     let members: Vec<_> = accounts
-        .filter(|account| rooms.is_member(room, *account) && rooms.is_external(*account))
+        .filter(|account| state.is_member(room, *account) && state.is_external(*account))
         .collect();
-    let first = members.first().map(|account| (*account, rooms.nick(*account).unwrap_or_default()));
+    let first = members.first().map(|account| (*account, state.nick(*account).unwrap_or_default()));
     Some(ExternalMembers::new(room, u32::try_from(members.len()).unwrap_or(u32::MAX), first))
 }
 
-pub(crate) fn guest_setting(rooms: &Rooms) -> Option<GuestSetting> {
-    rooms
+pub(crate) fn guest_setting(state: &ReplicatedState) -> Option<GuestSetting> {
+    state
         .was_ever_set(GUESTS)
-        .then(|| GuestSetting::new(rooms.cluster_setting(GUESTS).as_deref() == Some("no")))
+        .then(|| GuestSetting::new(state.cluster_setting(GUESTS).as_deref() == Some("no")))
 }
 
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let subject = context.subject();
     context.review_sessions(subject);
     context.people_watchers().any_profile_changed();
-    for room in context.rooms().memberships(subject).into_iter().collect::<Vec<_>>() {
+    for room in context.state().memberships(subject).into_iter().collect::<Vec<_>>() {
         context.members_changed(room);
     }
     super::administrators::changed(context);

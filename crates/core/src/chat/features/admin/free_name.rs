@@ -33,14 +33,14 @@ impl FeatureHandler for FreeName {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let rooms = context.rooms();
-        let Some(nick) = rooms.nick(self.account) else {
+        let state = context.state();
+        let Some(nick) = state.nick(self.account) else {
             return Err((
                 ErrorReason::NoSuchPerson,
                 text!("no-such-account", "there is no such account"),
             ));
         };
-        if rooms.has_registered(self.account) {
+        if state.has_registered(self.account) {
             let reason = text!(
                 "release-registered-name",
                 "{nick} is a registered name and can't be released",
@@ -66,7 +66,7 @@ impl FeatureHandler for FreeName {
             );
             return Err((ErrorReason::NotReady, reason));
         }
-        if !rooms.is_freed(self.account) || !context.is_caught_up() {
+        if !state.is_freed(self.account) || !context.is_caught_up() {
             // Stored in the guest's own room, as if they had given up the name. It overrides their
             // claim to it.
             let claim = RegisterKey::Nick(self.account);

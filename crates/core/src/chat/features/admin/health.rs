@@ -39,7 +39,7 @@ impl FeatureHandler for GetHealth {
 pub(crate) fn notify_administrators(chat: &mut Chat) {
     if chat.problems.take_changed() {
         for (account, _) in
-            chat.sessions.index.all().filter(|(account, _)| chat.rooms.can_administer(*account))
+            chat.sessions.index.all().filter(|(account, _)| chat.state.can_administer(*account))
         {
             chat.sessions.subscriptions.account_state_changed(account);
         }

@@ -1,4 +1,4 @@
-//! Listing imported identities and assigning them to accounts. `chat/rooms/imported.rs` derives what
+//! Listing imported identities and assigning them to accounts. `chat/state/imported.rs` derives what
 //! an assignment grants.
 
 pub use chatty_protocol::features::admin::identities::{
@@ -17,10 +17,10 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::ASSIGNMENT;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::account_kinds::Ability;
-use crate::chat::rooms::profiles::ProfileField;
 use crate::chat::sessions::delivery::lists::ListEntry;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::account_kinds::Ability;
+use crate::chat::state::profiles::ProfileField;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
@@ -30,22 +30,25 @@ use crate::wire::session::{ErrorReason, Item};
 /// The size of a list entry in bytes, excluding its strings.
 const ENTRY_BYTES: usize = 64;
 
-pub(crate) fn own_identities(rooms: &Rooms, account: AccountId) -> Option<OwnIdentities> {
-    rooms.features(ASSIGNMENT, RoomId::cluster()).next()?;
-    Some(OwnIdentities::new(rooms.identities_of(account).collect()))
+pub(crate) fn own_identities(state: &ReplicatedState, account: AccountId) -> Option<OwnIdentities> {
+    state.features(ASSIGNMENT, RoomId::cluster()).next()?;
+    Some(OwnIdentities::new(state.identities_of(account).collect()))
 }
 
 /// Describes an identity, apart from its invitations.
-pub(crate) fn imported_identity(rooms: &Rooms, id: AccountId) -> Option<ImportedIdentity> {
-    let holder = rooms.identity_holder(id).map(|holder| (holder, rooms.display_name(holder)));
+pub(crate) fn imported_identity(
+    state: &ReplicatedState,
+    id: AccountId,
+) -> Option<ImportedIdentity> {
+    let holder = state.identity_holder(id).map(|holder| (holder, state.display_name(holder)));
     let mut listed = ImportedIdentity::default();
     listed.id = id;
-    listed.profile = rooms.identity(id)?;
+    listed.profile = state.identity(id)?;
     listed.holder = holder;
-    listed.details.full_name = rooms.profile_field(id, ProfileField::Name);
-    listed.details.contact = rooms.identity_contact(id);
-    for room in rooms.identity_rooms(id) {
-        match RoomRules::of(rooms, room).door {
+    listed.details.full_name = state.profile_field(id, ProfileField::Name);
+    listed.details.contact = state.identity_contact(id);
+    for room in state.identity_rooms(id) {
+        match RoomRules::of(state, room).door {
             Door::Open => listed.public_rooms += 1,
             Door::Invited => listed.private_rooms += 1,
         }
@@ -78,17 +81,17 @@ impl FeatureHandler for ListIdentities {
         if !context.pay_list(LIST_ENTRIES_MAX) {
             return Ok(());
         }
-        let rooms = context.rooms();
-        let all = rooms.identities_after(self.after);
-        let page = all.filter_map(|id| imported_identity(rooms, id)).take(LIST_ENTRIES_MAX);
+        let state = context.state();
+        let all = state.identities_after(self.after);
+        let page = all.filter_map(|id| imported_identity(state, id)).take(LIST_ENTRIES_MAX);
         let mut page: Vec<_> = page.collect();
-        let validator = Validator::new(rooms, context.clock_ms());
+        let validator = Validator::new(state, context.clock_ms());
         for identity in &mut page {
             identity.details.invitations = validator.pending_for(identity.id);
         }
         let guests = page
             .iter()
-            .filter(|identity| rooms.has(registers::admits_external(identity.id.bits())));
+            .filter(|identity| state.has(registers::admits_external(identity.id.bits())));
         let guests = guests.map(|identity| (identity.id, External::default())).collect();
         external::announce(context, guests);
         context.answer_list(page, |identities, _| IdentityList::new(identities).to_item());
@@ -109,29 +112,29 @@ impl FeatureHandler for AssignIdentity {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let rooms = context.rooms();
-        if rooms.identity(self.identity).is_none() {
+        let state = context.state();
+        if state.identity(self.identity).is_none() {
             return Err((
                 ErrorReason::NoSuchPerson,
                 text!("no-such-identity", "there is no such imported identity"),
             ));
         }
-        let is_unchanged = rooms.identity_holder(self.identity) == self.account;
+        let is_unchanged = state.identity_holder(self.identity) == self.account;
         if is_unchanged && context.is_caught_up() {
             context.done();
             return Ok(());
         }
         if let Some(account) = self.account {
-            if rooms.nick(account).is_none() {
+            if state.nick(account).is_none() {
                 return Err((
                     ErrorReason::NoSuchPerson,
                     text!("no-such-account", "there is no such account"),
                 ));
             }
-            rooms.require_account(account)?;
+            state.require_account(account)?;
             if !is_unchanged {
                 context.require_able(account, Ability::LogIn)?;
-                check_held_limit(rooms, account)?;
+                check_held_limit(state, account)?;
             }
         }
         context.change(registers::assignment(self.identity), &self.account)?;
@@ -141,14 +144,14 @@ impl FeatureHandler for AssignIdentity {
 }
 
 /// Checks that an account can hold another identity.
-pub(crate) fn check_held_limit(rooms: &Rooms, account: AccountId) -> Result<(), Refusal> {
-    if rooms.identities_of(account).count() < HELD_MAX {
+pub(crate) fn check_held_limit(state: &ReplicatedState, account: AccountId) -> Result<(), Refusal> {
+    if state.identities_of(account).count() < HELD_MAX {
         return Ok(());
     }
     let reason = text!(
         "limit-identities",
         "{nick} has reached the limit of {max} imported identities",
-        nick = rooms.display_name(account),
+        nick = state.display_name(account),
         max = HELD_MAX
     );
     Err((ErrorReason::Full, reason))
@@ -157,17 +160,17 @@ pub(crate) fn check_held_limit(rooms: &Rooms, account: AccountId) -> Result<(), 
 /// Shows an identity's rooms to its new holder, and closes the private ones for the previous one.
 pub(crate) fn assigned(context: &mut CommitContext<'_>) {
     let identity = context.subject();
-    for room in context.rooms().identity_rooms(identity).collect::<Vec<_>>() {
+    for room in context.state().identity_rooms(identity).collect::<Vec<_>>() {
         context.members_changed(room);
         let reason = fixed_texts::CLOSED_IDENTITY_LOST;
         context.evict_unauthorized(room, context.change.nick.clone(), reason);
     }
-    if let Some(holder) = context.rooms().identity_holder(identity) {
+    if let Some(holder) = context.state().identity_holder(identity) {
         context.changed_everywhere(holder);
         context.people_watchers().profile_changed(holder);
     }
 
-    if owner(context.rooms()) == Some(context.event.actor) {
+    if owner(context.state()) == Some(context.event.actor) {
         context.people_watchers().any_profile_changed();
     }
 }
@@ -177,7 +180,7 @@ pub(crate) fn members_imported(context: &mut CommitContext<'_>) {
     let room = context.event.room;
     context.members_changed(room);
     context
-        .rooms()
+        .state()
         .members(room)
         .into_iter()
         .collect::<Vec<_>>()

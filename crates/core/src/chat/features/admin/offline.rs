@@ -4,13 +4,13 @@ pub use chatty_protocol::features::admin::offline::OfflinePolicy;
 
 use crate::chat::features::CommitContext;
 use crate::chat::registers;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::node::setting_table::OFFLINE_DAYS;
 
 /// The policy, if it has ever been set.
-pub(crate) fn offline_policy(rooms: &Rooms) -> Option<OfflinePolicy> {
-    let days = rooms.cluster_setting(OFFLINE_DAYS).and_then(|days| days.parse().ok());
-    rooms
+pub(crate) fn offline_policy(state: &ReplicatedState) -> Option<OfflinePolicy> {
+    let days = state.cluster_setting(OFFLINE_DAYS).and_then(|days| days.parse().ok());
+    state
         .was_ever_set(OFFLINE_DAYS)
         .then(|| days.map_or_else(OfflinePolicy::default, OfflinePolicy::new))
 }

@@ -12,12 +12,11 @@ use crate::chat::access::is_restricted;
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
-use crate::chat::gate::ChatRank;
-use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::OWNER;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::ownership::{Grant, newest, owners};
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::ownership::{Grant, newest, owners};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
@@ -25,7 +24,7 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::secret_link::{OwnerPass, SECRET_BYTES_MAX};
 use crate::wire::session::ErrorReason;
 
-pub use crate::chat::rooms::ownership::owner;
+pub use crate::chat::state::ownership::owner;
 
 /// The [`OwnerPass::number`] of a link that works only while the chat has no owner. The commands
 /// that set a chat up print such links, so that a spare one cannot depose the first owner.
@@ -41,10 +40,10 @@ const TRANSFERS_MAX: usize = 1000;
 const REDEEMED_HASH_CONTEXT: &str = "chatty 1 opened links that make an owner";
 
 /// A user's cluster role: [`Rank::Founder`] owns it, and [`Rank::Op`] can invite users.
-pub fn cluster_role(rooms: &Rooms, account: AccountId) -> Rank {
-    match owner(rooms) {
+pub fn cluster_role(state: &ReplicatedState, account: AccountId) -> Rank {
+    match owner(state) {
         Some(owner) if owner == account => Rank::Founder,
-        _ => rooms.rank(RoomId::cluster(), account).min(Rank::Op),
+        _ => state.rank(RoomId::cluster(), account).min(Rank::Op),
     }
 }
 
@@ -52,14 +51,14 @@ impl RequestContext<'_> {
     /// Transfers the cluster to another user.
     pub(crate) fn transfer_cluster(&mut self, account: AccountId) -> Result<(), Refusal> {
         self.check_owner_limit(TRANSFERS_MAX)?;
-        let before = newest(self.rooms()).map_or(0, |(_, grant)| grant.since_ms);
+        let before = newest(self.state()).map_or(0, |(_, grant)| grant.since_ms);
         let since_ms = self.clock_ms().max(before.saturating_add(1));
         let about = account.bits() ^ u128::from(since_ms);
         self.change(registers::ownership(about), &Grant { since_ms, account })
     }
 
     fn check_owner_limit(&self, max: usize) -> Result<(), Refusal> {
-        if self.rooms().features(OWNER, RoomId::cluster()).count() < max {
+        if self.state().features(OWNER, RoomId::cluster()).count() < max {
             return Ok(());
         }
         let reason =
@@ -93,7 +92,7 @@ impl FeatureHandler for ClaimOwnership {
             );
             return Err((ErrorReason::Invalid, reason));
         };
-        if is_redeemed(context.rooms(), pass) {
+        if is_redeemed(context.state(), pass) {
             return answer_claim(context);
         }
         check_unexpired(pass, context.clock_ms())?;
@@ -117,9 +116,9 @@ impl FeatureHandler for ClaimOwnership {
 }
 
 /// Whether this link or another one was redeemed in a way that ends it.
-pub(crate) fn is_redeemed(rooms: &Rooms, pass: OwnerPass) -> bool {
-    let is_spare = pass.number == FIRST_OWNER_NUMBER && owner(rooms).is_some();
-    is_spare || newest(rooms).is_some_and(|(_, grant)| grant.since_ms >= pass.made_ms)
+pub(crate) fn is_redeemed(state: &ReplicatedState, pass: OwnerPass) -> bool {
+    let is_spare = pass.number == FIRST_OWNER_NUMBER && owner(state).is_some();
+    is_spare || newest(state).is_some_and(|(_, grant)| grant.since_ms >= pass.made_ms)
 }
 
 fn check_unexpired(pass: OwnerPass, now_ms: u64) -> Result<(), Refusal> {
@@ -134,8 +133,12 @@ fn check_unexpired(pass: OwnerPass, now_ms: u64) -> Result<(), Refusal> {
 }
 
 /// Checks that a user without an account can be admitted to redeem this link.
-pub(crate) fn check_unredeemed(rooms: &Rooms, pass: OwnerPass, now_ms: u64) -> Result<(), Refusal> {
-    if is_redeemed(rooms, pass) {
+pub(crate) fn check_unredeemed(
+    state: &ReplicatedState,
+    pass: OwnerPass,
+    now_ms: u64,
+) -> Result<(), Refusal> {
+    if is_redeemed(state, pass) {
         let reason = text!(
             "owner-link-beaten",
             "someone else opened a link first and owns this cluster; ask for an invitation"
@@ -147,7 +150,7 @@ pub(crate) fn check_unredeemed(rooms: &Rooms, pass: OwnerPass, now_ms: u64) -> R
 
 /// Confirms that the requester owns the cluster, or says who does.
 fn answer_claim(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-    let Some((about, grant)) = newest(context.rooms()) else { return Err(not_replicated_yet()) };
+    let Some((about, grant)) = newest(context.state()) else { return Err(not_replicated_yet()) };
     if grant.account != context.account() {
         let owner = context.nick_of(grant.account);
         let reason = text!(
@@ -175,13 +178,13 @@ fn not_replicated_yet() -> Refusal {
 /// Updates the permissions of the new and former owners in all their rooms, and closes rooms that a
 /// former owner could see only as the owner.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    for account in owners(context.rooms()) {
+    for account in owners(context.state()) {
         context.changed_everywhere(account);
         // Only the owner is exempt from suspension and expiry.
         context.review_sessions(account);
     }
     for room in context.open_rooms() {
-        if is_restricted(context.rooms(), room) {
+        if is_restricted(context.state(), room) {
             let reason = fixed_texts::CLOSED_NOT_OWNER;
             context.evict_unauthorized(room, context.change.nick.clone(), reason);
         }

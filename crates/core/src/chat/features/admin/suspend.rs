@@ -10,7 +10,7 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::{SUSPENDED, Trailing};
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
@@ -21,31 +21,35 @@ use crate::wire::session::{ErrorReason, TOPIC_BYTES_MAX};
 const SUSPENDED_STORED_MAX: usize = 100_000;
 
 /// The term of a user's current suspension.
-pub(super) fn active_term(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<Term> {
-    suspension(rooms, now_ms, account)?;
-    rooms.get(registers::suspension(account)).map(|(term, ..)| term)
+pub(super) fn active_term(
+    state: &ReplicatedState,
+    now_ms: u64,
+    account: AccountId,
+) -> Option<Term> {
+    suspension(state, now_ms, account)?;
+    state.get(registers::suspension(account)).map(|(term, ..)| term)
 }
 
 /// The message for a new visitor who was suspended in an earlier connection.
 pub(crate) fn inherited(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     now_ms: u64,
     visitor: AccountId,
     nick: &str,
 ) -> Option<Text> {
-    let earlier = rooms.restricted_predecessors(
+    let earlier = state.restricted_predecessors(
         registers::suspension,
         |(.., trace)| trace.or_default(),
         visitor,
         nick,
     );
-    earlier.into_iter().find_map(|account| suspension(rooms, now_ms, account))
+    earlier.into_iter().find_map(|account| suspension(state, now_ms, account))
 }
 
 /// The visitors who are suspended, with their last names.
-pub(crate) fn visitors(rooms: &Rooms) -> impl Iterator<Item = (AccountId, String)> {
-    rooms.subjects(SUSPENDED, RoomId::cluster()).map(AccountId::new).filter_map(|account| {
-        let (.., trace) = rooms.get(registers::suspension(account))?;
+pub(crate) fn visitors(state: &ReplicatedState) -> impl Iterator<Item = (AccountId, String)> {
+    state.subjects(SUSPENDED, RoomId::cluster()).map(AccountId::new).filter_map(|account| {
+        let (.., trace) = state.get(registers::suspension(account))?;
         Some((account, trace.or_default()?.nick))
     })
 }
@@ -76,13 +80,13 @@ impl FeatureHandler for Suspend {
             };
             return Err((ErrorReason::Forbidden, reason));
         }
-        if context.rooms().nick(self.account).is_none() && !self.account.is_of_visitor() {
+        if context.state().nick(self.account).is_none() && !self.account.is_of_visitor() {
             return Err((
                 ErrorReason::NoSuchPerson,
                 text!("no-such-account", "there is no such account"),
             ));
         }
-        let ends_ms = context.rooms().external(self.account).and_then(|external| external.ends_ms);
+        let ends_ms = context.state().external(self.account).and_then(|external| external.ends_ms);
         if self.term == Term::Over && ends_ms.is_some_and(|ends_ms| ends_ms <= context.clock_ms()) {
             let reason = text!(
                 "external-extend-first",
@@ -91,7 +95,7 @@ impl FeatureHandler for Suspend {
             );
             return Err((ErrorReason::Conflict, reason));
         }
-        let is_suspended = suspension(context.rooms(), context.clock_ms(), self.account).is_some();
+        let is_suspended = suspension(context.state(), context.clock_ms(), self.account).is_some();
         if self.term == Term::Over && !is_suspended && context.is_caught_up() {
             // A write would look like a suspension that has ended, and end the user's invitations.
             context.done();
@@ -130,12 +134,12 @@ mod tests {
 
     #[test]
     fn owner_is_never_suspended() {
-        let mut rooms = Rooms::default();
+        let mut state = ReplicatedState::default();
         let ann = AccountId::new(1);
         let mut is_suspended_after = |feature, about, value: Vec<u8>| {
             let value = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: ann };
-            rooms.write_for_tests(RegisterKey::Feature(feature, RoomId::cluster(), about), value);
-            suspension(&rooms, 9, ann).is_some()
+            state.write_for_tests(RegisterKey::Feature(feature, RoomId::cluster(), about), value);
+            suspension(&state, 9, ann).is_some()
         };
         let suspended = postcard::to_allocvec(&(Term::ForGood, "spam")).unwrap();
         assert!(is_suspended_after(SUSPENDED, ann.bits(), suspended));

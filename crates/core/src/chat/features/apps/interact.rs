@@ -92,8 +92,8 @@ pub(super) fn require_can_post(
     app: AccountId,
     room: RoomId,
 ) -> Result<(), Refusal> {
-    if context.rooms().is_external(context.account()) {
-        context.rooms().check_direct(context.account(), app)?;
+    if context.state().is_external(context.account()) {
+        context.state().check_direct(context.account(), app)?;
     }
     // A direct conversation doesn't exist before its first message.
     if room == RoomId::direct(app, context.account()) {
@@ -113,11 +113,11 @@ pub(super) fn start(
     room: RoomId,
     input: InteractionInput,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let now_ms = context.clock_ms();
-    let (_, setup) = require(rooms, app)?;
-    check_active(rooms, now_ms, app, Scope::Bot).map_err(|_| not_connected(context, app))?;
-    if rooms.can_only_post(app) {
+    let (_, setup) = require(state, app)?;
+    check_active(state, now_ms, app, Scope::Bot).map_err(|_| not_connected(context, app))?;
+    if state.can_only_post(app) {
         return Err((ErrorReason::Conflict, posting_only()));
     }
     if trigger.server != context.node.config.me.slot || now_ms > trigger.deadline_ms {
@@ -131,7 +131,7 @@ pub(super) fn start(
         context.done();
         return Ok(());
     }
-    let socket = socket(rooms, context.node, app);
+    let socket = socket(state, context.node, app);
     let deadline_ms = trigger.deadline_ms.min(now_ms + INTERACTION_MS);
     let interaction =
         Interaction::new(trigger.id, deadline_ms, socket.id, context.account(), room, input);
@@ -142,14 +142,14 @@ pub(super) fn start(
         let can_send = !setup.url.is_empty()
             && interaction.input != InteractionInput::HomeOpened
             && context.chat.app_requests.len() < REQUESTS_MAX;
-        let token = api_tokens::active(rooms, app)
+        let token = api_tokens::active(state, app)
             .max_by_key(|token| token.created_ms)
             .filter(|_| can_send);
         let key = context.token_key();
         let id = token.ok_or_else(|| not_connected(context, app))?.id;
         let request = AppRequest {
             url: setup.url,
-            private_hosts: rooms.cluster_setting(APPS_PRIVATE_HOSTS).unwrap_or_default(),
+            private_hosts: state.cluster_setting(APPS_PRIVATE_HOSTS).unwrap_or_default(),
             token: api_tokens::seal(key, BOT_TOKEN_PREFIX, app, id),
             signing_secret: signing_secret(key, app, id),
             interaction,
@@ -193,7 +193,7 @@ impl FeatureHandler for UseCommand {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if !require(context.rooms(), self.app)?.1.commands.contains(&self.command) {
+        if !require(context.state(), self.app)?.1.commands.contains(&self.command) {
             return Err((
                 ErrorReason::Unknown,
                 text!("no-such-app-command", "that app has no such command"),
@@ -324,7 +324,7 @@ impl FeatureHandler for ReplyPrivately {
             0,
         );
         reply.seal = seal(context.token_key(), self.user, &reply);
-        if !ignores(context.rooms(), self.user, app) {
+        if !ignores(context.state(), self.user, app) {
             send(context, self.user, &Delivery::Reply(reply));
         }
         context.done();

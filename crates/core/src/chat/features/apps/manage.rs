@@ -57,7 +57,7 @@ fn check_setup(setup: &AppSetup) -> Result<(), Refusal> {
 
 fn require_responsible(app: AccountId, context: &RequestContext<'_>) -> Result<(), Refusal> {
     context.require_rank(ChatRank::Administrator)?;
-    let (user, _) = require(context.rooms(), app)?;
+    let (user, _) = require(context.state(), app)?;
     if user == context.account() {
         return Ok(());
     }
@@ -86,7 +86,7 @@ fn new_token(context: &RequestContext<'_>) -> Option<StoredApiToken> {
 fn answer_credentials(context: &mut RequestContext<'_>, app: AccountId) -> Result<(), Refusal> {
     let key = context.token_key();
     let id = api_tokens::new_id(context);
-    api_tokens::check(context.rooms(), app, id)
+    api_tokens::check(context.state(), app, id)
         .map_err(|(_, reason)| (ErrorReason::Conflict, reason))?;
     let [bot_token, app_token] =
         [BOT_TOKEN_PREFIX, APP_TOKEN_PREFIX].map(|prefix| api_tokens::seal(key, prefix, app, id));
@@ -133,7 +133,7 @@ impl FeatureHandler for CreateApp {
         check_setup(&self.setup)?;
         api_url(context)?;
         context.node.check_feature(APP).map_err(|error| (ErrorReason::Forbidden, error))?;
-        if all(context.rooms()).count() >= APPS_MAX {
+        if all(context.state()).count() >= APPS_MAX {
             return Err((
                 ErrorReason::Full,
                 text!(
@@ -189,7 +189,7 @@ impl FeatureHandler for ChangeApp {
         let user = context.account();
         context.audit(Draft::new(AuditAction::AppChanged, user).target(self.app));
         let mut setup = self.setup.clone();
-        setup.surfaces = setup.surfaces.or(require(context.rooms(), self.app)?.1.surfaces);
+        setup.surfaces = setup.surfaces.or(require(context.state(), self.app)?.1.surfaces);
         context.change(registers::app(self.app), &(user, setup))?;
         context.rerun_when_settled();
         Ok(())
@@ -212,14 +212,14 @@ impl FeatureHandler for ReplaceAppTokens {
         let id = api_tokens::new_id(context);
         api_url(context)?;
         context.audit(Draft::new(AuditAction::AppTokensReplaced, context.account()).target(app));
-        for old in api_tokens::active(context.rooms(), app)
+        for old in api_tokens::active(context.state(), app)
             .filter(|token| token.id != id)
             .collect::<Vec<_>>()
         {
             context.write_own_of(app, registers::api_token(app, old.id), &None)?;
         }
         // The app's connection ends with its token, and so can't record that itself.
-        let mut socket = socket(context.rooms(), context.node, app);
+        let mut socket = socket(context.state(), context.node, app);
         if std::mem::take(&mut socket.is_open) {
             context.write_own_of(app, registers::app_socket(app), &socket)?;
         }
@@ -245,7 +245,7 @@ impl FeatureHandler for RemoveApp {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        require(context.rooms(), self.app)?;
+        require(context.state(), self.app)?;
         context.audit(
             Draft::new(AuditAction::AppRemoved, context.account())
                 .target(self.app)
@@ -271,18 +271,18 @@ impl FeatureHandler for ListApps {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let describe = |app| {
             let (user, setup) = context
-                .rooms()
+                .state()
                 .app(app)
-                .filter(|_| !context.rooms().hides_user(context.account(), app))?;
+                .filter(|_| !context.state().hides_user(context.account(), app))?;
             let details = (context.chat_rank() >= ChatRank::Administrator)
                 .then(|| details(context, app, user, &setup));
             Some(AppInfo::new(app, context.nick_of(app), setup.commands, details))
         };
-        let mut apps: Vec<_> = all(context.rooms()).filter_map(describe).collect();
+        let mut apps: Vec<_> = all(context.state()).filter_map(describe).collect();
         apps.sort_by(|a, b| a.name.cmp(&b.name));
         let mut list = AppList::new(apps);
         let surfaces =
-            |info: &AppInfo| Some((info.app, context.rooms().app(info.app)?.1.surfaces?));
+            |info: &AppInfo| Some((info.app, context.state().app(info.app)?.1.surfaces?));
         list.surfaces = list.apps.iter().filter_map(surfaces).collect();
         context.answer(list.to_item());
         context.done();
@@ -296,19 +296,19 @@ fn details(
     user: AccountId,
     setup: &AppSetup,
 ) -> AppDetails {
-    let rooms = context.rooms();
+    let state = context.state();
     let mut details = AppDetails::default();
-    let socket = socket(rooms, context.node, app);
+    let socket = socket(state, context.node, app);
     details.responsible = context.nick_of(user);
     details.is_own = user == context.account();
     // A URL may contain a secret.
     details.url = if details.is_own { setup.url.clone() } else { String::new() };
-    details.is_paused = check_active(rooms, context.clock_ms(), app, Scope::Bot).is_err();
+    details.is_paused = check_active(state, context.clock_ms(), app, Scope::Bot).is_err();
     details.is_connected = socket.is_open;
     details.missed = socket.missed;
     let refusal = registers::app_refusal(app);
-    details.refusal = rooms.get(refusal).map(|text| (rooms.written_ms(refusal), text.to_owned()));
-    if rooms.can_only_post(app) {
+    details.refusal = state.get(refusal).map(|text| (state.written_ms(refusal), text.to_owned()));
+    if state.can_only_post(app) {
         details.refusal = Some((context.clock_ms(), posting_only().into()));
     }
     details

@@ -91,7 +91,7 @@ impl FeatureHandler for SaveAppSocket {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let app = context.account();
-        if self.takes_over || socket(context.rooms(), context.node, app).id == self.socket.id {
+        if self.takes_over || socket(context.state(), context.node, app).id == self.socket.id {
             context.write_own_of(app, registers::app_socket(app), &self.socket)?;
         }
         context.done();
@@ -112,12 +112,12 @@ impl FeatureHandler for NoteAppRefusal {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let rooms = context.rooms();
+        let state = context.state();
         let app = context.account();
         let register = registers::app_refusal(app);
         let (same_ms, other_ms) = REFUSAL_PAUSES_MS;
-        let pause_ms = if rooms.get(register) == Some(&self.text) { same_ms } else { other_ms };
-        if context.clock_ms() >= rooms.written_ms(register) + pause_ms {
+        let pause_ms = if state.get(register) == Some(&self.text) { same_ms } else { other_ms };
+        if context.clock_ms() >= state.written_ms(register) + pause_ms {
             context.write_own_of(app, registers::app_refusal(app), &self.text.as_str())?;
         }
         context.done();

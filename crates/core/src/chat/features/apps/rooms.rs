@@ -26,7 +26,7 @@ impl FeatureHandler for CreateAppRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let app = context.account();
-        let (person, _) = require(context.rooms(), app)?;
+        let (person, _) = require(context.state(), app)?;
         let named = context.room_of(&self.name)?;
         if !context.is_free(named) {
             let name = &self.name;
@@ -60,10 +60,10 @@ fn require_creator(
     let room = request.room;
     let app = context.account();
     context.authorize(room, Permission::Say)?;
-    let rooms = context.rooms();
-    let (person, _) = require(rooms, app)?;
+    let state = context.state();
+    let (person, _) = require(state, app)?;
     let is_creator =
-        rooms.author(registers::added(room, app)) == Some(app) && rooms.is_member(room, app);
+        state.author(registers::added(room, app)) == Some(app) && state.is_member(room, app);
     if is_creator
         && context.chat.check_access(context.clock_ms(), person, room, Permission::LetIn).is_ok()
     {
@@ -80,13 +80,13 @@ fn check_user(
 ) -> Result<AccountId, Refusal> {
     let user = context.resolve_user(&crate::chat::features::user_ref::UserRef::Account(user))?;
     check_admissible(context, room, user)?;
-    let rooms = context.rooms();
+    let state = context.state();
     let now_ms = context.clock_ms();
     // Unlike a moderator, an app can't undo a kick or let an outsider in.
-    let is_kept_out = removal_of(rooms, now_ms, user, room).is_some()
+    let is_kept_out = removal_of(state, now_ms, user, room).is_some()
         || context.chat.access().is_address_banned(now_ms, room, user)
-        || rooms.is_visitor(user)
-        || rooms.is_external(user);
+        || state.is_visitor(user)
+        || state.is_external(user);
     if is_kept_out || !context.can_add(user) {
         return Err(not_addable(context, user));
     }
@@ -95,7 +95,7 @@ fn check_user(
 
 fn add(context: &mut RequestContext<'_>, room: RoomId, user: AccountId) -> Result<(), Refusal> {
     let user = check_user(context, room, user)?;
-    if !context.rooms().is_member(room, user) {
+    if !context.state().is_member(room, user) {
         context.change(registers::added(room, user), &())?;
         context.write_join(room, user)?;
     }

@@ -53,7 +53,7 @@ impl FeatureHandler for ShowView {
         require_size(&self.content, VIEW_BYTES_MAX)?;
         let app = context.account();
         let is_unasked = matches!(self.content.place, ViewPlace::Reply(_));
-        if !(is_unasked && ignores(context.rooms(), self.user, app)) {
+        if !(is_unasked && ignores(context.state(), self.user, app)) {
             let seal = seal(context.token_key(), self.user, app, &self.content);
             let view = AppView::new(app, context.nick_of(app), self.content.clone(), seal);
             send(context, self.user, &Delivery::View(view));
@@ -176,7 +176,7 @@ impl FeatureHandler for UseShortcut {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let surfaces = require(context.rooms(), self.app)?.1.surfaces.unwrap_or_default();
+        let surfaces = require(context.state(), self.app)?.1.surfaces.unwrap_or_default();
         let is_listed = |id: &String| {
             let is_for_message = self.message.is_some();
             let mut all = surfaces.shortcuts.iter();

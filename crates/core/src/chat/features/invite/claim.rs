@@ -21,9 +21,8 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
-use crate::chat::registers::values::InvitationAudience;
-use crate::chat::registers::values::Invitee;
-use crate::chat::rooms::Rooms;
+use crate::chat::registers::values::{InvitationAudience, Invitee};
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
@@ -33,9 +32,12 @@ use crate::types::secret_link::SECRET_BYTES_MAX;
 use crate::types::to_bytes;
 use crate::wire::session::{ErrorReason, Item};
 
-pub(super) fn identity_offer(rooms: &Rooms, identity: AccountId) -> Option<IdentityOffer> {
+pub(super) fn identity_offer(
+    state: &ReplicatedState,
+    identity: AccountId,
+) -> Option<IdentityOffer> {
     let ImportedIdentity { profile, details, public_rooms, private_rooms, .. } =
-        imported_identity(rooms, identity)?;
+        imported_identity(state, identity)?;
     Some(
         IdentityOfferFields {
             nick: profile.name,
@@ -56,18 +58,18 @@ pub(super) struct PersonalLink {
 impl PersonalLink {
     pub(super) fn find(context: &RequestContext<'_>, secret: &Secret) -> Option<Self> {
         let stored =
-            StoredInvitation::find(context.rooms(), id(secret, context.token_key()).ok()?)?;
+            StoredInvitation::find(context.state(), id(secret, context.token_key()).ok()?)?;
         Some(Self { stored, invitee: stored.invitee? })
     }
 
     fn is_held(&self, context: &RequestContext<'_>) -> bool {
-        context.rooms().identity_holder(self.invitee.identity) == Some(context.account())
+        context.state().identity_holder(self.invitee.identity) == Some(context.account())
     }
 
     /// Having admitted a newcomer doesn't end the link, because they may prefer another account.
     fn check(&self, context: &RequestContext<'_>) -> Result<(), Refusal> {
         self.stored.terms.check(context.clock_ms(), 0)?;
-        Validator::new(context.rooms(), context.clock_ms())
+        Validator::new(context.state(), context.clock_ms())
             .check(self.stored.id, InvitationAudience::Accounts)
     }
 
@@ -75,7 +77,7 @@ impl PersonalLink {
     pub(super) fn offer(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !self.is_held(context) {
             self.check(context)?;
-            if let Some(offer) = identity_offer(context.rooms(), self.invitee.identity) {
+            if let Some(offer) = identity_offer(context.state(), self.invitee.identity) {
                 context.answer(offer.to_item());
             }
         }
@@ -134,7 +136,7 @@ impl FeatureHandler for ClaimIdentity {
         }
         link.check(context)?;
         let account = context.account();
-        check_held_limit(context.rooms(), account)?;
+        check_held_limit(context.state(), account)?;
         if !context.has_quorum() {
             let reason = text!(
                 "claim-needs-majority",
@@ -144,7 +146,7 @@ impl FeatureHandler for ClaimIdentity {
         }
         let Invitee { identity, round, .. } = link.invitee;
         let claim = registers::identity_claim(digest(&to_bytes(&(identity, round))));
-        match context.rooms().author(claim) {
+        match context.state().author(claim) {
             None => context.change(claim, &())?,
             Some(winner) if winner != account => return Err((ErrorReason::BadLink, used_up())),
             // A server that was cut off a moment ago still counts its links.
@@ -155,8 +157,8 @@ impl FeatureHandler for ClaimIdentity {
             }
             Some(_) => {
                 // Single sign-on has created the account without the link.
-                if context.rooms().was_guest(identity)
-                    && context.rooms().link(account).flatten().is_some()
+                if context.state().was_guest(identity)
+                    && context.state().link(account).flatten().is_some()
                 {
                     keep_guest_external(context, account)?;
                 }

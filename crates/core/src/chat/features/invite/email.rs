@@ -16,7 +16,7 @@ use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::notifications::email::letters::Letter;
 use crate::chat::notifications::email::limits::Limit;
 use crate::chat::registers::values::InvitationAudience;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::id::AccountId;
 use crate::types::secret::Secret;
@@ -25,16 +25,16 @@ use crate::wire::session::{ErrorReason, Item};
 
 /// The creator of an invitation, if it can still be used.
 pub(crate) fn inviter(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     invitations: &InvitationUses,
     key: &TokenKey,
     now_ms: u64,
     secret: &Secret,
 ) -> Result<AccountId, Refusal> {
     let id = id(secret, key)?;
-    let stored = StoredInvitation::find(rooms, id).ok_or_else(|| unknown(&[]))?;
+    let stored = StoredInvitation::find(state, id).ok_or_else(|| unknown(&[]))?;
     stored.terms.check(now_ms, invitations.uses(id))?;
-    Validator::new(rooms, now_ms).check(id, InvitationAudience::Accounts)?;
+    Validator::new(state, now_ms).check(id, InvitationAudience::Accounts)?;
     Ok(stored.creator)
 }
 
@@ -63,7 +63,7 @@ impl FeatureHandler for EmailInvitation {
             let key = context.token_key();
             let now_ms = context.clock_ms();
             if inviter(
-                &context.chat.rooms,
+                &context.chat.state,
                 &context.chat.invitations,
                 key,
                 now_ms,
@@ -128,12 +128,12 @@ impl FeatureHandler for EmailPersonalInvitations {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         require_email(context)?;
         check_count(self.identities.len(), INVITEES_MAX)?;
-        let validator = Validator::new(context.rooms(), context.clock_ms());
+        let validator = Validator::new(context.state(), context.clock_ms());
         let invitations: Vec<_> = self
             .identities
             .iter()
             .filter_map(|identity| {
-                let to = parse_address(&context.rooms().identity_contact(*identity).email).ok()?;
+                let to = parse_address(&context.state().identity_contact(*identity).email).ok()?;
                 let invitee = validator.valid_for(*identity).next()?.invitee?;
                 Some((*identity, to, invitee.secret(context.token_key())))
             })

@@ -52,13 +52,13 @@ pub(super) fn invitation_info(
 
 /// Whether the requesting user can list and revoke an invitation.
 pub(super) fn can_manage(context: &RequestContext<'_>, stored: &StoredInvitation) -> bool {
-    let rooms = context.rooms();
+    let state = context.state();
     let user = context.account();
     let rank = context.chat_rank();
     let moderates = |room| {
         context.authorize(room, Permission::LetIn).is_ok()
             && (rank >= ChatRank::Administrator
-                || access::has_room_role(rooms, room, user, Rank::Op))
+                || access::has_room_role(state, room, user, Rank::Op))
     };
     let room = stored.terms.room;
     let is_responsible = room.map_or(rank >= ChatRank::Administrator, moderates);
@@ -69,7 +69,7 @@ pub(super) fn can_manage(context: &RequestContext<'_>, stored: &StoredInvitation
 
 /// Charges for a pass over all invitations. If this returns false, the request was refused as busy.
 pub(super) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
-    let entries = context.rooms().features(INVITATION, RoomId::cluster()).count();
+    let entries = context.state().features(INVITATION, RoomId::cluster()).count();
     context.pay_list(entries)
 }
 
@@ -101,7 +101,7 @@ impl FeatureHandler for ListInvitations {
         if !pay_scan(context) {
             return Ok(());
         }
-        let validator = Validator::new(context.rooms(), context.clock_ms());
+        let validator = Validator::new(context.state(), context.clock_ms());
         let mut active = active(context, &validator);
         active.sort_by_key(|stored| Reverse(stored.created));
         let describe = |stored| invitation_info(context, &validator, stored);

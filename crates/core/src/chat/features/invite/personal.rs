@@ -15,9 +15,8 @@ use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestConte
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
-use crate::chat::registers::values::Invitee;
-use crate::chat::registers::values::{Invitation, InvitationAudience};
-use crate::chat::rooms::Rooms;
+use crate::chat::registers::values::{Invitation, InvitationAudience, Invitee};
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
@@ -37,16 +36,16 @@ impl Invitee {
     }
 
     /// Whether the identity is still as it was when the invitation was created.
-    pub(super) fn is_unchanged(&self, rooms: &Rooms) -> bool {
-        rooms.is_identity_claimable(self.identity)
-            && rooms.last_assignment(self.identity) == self.assignment
+    pub(super) fn is_unchanged(&self, state: &ReplicatedState) -> bool {
+        state.is_identity_claimable(self.identity)
+            && state.last_assignment(self.identity) == self.assignment
     }
 }
 
 impl Validator<'_> {
     pub(super) fn valid_for(&self, identity: AccountId) -> impl Iterator<Item = StoredInvitation> {
-        let ids = self.rooms.invitations_for(identity);
-        ids.filter_map(|id| StoredInvitation::find(self.rooms, id)).filter(|stored| {
+        let ids = self.state.invitations_for(identity);
+        ids.filter_map(|id| StoredInvitation::find(self.state, id)).filter(|stored| {
             stored.terms.until_ms > self.now_ms
                 && self.check(stored.id, InvitationAudience::Accounts).is_ok()
         })
@@ -66,18 +65,18 @@ fn create_invitation(
     context: &mut RequestContext<'_>,
     identity: AccountId,
 ) -> Result<bool, Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let invitee = Invitee {
         identity,
-        assignment: rooms.last_assignment(identity),
+        assignment: state.last_assignment(identity),
         nonce: context.change_id().unwrap_or_default(),
-        round: rooms.invitations_for(identity).count(),
+        round: state.invitations_for(identity).count(),
     };
     let id = id(&invitee.secret(context.token_key()), context.token_key())?;
-    if invitee.round >= PER_IDENTITY_MAX || StoredInvitation::find(rooms, id).is_some() {
+    if invitee.round >= PER_IDENTITY_MAX || StoredInvitation::find(state, id).is_some() {
         return Ok(false);
     }
-    if rooms.has(registers::admits_external(identity.bits())) {
+    if state.has(registers::admits_external(identity.bits())) {
         mark_invitation(context, id)?;
     }
     let lets_in = InvitationAudience::Anybody;
@@ -120,15 +119,15 @@ impl FeatureHandler for InviteIdentities {
             &Invite { room: None, until_ms: self.until_ms, people: 1 },
             context.clock_ms(),
         )?;
-        let rooms = context.rooms();
+        let state = context.state();
         let mut invitations = Vec::new();
         let mut missing = Vec::new();
-        let validator = Validator::new(rooms, context.clock_ms());
+        let validator = Validator::new(state, context.clock_ms());
         for identity in self
             .identities
             .iter()
             .copied()
-            .filter(|identity| rooms.is_identity_claimable(*identity))
+            .filter(|identity| state.is_identity_claimable(*identity))
         {
             match validator.valid_for(identity).next() {
                 Some(StoredInvitation { invitee: Some(invitee), terms, .. }) => {

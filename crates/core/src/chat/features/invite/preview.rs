@@ -7,7 +7,7 @@ use super::validity::{StoredInvitation, Validator};
 use crate::chat::features::admin::{chat_name, owner};
 use crate::chat::features::invite::claim::identity_offer;
 use crate::chat::registers::values::InvitationAudience;
-use crate::chat::rooms::profiles::ProfileField;
+use crate::chat::state::profiles::ProfileField;
 use crate::chat::{Chat, access};
 use crate::config::Config;
 use crate::types::secret::Secret;
@@ -65,17 +65,17 @@ impl LinkPreview {
             return None;
         }
         let stored =
-            StoredInvitation::find(&chat.rooms, super::id(secret, &config.token_key).ok()?)?;
-        let name = chat.rooms.profile_field(stored.creator, ProfileField::Name);
-        (!name.is_empty() && !chat.rooms.has_namesake(stored.creator, &name)).then_some(name)
+            StoredInvitation::find(&chat.state, super::id(secret, &config.token_key).ok()?)?;
+        let name = chat.state.profile_field(stored.creator, ProfileField::Name);
+        (!name.is_empty() && !chat.state.has_namesake(stored.creator, &name)).then_some(name)
     }
 
     pub(crate) fn of(chat: &Chat, config: &Config, now_ms: u64, secret: &Secret) -> Self {
-        let rooms = &chat.rooms;
+        let state = &chat.state;
         let key = &config.token_key;
-        let name = chat_name::name(rooms);
+        let name = chat_name::name(state);
         if let Some(pass) = OwnerPass::open(secret, key, config.me.cluster) {
-            return if owner::is_redeemed(rooms, pass) {
+            return if owner::is_redeemed(state, pass) {
                 Self::UsedUp
             } else if pass.is_valid(now_ms) {
                 Self::Valid { chat: name, creator: None, room: None, admits_newcomers: true }
@@ -84,13 +84,13 @@ impl LinkPreview {
             };
         }
         let Some(stored) =
-            super::id(secret, key).ok().and_then(|id| StoredInvitation::find(rooms, id))
+            super::id(secret, key).ok().and_then(|id| StoredInvitation::find(state, id))
         else {
             return Self::Unknown;
         };
         let terms = stored.terms;
-        let validator = Validator::new(rooms, now_ms);
-        if stored.is_claimed(rooms) {
+        let validator = Validator::new(state, now_ms);
+        if stored.is_claimed(state) {
             return Self::UsedUp;
         }
         if terms.until_ms <= now_ms {
@@ -101,19 +101,19 @@ impl LinkPreview {
         }
         let admits_newcomers = terms.check(now_ms, chat.invitations.uses(stored.id)).is_ok();
         if let Some(identity) =
-            stored.invitee.and_then(|invitee| identity_offer(rooms, invitee.identity))
+            stored.invitee.and_then(|invitee| identity_offer(state, invitee.identity))
         {
-            let creator = rooms.nick(stored.creator);
+            let creator = state.nick(stored.creator);
             return Self::Personal { chat: name, creator, room: None, admits_newcomers, identity };
         }
         if !admits_newcomers {
             return Self::UsedUp;
         }
-        let public_room = terms.room.filter(|room| access::is_public(rooms, *room));
+        let public_room = terms.room.filter(|room| access::is_public(state, *room));
         Self::Valid {
             chat: name,
-            creator: rooms.nick(stored.creator),
-            room: public_room.and_then(|room| rooms.name(room)).map(str::to_owned),
+            creator: state.nick(stored.creator),
+            room: public_room.and_then(|room| state.name(room)).map(str::to_owned),
             admits_newcomers: validator.admits_newcomers(&stored),
         }
     }

@@ -85,13 +85,13 @@ impl FeatureHandler for RevokeInvitations {
 
 /// An invitation that the user cannot manage gets the same answer as one that does not exist.
 fn revoke_by_id(context: &mut RequestContext<'_>, id: InvitationId) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let kinds = [INVITATION, PERSONAL_INVITATION];
     let meant: Vec<StoredInvitation> = kinds
         .into_iter()
-        .flat_map(|kind| rooms.features(kind, RoomId::cluster()))
+        .flat_map(|kind| state.features(kind, RoomId::cluster()))
         .filter(|(hash, ..)| InvitationId::of(*hash) == id)
-        .filter_map(|(hash, ..)| StoredInvitation::find(rooms, hash))
+        .filter_map(|(hash, ..)| StoredInvitation::find(state, hash))
         .filter(|stored| can_manage(context, stored))
         .collect();
     if meant.is_empty() {
@@ -110,7 +110,7 @@ fn revoke_by_id(context: &mut RequestContext<'_>, id: InvitationId) -> Result<()
 }
 
 fn revoke_link(context: &mut RequestContext<'_>, secret: &Secret) -> Result<(), Refusal> {
-    let stored = StoredInvitation::find(context.rooms(), id(secret, context.token_key())?);
+    let stored = StoredInvitation::find(context.state(), id(secret, context.token_key())?);
     let stored = stored.ok_or_else(|| unknown(&context.unreachable()))?;
     if !can_manage(context, &stored) {
         let reason = text!(
@@ -123,7 +123,7 @@ fn revoke_link(context: &mut RequestContext<'_>, secret: &Secret) -> Result<(), 
 }
 
 fn revoke(context: &mut RequestContext<'_>, stored: &StoredInvitation) -> Result<(), Refusal> {
-    if stored.is_revoked(context.rooms()) {
+    if stored.is_revoked(context.state()) {
         return Ok(());
     }
     context.change(registers::invitation_revocation(stored.id), &())
@@ -131,16 +131,16 @@ fn revoke(context: &mut RequestContext<'_>, stored: &StoredInvitation) -> Result
 
 /// Whether an invitation is in the user's list only because they are an administrator.
 fn is_administered(context: &RequestContext<'_>, stored: &StoredInvitation) -> bool {
-    let rooms = context.rooms();
+    let state = context.state();
     let user = context.account();
     stored.creator != user
         && context.chat_rank() < ChatRank::Owner
-        && stored.terms.room.is_none_or(|room| rooms.rank(room, user) < Rank::Op)
+        && stored.terms.room.is_none_or(|room| state.rank(room, user) < Rank::Op)
 }
 
 /// Revokes those one by one, because a cutoff would also cover the owner's.
 fn revoke_administered(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-    let mut listed = active(context, &Validator::new(context.rooms(), context.clock_ms()));
+    let mut listed = active(context, &Validator::new(context.state(), context.clock_ms()));
     listed.retain(|stored| is_administered(context, stored));
     listed.iter().try_for_each(|stored| revoke(context, stored))
 }
@@ -151,7 +151,7 @@ fn scopes(context: &RequestContext<'_>) -> BTreeSet<u128> {
     if context.chat_rank() == ChatRank::Owner {
         return [RoomId::cluster().bits()].into();
     }
-    let listed = active(context, &Validator::new(context.rooms(), context.clock_ms()));
+    let listed = active(context, &Validator::new(context.state(), context.clock_ms()));
     let of_others =
         listed.iter().filter(|stored| stored.creator != user && !is_administered(context, stored));
     let rooms = of_others.filter_map(|stored| stored.terms.room).map(RoomId::bits);

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::chat::features::invite;
 use crate::chat::registers;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::types::id::{AccountId, RoomId};
 
 /// The users of each invitation. A use counts as soon as this server writes it.
@@ -14,9 +14,9 @@ pub(crate) struct InvitationUses(BTreeMap<u128, BTreeSet<AccountId>>);
 
 impl InvitationUses {
     /// Builds the index from the registers.
-    pub(crate) fn of(rooms: &Rooms) -> Self {
+    pub(crate) fn of(state: &ReplicatedState) -> Self {
         let mut invitations = Self::default();
-        for (about, _, by) in rooms.features(registers::USED, RoomId::cluster()) {
+        for (about, _, by) in state.features(registers::USED, RoomId::cluster()) {
             invitations.record(invite::invitation_of_use(about, by), by);
         }
         invitations
@@ -46,17 +46,17 @@ mod tests {
 
     #[test]
     fn uses_are_rebuilt_after_restart() {
-        let mut rooms = Rooms::default();
+        let mut state = ReplicatedState::default();
         let mut noted = InvitationUses::default();
         for (invitation, account) in [(5, 16), (5, 32), (6, 16)] {
             let by = AccountId::new(account);
             let used = Register::Feature { key: Key::MIN, merge: Merge::First, value: vec![], by };
             let about = registers::invitation_use(invitation, by).key.about;
             let name = RegisterKey::Feature(registers::USED, RoomId::cluster(), about);
-            rooms.write_for_tests(name, used);
+            state.write_for_tests(name, used);
             noted.record(invitation, by);
         }
-        assert_eq!(InvitationUses::of(&rooms), noted);
+        assert_eq!(InvitationUses::of(&state), noted);
         assert_eq!([5, 6, 7].map(|invitation| noted.uses(invitation)), [2, 1, 0]);
         assert!(noted.has_used(5, AccountId::new(32)) && !noted.has_used(6, AccountId::new(32)));
     }

@@ -7,8 +7,8 @@ use crate::chat::features::Refusal;
 use crate::chat::gate::ChatRank;
 use crate::chat::registers::INVITATION;
 use crate::chat::registers::values::{Invitation, InvitationAudience, Invitee};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::typed::Written;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::typed::Written;
 use crate::chat::{access, registers};
 use crate::store::register::RegisterKey;
 use crate::text;
@@ -31,9 +31,9 @@ pub(crate) struct StoredInvitation {
 }
 
 impl StoredInvitation {
-    pub(crate) fn find(rooms: &Rooms, id: u128) -> Option<Self> {
+    pub(crate) fn find(state: &ReplicatedState, id: u128) -> Option<Self> {
         if let Some(Written { value: (terms, login), by, key }) =
-            rooms.written(registers::invitation(id))
+            state.written(registers::invitation(id))
         {
             return Some(Self {
                 id,
@@ -45,7 +45,7 @@ impl StoredInvitation {
             });
         }
         let Written { value: (invitee, terms, login), by, key } =
-            rooms.written(registers::personal_invitation(id))?;
+            state.written(registers::personal_invitation(id))?;
         Some(Self {
             id,
             terms,
@@ -57,34 +57,34 @@ impl StoredInvitation {
     }
 
     /// Every invitation that was ever created, except personal ones.
-    pub(super) fn all(rooms: &Rooms) -> impl Iterator<Item = Self> + '_ {
-        let stored = rooms.features(INVITATION, RoomId::cluster());
-        stored.filter_map(|(id, ..)| Self::find(rooms, id))
+    pub(super) fn all(state: &ReplicatedState) -> impl Iterator<Item = Self> + '_ {
+        let stored = state.features(INVITATION, RoomId::cluster());
+        stored.filter_map(|(id, ..)| Self::find(state, id))
     }
 
-    fn is_login_ended(&self, rooms: &Rooms) -> bool {
-        self.login.is_some_and(|login| rooms.accepts_token(self.creator, Some(&login)).is_err())
+    fn is_login_ended(&self, state: &ReplicatedState) -> bool {
+        self.login.is_some_and(|login| state.accepts_token(self.creator, Some(&login)).is_err())
     }
 
     /// Whether it is a personal invitation whose identity has a holder.
-    pub(super) fn is_claimed(&self, rooms: &Rooms) -> bool {
-        self.invitee.is_some_and(|invitee| rooms.identity_holder(invitee.identity).is_some())
+    pub(super) fn is_claimed(&self, state: &ReplicatedState) -> bool {
+        self.invitee.is_some_and(|invitee| state.identity_holder(invitee.identity).is_some())
     }
 
     /// Whether it was revoked by itself, with all invitations of the chat, of its creator or to its room, or with
     /// the login or keys that it came from.
-    pub(super) fn is_revoked(&self, rooms: &Rooms) -> bool {
-        let cutoff = |scope| rooms.winner(&cutoff_register(scope));
+    pub(super) fn is_revoked(&self, state: &ReplicatedState) -> bool {
+        let cutoff = |scope| state.winner(&cutoff_register(scope));
         let scopes = [RoomId::cluster().bits(), self.creator.bits()];
         let mut scopes = scopes.into_iter().chain(self.terms.room.map(RoomId::bits));
         let predates_keys = match self.invitee {
-            Some(_) => rooms.predates_keys(registers::personal_invitation(self.id)),
-            None => rooms.predates_keys(registers::invitation(self.id)),
+            Some(_) => state.predates_keys(registers::personal_invitation(self.id)),
+            None => state.predates_keys(registers::invitation(self.id)),
         };
-        let is_revoked = rooms.has(registers::invitation_revocation(self.id))
+        let is_revoked = state.has(registers::invitation_revocation(self.id))
             || scopes.any(|scope| cutoff(scope) > Some(self.created))
             || predates_keys
-            || (self.is_login_ended(rooms) && !bug!(InvitationOutlivesLogin));
+            || (self.is_login_ended(state) && !bug!(InvitationOutlivesLogin));
         is_revoked && !bug!(RevocationIgnored)
     }
 }
@@ -97,20 +97,20 @@ pub(super) fn cutoff_register(scope: u128) -> RegisterKey {
 
 /// Checks invitations against the state at one moment.
 pub(crate) struct Validator<'a> {
-    pub(super) rooms: &'a Rooms,
+    pub(super) state: &'a ReplicatedState,
     pub(super) now_ms: u64,
 }
 
 impl<'a> Validator<'a> {
-    pub(crate) fn new(rooms: &'a Rooms, now_ms: u64) -> Self {
-        Self { rooms, now_ms }
+    pub(crate) fn new(state: &'a ReplicatedState, now_ms: u64) -> Self {
+        Self { state, now_ms }
     }
 
     /// Checks that the invitation is not revoked and that its creator can still admit such people.
     pub(crate) fn check(&self, id: u128, whom: InvitationAudience) -> Result<(), Refusal> {
-        let reason = match StoredInvitation::find(self.rooms, id) {
-            Some(stored) if stored.is_claimed(self.rooms) => used_up(),
-            Some(stored) if stored.is_revoked(self.rooms) => {
+        let reason = match StoredInvitation::find(self.state, id) {
+            Some(stored) if stored.is_claimed(self.state) => used_up(),
+            Some(stored) if stored.is_revoked(self.state) => {
                 text!("invitation-revoked", "this invitation was revoked; ask for a new one")
             }
             Some(stored) if self.is_authorized(&stored, whom) => return Ok(()),
@@ -129,7 +129,7 @@ impl<'a> Validator<'a> {
 
     /// Whether the creator can invite such people now, and could at all times since creating the invitation.
     fn is_authorized(&self, stored: &StoredInvitation, whom: InvitationAudience) -> bool {
-        let rooms = self.rooms;
+        let rooms = self.state;
         let now_ms = self.now_ms;
         let creator = stored.creator;
         let needs_inviter = stored.terms.room.is_none() || whom == InvitationAudience::Anybody;

@@ -44,8 +44,8 @@ pub(crate) fn find(
     // No nickname is as long as a hyphenated account ID.
     let by_id = typed.parse().ok().filter(|id| {
         typed.len() > NICK_CHARS_MAX
-            && context.rooms().may_be_author(*id)
-            && !context.rooms().hides_user(context.account(), *id)
+            && context.state().may_be_author(*id)
+            && !context.state().hides_user(context.account(), *id)
     });
     let unknown = match by_id.map_or_else(|| context.account_named(typed), Ok) {
         Ok(account) => return Ok(Some(Authors::Known(vec![account]))),
@@ -54,36 +54,36 @@ pub(crate) fn find(
     match &context.lookup {
         MessageLookup::Unknown | MessageLookup::Plans(_) | MessageLookup::Several(_) => {}
         MessageLookup::Found(message)
-            if context.rooms().hides_user(context.account(), message.actor) =>
+            if context.state().hides_user(context.account(), message.actor) =>
         {
             return Err(unknown);
         }
         MessageLookup::Found(message) => return Ok(Some(Authors::Former(message.actor))),
         MessageLookup::Deleted | MessageLookup::Missing => return Err(unknown),
     }
-    let entries = context.rooms().count() + context.rooms().nameless_authors().count();
+    let entries = context.state().count() + context.state().nameless_authors().count();
     if !context.pay_list(entries) || !webhooks::pay_scan(context) {
         return Ok(None);
     }
-    let rooms = context.rooms();
+    let state = context.state();
     let name = fold(typed);
     let readable = readable_conversations(context);
-    let mut found: Vec<_> = rooms
+    let mut found: Vec<_> = state
         .nameless_authors()
         .filter(|author| {
-            fold(&rooms.display_name(*author)) == name
-                && !rooms.hides_user(context.account(), *author)
+            fold(&state.display_name(*author)) == name
+                && !state.hides_user(context.account(), *author)
         })
         .collect();
-    found.extend(webhooks::authors_named(rooms, &name, &readable));
+    found.extend(webhooks::authors_named(state, &name, &readable));
     if context.chat_rank() >= ChatRank::Administrator {
         found.extend(
-            suspend::visitors(rooms)
+            suspend::visitors(state)
                 .filter(|(_, nick)| fold(nick) == name)
                 .map(|(account, _)| account),
         );
     }
-    found.retain(|account| !rooms.is_account_erased(*account));
+    found.retain(|account| !state.is_account_erased(*account));
     found.truncate(AUTHORS_MAX);
     if !found.is_empty() {
         return Ok(Some(Authors::Known(found)));
@@ -121,7 +121,7 @@ impl FeatureHandler for FindAuthors {
         let accounts = match find(context, &self.name)? {
             None => return Ok(()),
             Some(Authors::Known(accounts)) => accounts,
-            Some(Authors::Former(account)) => match context.rooms().nick(account) {
+            Some(Authors::Former(account)) => match context.state().nick(account) {
                 // What can't be undone must not reach a user through a name that is no longer theirs.
                 Some(nick) if self.must_be_unique => {
                     return Err((

@@ -9,11 +9,10 @@ use crate::chat::features::profiles::Viewer;
 use crate::chat::features::{
     FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
 };
-use crate::chat::gate::Readable;
-use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::rooms::modes::privileges;
+use crate::chat::gate::{Access, Audit, Needs, Readable, Scopes};
 use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::chat::sessions::gateway::users::user;
+use crate::chat::state::modes::privileges;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::mask;
 use crate::types::strings::name::fold;
@@ -70,7 +69,7 @@ impl FeatureHandler for FindUsers {
         };
         if let Some(mut found) = found {
             found.retain(|account| {
-                !context.rooms().hides_user(context.account(), account.user.account)
+                !context.state().hides_user(context.account(), account.user.account)
             });
             context.answer_list(found, |users, _| UserList { users }.to_item());
             context.done();
@@ -88,8 +87,8 @@ const fn without_rooms(user: User) -> FoundUser {
 
 /// Whether the requester can see that a user is in a room.
 fn sees_member(context: &RequestContext<'_>, room: RoomId, member: AccountId) -> bool {
-    context.rooms().is_member(room, context.account())
-        || (is_public(context.rooms(), room) && !context.chat.gateways.users.is_invisible(member))
+    context.state().is_member(room, context.account())
+        || (is_public(context.state(), room) && !context.chat.gateways.users.is_invisible(member))
 }
 
 fn with_rooms(
@@ -97,16 +96,16 @@ fn with_rooms(
     account: AccountId,
     rooms: impl Iterator<Item = RoomId>,
 ) -> FoundUser {
-    let state = context.rooms();
+    let state = context.state();
     let entry = |room| Some((state.name(room)?.to_owned(), privileges(state, room, account)));
     FoundUser { user: user(context.chat, account), rooms: rooms.filter_map(entry).collect() }
 }
 
 fn in_room(context: &mut RequestContext<'_>, room: Readable) -> Found {
     let room = room.room();
-    context.pay_list(context.rooms().members(room).count()).then(|| {
+    context.pay_list(context.state().members(room).count()).then(|| {
         let visible =
-            context.rooms().members(room).filter(|member| sees_member(context, room, *member));
+            context.state().members(room).filter(|member| sees_member(context, room, *member));
         visible.map(|member| with_rooms(context, member, [room].into_iter())).collect()
     })
 }
@@ -118,15 +117,15 @@ fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Re
             format!("look up at most {NAMES_MAX} names at a time").into(),
         ));
     }
-    let rooms = context.rooms();
+    let state = context.state();
     // A name can also be held by someone who has only reserved or registered it.
     let holder = |nick: &String| {
-        rooms
+        state
             .account(nick)
-            .filter(|account| rooms.nick(*account).is_some_and(|own| fold(&own) == fold(nick)))
+            .filter(|account| state.nick(*account).is_some_and(|own| fold(&own) == fold(nick)))
     };
     let accounts: Vec<_> = nicks.iter().filter_map(holder).collect();
-    let entries = accounts.iter().map(|account| rooms.memberships(*account).count()).sum();
+    let entries = accounts.iter().map(|account| state.memberships(*account).count()).sum();
     Ok(context.pay_list(entries).then(|| {
         let describe = |account| {
             let is_visible = |room: &RoomId| {
@@ -136,7 +135,7 @@ fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Re
             let mut found = with_rooms(
                 context,
                 account,
-                context.rooms().memberships(account).filter(is_visible),
+                context.state().memberships(account).filter(is_visible),
             );
             let name = Viewer::of(context).profile(account).name;
             if !name.is_empty() {
@@ -151,13 +150,13 @@ fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Re
 fn matching(context: &mut RequestContext<'_>, pattern: &str) -> Found {
     let entries = context.chat.gateways.users.online().len();
     context.pay_list(entries).then(|| {
-        let rooms = context.rooms();
+        let state = context.state();
         let users = &context.chat.gateways.users;
         let me = context.account();
         let is_visible = |account: &AccountId| {
             !users.is_invisible(*account)
                 || *account == me
-                || rooms.memberships(*account).any(|room| rooms.is_member(room, me))
+                || state.memberships(*account).any(|room| state.is_member(room, me))
         };
         let matches = |account: &AccountId| mask::matches(pattern, &context.nick_of(*account));
         let found = users.online().filter(matches).filter(is_visible);
@@ -174,7 +173,7 @@ impl FeatureHandler for CountUsers {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let mut counts = context.gateway().count_users();
-        if context.rooms().is_external(context.account()) {
+        if context.state().is_external(context.account()) {
             counts = UserCounts { online: 1, invisible: 0, online_peak: 1, rooms: 0, ..counts };
         }
         context.answer(counts.to_item());

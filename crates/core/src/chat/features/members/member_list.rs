@@ -12,7 +12,7 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::presence::Presence;
 use crate::chat::presence::away::AwayStatuses;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::ErrorReason;
@@ -72,14 +72,15 @@ const fn section(state: &State) -> ListSection {
 /// Lists the room's members and all users who have it open.
 pub(crate) fn members_update(
     room: RoomId,
-    rooms: &Rooms,
+    replicated: &ReplicatedState,
     presence: &Presence,
     away_statuses: &AwayStatuses,
 ) -> MembersUpdate {
-    let accounts = participants(room, rooms, presence);
+    let accounts = participants(room, replicated, presence);
     let state = |account| member_state(account, presence, away_statuses);
-    let sort_key =
-        |account| -> SortKey { (section(&state(account)), Reverse(rooms.rank(room, account))) };
+    let sort_key = |account| -> SortKey {
+        (section(&state(account)), Reverse(replicated.rank(room, account)))
+    };
     let mut all: Vec<(SortKey, AccountId)> =
         accounts.into_iter().map(|account| (sort_key(account), account)).collect();
     let here = all.iter().filter(|((part, _), _)| *part == ListSection::Here).count();
@@ -92,7 +93,7 @@ pub(crate) fn members_update(
         all.retain(|(key, _)| *key <= last);
     }
     let named = all.into_iter().map(|(key, account)| {
-        let nick = rooms.nick(account).unwrap_or_else(|| "guest".into());
+        let nick = replicated.nick(account).unwrap_or_else(|| "guest".into());
         (key, nick.to_lowercase(), account, nick)
     });
     let users = smallest(named.collect(), MEMBERS_SENT_MAX).into_iter();
@@ -109,12 +110,12 @@ pub(crate) fn members_update(
 /// server that has not heard of the deletion.
 pub(super) fn participants(
     room: RoomId,
-    rooms: &Rooms,
+    state: &ReplicatedState,
     presence: &Presence,
 ) -> BTreeSet<AccountId> {
     let is_watching =
-        |user: &AccountId| !rooms.is_member(room, *user) && !rooms.is_account_deleted(*user);
-    rooms.members(room).chain(presence.in_room(room).filter(is_watching)).collect()
+        |user: &AccountId| !state.is_member(room, *user) && !state.is_account_deleted(*user);
+    state.members(room).chain(presence.in_room(room).filter(is_watching)).collect()
 }
 
 fn bounded(count: usize) -> u32 {
@@ -140,7 +141,7 @@ mod tests {
     const ROOM: RoomId = RoomId::new(1);
 
     /// Adds a member with this name and rank.
-    fn join(rooms: &mut Rooms, account: AccountId, nick: &str, rank: Rank) {
+    fn join(state: &mut ReplicatedState, account: AccountId, nick: &str, rank: Rank) {
         // The lower account wins a contested name.
         let seq = u64::try_from(account.bits()).unwrap();
         let key = Key { seq, ..Key::MIN };
@@ -153,26 +154,26 @@ mod tests {
             (RegisterKey::Role(ROOM, account), Register::Role { key, rank }),
         ];
         for (name, value) in registers {
-            rooms.write_for_tests(name, value);
+            state.write_for_tests(name, value);
         }
     }
 
     #[test]
     fn list_is_sorted_by_presence_rank_and_name() {
-        let mut rooms = Rooms::default();
+        let mut state = ReplicatedState::default();
         let mut presence = Presence::default();
         let mut away_statuses = AwayStatuses::default();
         let names = ["ann", "bob", "Cid", "dan", "eve", "abe"];
         for (nth, nick) in names.into_iter().enumerate() {
             let account = AccountId::new(nth as u128 + 1);
             let rank = if nick == "eve" || nick == "ann" { Rank::Op } else { Rank::Member };
-            join(&mut rooms, account, nick, rank);
+            join(&mut state, account, nick, rank);
             if nick != "ann" {
                 presence.enter(account, None);
             }
         }
         away_statuses.set_local(5, AccountId::new(6), Some("tea".into()));
-        let update = members_update(ROOM, &rooms, &presence, &away_statuses);
+        let update = members_update(ROOM, &state, &presence, &away_statuses);
         let nicks: Vec<&str> = update.people.iter().map(|user| user.nick.as_str()).collect();
         assert_eq!(nicks, ["eve", "bob", "Cid", "dan", "abe", "ann"]);
         assert_eq!((update.count, update.here), (6, 4));
@@ -182,18 +183,18 @@ mod tests {
 
     #[test]
     fn large_room_is_truncated_but_fully_counted() {
-        let mut rooms = Rooms::default();
+        let mut state = ReplicatedState::default();
         let mut presence = Presence::default();
         for n in 1..=300 {
             // Alphabetical order is the reverse of account order.
             let account = AccountId::new(n);
-            join(&mut rooms, account, &format!("p{}", 999 - n), Rank::Member);
+            join(&mut state, account, &format!("p{}", 999 - n), Rank::Member);
             if n > 100 {
                 presence.enter(account, Some(ROOM));
                 presence.enter(account, None);
             }
         }
-        let update = members_update(ROOM, &rooms, &presence, &AwayStatuses::default());
+        let update = members_update(ROOM, &state, &presence, &AwayStatuses::default());
         let nicks: Vec<&str> = update.people.iter().map(|user| user.nick.as_str()).collect();
         let first: Vec<String> = (699..699 + MEMBERS_SENT_MAX).map(|n| format!("p{n}")).collect();
         assert_eq!(nicks, first);
@@ -203,12 +204,12 @@ mod tests {
     #[test]
     fn list_holds_at_most_a_hundred_users() {
         for count in [100, 101] {
-            let mut rooms = Rooms::default();
+            let mut state = ReplicatedState::default();
             for n in 1..=count {
-                join(&mut rooms, AccountId::new(n.into()), &format!("p{n}"), Rank::Member);
+                join(&mut state, AccountId::new(n.into()), &format!("p{n}"), Rank::Member);
             }
             let update =
-                members_update(ROOM, &rooms, &Presence::default(), &AwayStatuses::default());
+                members_update(ROOM, &state, &Presence::default(), &AwayStatuses::default());
             assert_eq!((update.people.len(), update.count), (100, count));
         }
     }

@@ -10,17 +10,17 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, USER_GROUP};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::account_kinds::Ability;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::account_kinds::Ability;
 use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::{ErrorReason, Item, validate_nick};
 
-pub(crate) fn names(rooms: &Rooms) -> Option<UserGroupNames> {
-    let count = |name: &str| u8::try_from(rooms.user_group_members(name).len()).unwrap_or(u8::MAX);
+pub(crate) fn names(state: &ReplicatedState) -> Option<UserGroupNames> {
+    let count = |name: &str| u8::try_from(state.user_group_members(name).len()).unwrap_or(u8::MAX);
     Some(UserGroupNames::new(
-        rooms.user_group_names()?.into_iter().map(|name| (name.to_owned(), count(name))).collect(),
+        state.user_group_names()?.into_iter().map(|name| (name.to_owned(), count(name))).collect(),
     ))
 }
 
@@ -28,7 +28,7 @@ fn authorize_change(
     request: &SetUserGroup,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
-    let group = context.rooms().user_group(&request.name);
+    let group = context.state().user_group(&request.name);
     let is_editor = group.is_some_and(|(_, editors)| editors.contains(&context.account()));
     context.require_rank(ChatRank::Member)?;
     if (is_editor && request.editors.is_none()) || context.chat_rank() >= ChatRank::Administrator {
@@ -55,7 +55,7 @@ fn resolve(
     let mut accounts = Vec::new();
     for user in users {
         let account = context.resolve_user(user)?;
-        if context.rooms().is_visitor(account) {
+        if context.state().is_visitor(account) {
             let reason = text!(
                 "user-group-visitor",
                 "{nick} must register before they can be in a group",
@@ -86,7 +86,7 @@ impl FeatureHandler for SetUserGroup {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let name = self.name.as_str();
-        let is_new = context.rooms().user_group(&self.name).is_none();
+        let is_new = context.state().user_group(&self.name).is_none();
         context.node.check_feature(USER_GROUP).map_err(|error| (ErrorReason::Forbidden, error))?;
         if is_new {
             validate_nick(name).map_err(|error| (ErrorReason::Invalid, error))?;
@@ -116,7 +116,7 @@ impl FeatureHandler for SetUserGroup {
         let members = list(&self.members, MEMBERS_MAX)?;
         let editors = list(&self.editors, EDITORS_MAX)?;
         for editor in
-            editors.iter().flatten().filter(|editor| context.rooms().is_external(**editor))
+            editors.iter().flatten().filter(|editor| context.state().is_external(**editor))
         {
             context.require_able(*editor, Ability::HoldRole)?;
         }
@@ -158,7 +158,7 @@ impl FeatureHandler for RemoveUserGroup {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let name = self.name.as_str();
         let account = context.account();
-        if context.rooms().user_group(name).is_none() {
+        if context.state().user_group(name).is_none() {
             return Err((
                 ErrorReason::Unknown,
                 text!("no-such-user-group", "no group is named {name:?}", name),
@@ -191,21 +191,21 @@ impl FeatureHandler for ListUserGroups {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let rooms = context.rooms();
+        let state = context.state();
         let named = |users: Vec<AccountId>| {
             users
                 .into_iter()
-                .filter(|user| !rooms.is_account_deleted(*user))
+                .filter(|user| !state.is_account_deleted(*user))
                 .map(|user| (user, context.nick_of(user)))
                 .collect()
         };
-        let groups = rooms
+        let groups = state
             .user_group_names()
             .into_iter()
             .flatten()
-            .filter_map(|name| rooms.user_group(name));
+            .filter_map(|name| state.user_group(name));
         let groups = groups.map(|(name, editors)| {
-            UserGroup::new(name.into(), named(rooms.user_group_members(name)), named(editors))
+            UserGroup::new(name.into(), named(state.user_group_members(name)), named(editors))
         });
         let groups = UserGroups::new(groups.collect());
         context.answer(groups.to_item());

@@ -43,23 +43,23 @@ impl FeatureHandler for Who {
 
 fn who_is_in(who: &Who, context: &mut RequestContext<'_>, room: Readable) {
     let room = room.room();
-    let entries = context.presence().count_in(room) + context.rooms().members(room).count();
+    let entries = context.presence().count_in(room) + context.state().members(room).count();
     if !context.pay_list(entries) {
         return;
     }
-    let rooms = context.rooms();
-    let users: Vec<Participant> = participants(room, rooms, context.presence())
+    let state = context.state();
+    let users: Vec<Participant> = participants(room, state, context.presence())
         .into_iter()
         .map(|account| Participant {
             account,
             nick: context.nick_of(account),
-            rank: rooms.rank(room, account),
-            member: rooms.is_member(room, account),
+            rank: state.rank(room, account),
+            member: state.is_member(room, account),
             // Clients open a group conversation only to show it, as they do a direct one.
             servers: context.servers_of(account, (!room.is_conversation()).then_some(room)),
         })
         .collect();
-    let name = rooms.name(room).unwrap_or(id_and_name(&who.room).1).to_string();
+    let name = state.name(room).unwrap_or(id_and_name(&who.room).1).to_string();
     context.answer_list(users, |users, more| {
         let request = who.request;
         let room = name.clone();

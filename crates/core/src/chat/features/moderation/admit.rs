@@ -3,8 +3,7 @@
 
 pub use chatty_protocol::features::moderation::admit::{ADMITTED_STORED_MAX, AdmitUser};
 
-use crate::chat::access::Permission;
-use crate::chat::access::removal_of;
+use crate::chat::access::{Permission, removal_of};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
@@ -16,7 +15,7 @@ use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::ErrorReason;
 
 pub(crate) use crate::chat::access::is_admitted;
-pub(crate) use crate::chat::rooms::members::was_admitted;
+pub(crate) use crate::chat::state::members::was_admitted;
 
 impl FeatureHandler for AdmitUser {
     const ACCESS: Access<Self> = Access::new(
@@ -51,7 +50,7 @@ pub(crate) fn check_admissible(
 ) -> Result<(), Refusal> {
     let nick = context.nick_of(account);
     context.require_person_unrestricted(account, |person| {
-        removal_of(context.rooms(), context.clock_ms(), person, room).is_some()
+        removal_of(context.state(), context.clock_ms(), person, room).is_some()
     })?;
     if context.is_banned(room, account) {
         return Err((
@@ -59,7 +58,7 @@ pub(crate) fn check_admissible(
             text!("user-is-banned", "{nick} is banned; lift the ban first", nick),
         ));
     }
-    if context.rooms().is_member(room, account) && context.is_caught_up() {
+    if context.state().is_member(room, account) && context.is_caught_up() {
         return Err((
             ErrorReason::PersonIn,
             text!(
@@ -96,7 +95,7 @@ pub(crate) fn admit_user(
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    if is_admitted(context.rooms(), room, account) && context.is_caught_up() {
+    if is_admitted(context.state(), room, account) && context.is_caught_up() {
         return Ok(());
     }
     write_admission(context, room, account)

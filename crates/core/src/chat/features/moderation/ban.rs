@@ -2,7 +2,7 @@
 //!
 //! A ban is a register, a stored value that all servers merge identically. It is separate from the
 //! membership register, so it also overrides a concurrent join on another server: see
-//! `chat/rooms/membership.rs`. Only a join after the ban ends counts. The room sees a kick marked
+//! `chat/state/membership.rs`. Only a join after the ban ends counts. The room sees a kick marked
 //! as a ban.
 
 pub use chatty_protocol::features::moderation::ban::{BANS_STORED_MAX, Ban, BanAction};
@@ -15,14 +15,14 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
-use crate::chat::rooms::members::has_unused_admission;
+use crate::chat::state::members::has_unused_admission;
 use crate::store::register::{Membership, RegisterKey};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, ErrorReason, TOPIC_BYTES_MAX};
 
-pub(crate) use crate::chat::rooms::bans::StoredBan;
+pub(crate) use crate::chat::state::bans::StoredBan;
 
 impl FeatureHandler for Ban {
     const ACCESS: Access<Self> = Access::new(
@@ -62,7 +62,7 @@ impl FeatureHandler for Ban {
     /// different request can be mistaken for a retry.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Ok(account) = context.resolve_user(&self.whom) {
-            let membership = context.rooms().membership(self.room, account);
+            let membership = context.state().membership(self.room, account);
             let is_joined = matches!(membership, Some((_, Membership::Joined)));
             let own = active_ban(self, context, account).filter(|ban| ban.by == context.account());
             if let Some(ban) = own {
@@ -85,7 +85,7 @@ fn active_ban(
     context: &RequestContext<'_>,
     account: AccountId,
 ) -> Option<StoredBan> {
-    let ban = StoredBan::of(context.rooms(), request.room, account);
+    let ban = StoredBan::of(context.state(), request.room, account);
     ban.filter(|ban| !ban.is_expired(context.clock_ms()))
 }
 
@@ -125,7 +125,7 @@ fn write_ban(
     // Also kick a user who was admitted but has not joined, or they could join once the ban
     // expires.
     if context.is_in(request.room, account)
-        || has_unused_admission(context.rooms(), request.room, account)
+        || has_unused_admission(context.state(), request.room, account)
     {
         context.write(member, request.room, kick.as_ban())?;
     }
@@ -170,7 +170,7 @@ pub(crate) fn lift_ban(
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let room = context.event.room;
     let account = context.subject();
-    let removal = removal_of(context.rooms(), context.clock_ms(), account, room);
+    let removal = removal_of(context.state(), context.clock_ms(), account, room);
     let by = context.change.nick.clone();
     let reason = removal.map_or_else(String::new, |removal| removal.reason);
     context.evict(account, &ClosedWhy::Kicked { by, reason });

@@ -8,8 +8,8 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::rooms::members::has_unused_admission;
 use crate::chat::sessions::request::write::RegisterWrite;
+use crate::chat::state::members::has_unused_admission;
 use crate::store::register::{Membership, RegisterKey};
 use crate::text;
 use crate::types::audit::AuditAction;
@@ -40,9 +40,9 @@ impl FeatureHandler for Kick {
         check_kickable(context, room, account)?;
         // This may be a retry after a failover. A user who was admitted since must still be kicked,
         // or they could join.
-        let membership = context.rooms().membership(room, account);
+        let membership = context.state().membership(room, account);
         let is_kicked = matches!(membership, Some((_, Membership::Kicked { .. })))
-            && !has_unused_admission(context.rooms(), room, account);
+            && !has_unused_admission(context.state(), room, account);
         if is_kicked && is_removal_current(context, room, account) {
             context.done();
             return Ok(());
@@ -50,7 +50,7 @@ impl FeatureHandler for Kick {
         // A kicked user is told by whom and why, but a user who was never in a private room must
         // not learn of it.
         let finds = check_permission(
-            context.rooms(),
+            context.state(),
             context.clock_ms(),
             account,
             room,
@@ -76,7 +76,7 @@ impl FeatureHandler for Kick {
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Ok(room) = context.room(&self.room)
             && let Ok(account) = context.account_named(&self.nick)
-            && let Some((_, Membership::Kicked { .. })) = context.rooms().membership(room, account)
+            && let Some((_, Membership::Kicked { .. })) = context.state().membership(room, account)
         {
             complete_removal(context, room, account, &RegisterKey::Member(room, account))?;
         }
@@ -92,7 +92,7 @@ pub(crate) fn is_removal_current(
     room: RoomId,
     account: AccountId,
 ) -> bool {
-    context.is_caught_up() && context.rooms().rank(room, account) != Rank::Op
+    context.is_caught_up() && context.state().rank(room, account) != Rank::Op
 }
 
 /// Ends a role that is older than the kick or ban in the register `removal`. A server may have crashed between the two writes.
@@ -102,8 +102,8 @@ pub(crate) fn complete_removal(
     account: AccountId,
     removal: &RegisterKey,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
-    if rooms.winner(&RegisterKey::Role(room, account)) > rooms.winner(removal) {
+    let state = context.state();
+    if state.winner(&RegisterKey::Role(room, account)) > state.winner(removal) {
         return Ok(());
     }
     end_role(context, room, account)
@@ -116,7 +116,7 @@ pub(crate) fn end_role(
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    if context.rooms().rank(room, account) != Rank::Op {
+    if context.state().rank(room, account) != Rank::Op {
         return Ok(());
     }
     let role = event::Role {
@@ -162,7 +162,7 @@ pub(crate) fn check_kickable(
             text!("kick-yourself", "you can't kick yourself; leave the room instead"),
         ));
     }
-    if is_founder(context.rooms(), room, account) {
+    if is_founder(context.state(), room, account) {
         let reason = text!("kick-founder", "the founder of a room can't be removed from it");
         return Err((ErrorReason::Forbidden, reason));
     }

@@ -4,8 +4,7 @@ pub use chatty_protocol::features::moderation::quiet::{
     GetReadOnly, QUIET_STORED_MAX, ReadOnlyStatus, SetReadOnly,
 };
 
-use crate::chat::access::is_silenced;
-use crate::chat::access::{Permission, is_founder};
+use crate::chat::access::{Permission, is_founder, is_silenced};
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::{
     FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
@@ -13,12 +12,12 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
-use crate::chat::rooms::members::read_only_predecessors;
+use crate::chat::state::members::read_only_predecessors;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::wire::session::{ErrorReason, Item};
 
-pub(crate) use crate::chat::rooms::members::is_quiet;
+pub(crate) use crate::chat::state::members::is_quiet;
 
 impl FeatureHandler for GetReadOnly {
     const ACCESS: Access<Self> = Access::new(
@@ -33,7 +32,7 @@ impl FeatureHandler for GetReadOnly {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { room, account } = *self;
-        let is_read_only = is_quiet(context.rooms(), room, account);
+        let is_read_only = is_quiet(context.state(), room, account);
         context.answer(ReadOnlyStatus { room, account, is_read_only }.to_item());
         context.done();
         Ok(())
@@ -57,13 +56,13 @@ impl FeatureHandler for SetReadOnly {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = context.resolve_user(&self.whom)?;
-        if is_founder(context.rooms(), self.room, account) {
+        if is_founder(context.state(), self.room, account) {
             let reason = text!("quiet-founder", "the founder of a room can't be made read-only");
             return Err((ErrorReason::Forbidden, reason));
         }
         if self.to == Switch::Off
             && account == context.account()
-            && is_quiet(context.rooms(), self.room, account)
+            && is_quiet(context.state(), self.room, account)
         {
             return Err((
                 ErrorReason::Forbidden,
@@ -73,10 +72,10 @@ impl FeatureHandler for SetReadOnly {
         context.require_authority_over(account, Some(self.room))?;
         if self.to == Switch::Off {
             context.require_person_unrestricted(account, |person| {
-                is_silenced(context.rooms(), self.room, person)
+                is_silenced(context.state(), self.room, person)
             })?;
         }
-        let is_so = is_quiet(context.rooms(), self.room, account) == (self.to == Switch::On);
+        let is_so = is_quiet(context.state(), self.room, account) == (self.to == Switch::On);
         if !is_so || !context.is_caught_up() {
             let full = text!(
                 "limit-read-only-users",
@@ -94,7 +93,7 @@ impl FeatureHandler for SetReadOnly {
                 &(self.to, Trailing::of(trace)),
             )?;
             if self.to == Switch::Off {
-                for earlier in read_only_predecessors(context.rooms(), self.room, account) {
+                for earlier in read_only_predecessors(context.state(), self.room, account) {
                     context.change(
                         registers::read_only(self.room, earlier),
                         &(self.to, Trailing::ABSENT),

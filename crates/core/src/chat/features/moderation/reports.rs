@@ -10,10 +10,10 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
-use crate::chat::rooms::reports::{Evidence, OpenReport, Route};
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::reports::{Evidence, OpenReport, Route};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::text;
@@ -31,14 +31,14 @@ fn find_choices(
     context: &mut RequestContext<'_>,
     message: Identity,
 ) -> Result<Option<Vec<Recipients>>, Refusal> {
-    if context.rooms().is_author(context.account(), message.account) {
+    if context.state().is_author(context.account(), message.account) {
         return Err((
             ErrorReason::Invalid,
             text!("report-own-message", "you can't report your own message"),
         ));
     }
     let found = find(context, message)?;
-    Ok(found.map(|_| choices(context.rooms(), context.clock_ms(), context.account(), message)))
+    Ok(found.map(|_| choices(context.state(), context.clock_ms(), context.account(), message)))
 }
 
 impl FeatureHandler for GetReportRecipients {
@@ -62,16 +62,16 @@ impl FeatureHandler for GetReportRecipients {
 
 /// The subkey of the register for the requester's next report, if the limits allow one.
 fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let reporter = context.account();
-    if rooms.open_reports().count() >= REPORTS_MAX {
+    if state.open_reports().count() >= REPORTS_MAX {
         return Err((
             ErrorReason::Full,
             text!("limit-reports", "this chat has too many open reports; tell an administrator"),
         ));
     }
-    let own = rooms.open_reports().filter(|report| report.reporter == reporter).count();
-    let subkey = rooms.free_report_subkey(reporter, &context.node.members().me);
+    let own = state.open_reports().filter(|report| report.reporter == reporter).count();
+    let subkey = state.free_report_subkey(reporter, &context.node.members().me);
     subkey.filter(|_| own < OWN_REPORTS_MAX).ok_or_else(|| {
         let reason = text!(
             "limit-own-reports",
@@ -152,25 +152,25 @@ const fn message_of(report: &OpenReport) -> Identity {
 }
 
 fn is_returned_to_requester(context: &RequestContext<'_>, report: &OpenReport) -> bool {
-    report.reporter == context.account() && is_returned(context.rooms(), context.clock_ms(), report)
+    report.reporter == context.account() && is_returned(context.state(), context.clock_ms(), report)
 }
 
 fn can_pass_on(context: &RequestContext<'_>, message: Identity) -> bool {
-    choices(context.rooms(), context.clock_ms(), context.account(), message)
+    choices(context.state(), context.clock_ms(), context.account(), message)
         .contains(&Recipients::Administrators)
 }
 
 /// The requester's queue, oldest first.
 fn received(context: &RequestContext<'_>) -> Vec<OpenReport> {
-    let rooms = context.rooms();
+    let state = context.state();
     let now_ms = context.clock_ms();
     let user = context.account();
     let administers = context.chat_rank() >= ChatRank::Administrator;
-    let mut reports: Vec<_> = rooms
+    let mut reports: Vec<_> = state
         .open_reports()
         .filter(|report| {
             !report.is_expired(now_ms)
-                && (receives(rooms, now_ms, user, administers, report.route)
+                && (receives(state, now_ms, user, administers, report.route)
                     || is_returned_to_requester(context, report))
         })
         .collect();
@@ -179,27 +179,27 @@ fn received(context: &RequestContext<'_>) -> Vec<OpenReport> {
 }
 
 fn describe(context: &RequestContext<'_>, report: &OpenReport) -> Option<Report> {
-    let rooms = context.rooms();
+    let state = context.state();
     let message = message_of(report);
-    let Evidence { reason, text, access } = rooms.evidence(report)?;
+    let Evidence { reason, text, access } = state.evidence(report)?;
     // The message may be from after a removal of the requester that this server lacks.
     if !context.chat.withheld.has_all(context.node, &access) {
         return None;
     }
     let room = message.room;
-    let author = rooms.identity_holder(message.account).unwrap_or(message.account);
+    let author = state.identity_holder(message.account).unwrap_or(message.account);
     let mut powers = ReportContext::default();
     powers.can_read = context.authorize_conversation(room, Permission::Read).is_ok();
     powers.room_name =
         context.name_of(room).ok().filter(|_| powers.can_read && !room.is_conversation());
     powers.can_delete = authorize_deletion(message, context).is_ok();
-    powers.can_kick = rooms.is_member(room, author)
+    powers.can_kick = state.is_member(room, author)
         && context.authorize(room, Permission::Kick).is_ok()
         && check_kickable(context, room, author).is_ok();
     powers.can_suspend = context.chat_rank() >= ChatRank::Administrator
         && context.require_authority_over(author, None).is_ok()
-        && rooms.nick(author).is_some()
-        && !is_removed(rooms, context.clock_ms(), author);
+        && state.nick(author).is_some()
+        && !is_removed(state, context.clock_ms(), author);
     let named = |user| (user, context.nick_of(user));
     Some(Report::new(
         message,
@@ -290,7 +290,7 @@ impl FeatureHandler for PassOnReport {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let own: Vec<_> = context
-            .rooms()
+            .state()
             .open_reports()
             .filter(|report| {
                 report.reporter == context.account() && message_of(report) == self.message
@@ -300,7 +300,7 @@ impl FeatureHandler for PassOnReport {
             return Err(recipients_changed());
         }
         for report in own {
-            let Some(Evidence { reason, text, access }) = context.rooms().evidence(&report) else {
+            let Some(Evidence { reason, text, access }) = context.state().evidence(&report) else {
                 continue;
             };
             let reason = reason.to_owned();
@@ -338,7 +338,7 @@ pub(crate) fn on_role_changed<T>(context: &mut CommitContext<'_, T>, account: Ac
 pub(crate) fn close_expired(chat: &mut Chat, node: &mut Node, now: Now) {
     let now_ms = node.clock.client_time_ms(now);
     let expired: Vec<_> = chat
-        .rooms
+        .state
         .open_reports()
         .filter(|report| {
             report.is_expired(now_ms)

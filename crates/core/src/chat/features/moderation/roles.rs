@@ -8,8 +8,8 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::rooms::account_kinds::Ability;
-use crate::chat::rooms::modes::has_stepped_down;
+use crate::chat::state::account_kinds::Ability;
+use crate::chat::state::modes::has_stepped_down;
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::audit::AuditAction;
@@ -36,8 +36,8 @@ impl FeatureHandler for Role {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.room(&self.room)?;
         let account = context.account_named(&self.nick)?;
-        let rank = context.rooms().rank(room, account);
-        if self.rank == Rank::Op && has_stepped_down(context.rooms(), room, account) {
+        let rank = context.state().rank(room, account);
+        if self.rank == Rank::Op && has_stepped_down(context.state(), room, account) {
             resume_moderating(context, room)?;
         } else if self.rank == Rank::Founder || rank == Rank::Founder {
             return Err((

@@ -39,8 +39,8 @@ impl FeatureHandler for TransferRoom {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = context.resolve_user(&self.to)?;
         // The cluster's owner can transfer a room to themselves.
-        if context.rooms().founder(self.room) != Some(account) || !context.is_caught_up() {
-            if !context.rooms().is_member(self.room, account) {
+        if context.state().founder(self.room) != Some(account) || !context.is_caught_up() {
+            if !context.state().is_member(self.room, account) {
                 let nick = context.nick_of(account);
                 let name = context.name_of(self.room)?;
                 let reason = text!(
@@ -78,14 +78,14 @@ pub(crate) fn transfer_to_heirs(
     founder: AccountId,
     is_needed: impl Fn(bool) -> bool,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let is_inactive =
-        |member| is_removed(rooms, context.clock_ms(), member) || rooms.is_visitor(member);
-    let founded = rooms.rooms().filter(|(room, _)| rooms.founder(*room) == Some(founder));
+        |member| is_removed(state, context.clock_ms(), member) || state.is_visitor(member);
+    let founded = state.rooms().filter(|(room, _)| state.founder(*room) == Some(founder));
     let transfers: Vec<_> = founded
         .filter_map(|(room, _)| {
-            let first = rooms.next_founder(room, |member| rooms.is_visitor(member))?;
-            let heir = rooms.next_founder(room, is_inactive).filter(|heir| !is_inactive(*heir))?;
+            let first = state.next_founder(room, |member| state.is_visitor(member))?;
+            let heir = state.next_founder(room, is_inactive).filter(|heir| !is_inactive(*heir))?;
             is_needed(heir != first).then_some((room, heir))
         })
         .collect();

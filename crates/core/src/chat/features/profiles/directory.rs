@@ -12,7 +12,7 @@ use crate::chat::features::{
     FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::rooms::profiles::searchable;
+use crate::chat::state::profiles::searchable;
 use crate::wire::session::Item;
 
 /// The words of a query beyond this many are ignored.
@@ -44,7 +44,7 @@ impl FeatureHandler for SearchPeople {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.pay_list(context.rooms().accounts() / SCANNED_PER_ENTRY) {
+        if context.pay_list(context.state().accounts() / SCANNED_PER_ENTRY) {
             let page = people_page(self, context);
             context.answer(page.to_item());
             context.done();
@@ -54,15 +54,15 @@ impl FeatureHandler for SearchPeople {
 }
 
 fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePage {
-    let rooms = context.rooms();
+    let state = context.state();
     let now_ms = context.clock_ms();
     let mut viewer = Viewer::of(context);
     let typed = request.query.trim().trim_start_matches('@');
     let query = searchable(typed);
     let words: Vec<_> = query.split_whitespace().take(WORDS_MAX).collect();
-    let exact = rooms.account(typed).filter(|account| !rooms.is_account_deleted(*account));
+    let exact = state.account(typed).filter(|account| !state.is_account_deleted(*account));
     let after = request.after.as_ref().map(|cursor| (cursor.key.as_str(), cursor.account));
-    let others = rooms.directory(after).filter(|(text, account)| {
+    let others = state.directory(after).filter(|(text, account)| {
         Some(*account) != exact && words.iter().all(|word| has_word(text, word))
     });
     // The empty key sorts before everyone.
@@ -70,13 +70,13 @@ fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePa
     let mut matches = first
         .into_iter()
         .chain(others)
-        .filter(|(_, account)| viewer.sees(*account) && !is_removed(rooms, now_ms, *account));
+        .filter(|(_, account)| viewer.sees(*account) && !is_removed(state, now_ms, *account));
     let limit = (request.limit as usize).clamp(1, PROFILES_MAX);
     let found: Vec<_> = matches.by_ref().take(limit).collect();
     let last = matches.next().and(found.last());
     let next = last.map(|(key, account)| DirectoryPosition::new((*key).to_owned(), *account));
     let profiles = found
         .iter()
-        .map(|(_, id)| user_profile(&context.chat.rooms, &context.chat.presence, now_ms, *id));
+        .map(|(_, id)| user_profile(&context.chat.state, &context.chat.presence, now_ms, *id));
     PeoplePage::new(request.clone(), profiles.collect(), next)
 }

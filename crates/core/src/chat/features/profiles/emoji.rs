@@ -13,13 +13,12 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::CUSTOM_EMOJI;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::typed::Written;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::typed::Written;
 use crate::text;
 use crate::types::annotation::{EMOJI_NAME_BYTES_MAX, is_emoji_name};
 use crate::types::audit::AuditAction;
-use crate::types::id::AccountId;
-use crate::types::id::RoomId;
+use crate::types::id::{AccountId, RoomId};
 use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
 use crate::types::to_bytes;
 use crate::wire::session::{ErrorReason, Item};
@@ -33,31 +32,31 @@ pub(crate) fn subkey(name: &str) -> u128 {
     digest(name.as_bytes())
 }
 
-pub(super) fn stored_emoji(rooms: &Rooms, subkey: u128) -> Option<CustomEmoji> {
+pub(super) fn stored_emoji(state: &ReplicatedState, subkey: u128) -> Option<CustomEmoji> {
     let Written { value: (name, digest), by: creator, .. } =
-        rooms.written(registers::emoji_header(subkey))?;
+        state.written(registers::emoji_header(subkey))?;
     Some(CustomEmoji::new(name, ImageId::new(ImageSubject::Emoji(subkey), digest), creator))
 }
 
 /// Looks one up by its name.
-pub(crate) fn emoji_named(rooms: &Rooms, name: &str) -> Result<CustomEmoji, Refusal> {
-    stored_emoji(rooms, subkey(name)).ok_or_else(|| {
+pub(crate) fn emoji_named(state: &ReplicatedState, name: &str) -> Result<CustomEmoji, Refusal> {
+    stored_emoji(state, subkey(name)).ok_or_else(|| {
         let reason = text!("custom-emoji-unknown", "no emoji is named :{name}:", name = name);
         (ErrorReason::Invalid, reason)
     })
 }
 
-pub(crate) fn emoji_list(rooms: &Rooms) -> EmojiList {
-    let stored = rooms.features(CUSTOM_EMOJI, RoomId::cluster());
-    let mut emoji: Vec<_> = stored.filter_map(|entry| stored_emoji(rooms, entry.0)).collect();
+pub(crate) fn emoji_list(state: &ReplicatedState) -> EmojiList {
+    let stored = state.features(CUSTOM_EMOJI, RoomId::cluster());
+    let mut emoji: Vec<_> = stored.filter_map(|entry| stored_emoji(state, entry.0)).collect();
     emoji.sort_by(|one, other| one.name.cmp(&other.name));
     EmojiList::new(emoji)
 }
 
 /// The list, which doesn't tell an external member who added each.
-pub(super) fn emoji_for(rooms: &Rooms, viewer: AccountId) -> EmojiList {
-    let mut list = emoji_list(rooms);
-    if rooms.is_external(viewer) {
+pub(super) fn emoji_for(state: &ReplicatedState, viewer: AccountId) -> EmojiList {
+    let mut list = emoji_list(state);
+    if state.is_external(viewer) {
         list.emoji.iter_mut().for_each(|emoji| emoji.creator = AccountId::default());
     }
     list
@@ -75,16 +74,16 @@ impl FeatureHandler for WatchEmoji {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.pay_list(context.rooms().features(CUSTOM_EMOJI, RoomId::cluster()).count()) {
+        if context.pay_list(context.state().features(CUSTOM_EMOJI, RoomId::cluster()).count()) {
             context.chat.sessions.subscriptions.people.watch_emoji(context.id);
-            context.answer(emoji_for(context.rooms(), context.account()).to_item());
+            context.answer(emoji_for(context.state(), context.account()).to_item());
             context.done();
         }
         Ok(())
     }
 }
 
-fn check_name(request: &AddEmoji, rooms: &Rooms) -> Result<(), Refusal> {
+fn check_name(request: &AddEmoji, state: &ReplicatedState) -> Result<(), Refusal> {
     if !is_emoji_name(&request.name) {
         let reason = text!(
             "custom-emoji-name-invalid",
@@ -93,7 +92,7 @@ fn check_name(request: &AddEmoji, rooms: &Rooms) -> Result<(), Refusal> {
         );
         return Err((ErrorReason::Invalid, reason));
     }
-    if emoji_named(rooms, &request.name).is_ok() {
+    if emoji_named(state, &request.name).is_ok() {
         let reason = text!(
             "custom-emoji-name-taken",
             ":{name}: already exists; choose another name",
@@ -113,9 +112,9 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
         )
     };
     let account = context.account();
-    let all = emoji_list(context.rooms()).emoji;
+    let all = emoji_list(context.state()).emoji;
     let own = all.iter().filter(|emoji| emoji.creator == account).count();
-    if own >= EMOJI_PER_USER_MAX && owner(context.rooms()) != Some(account) {
+    if own >= EMOJI_PER_USER_MAX && owner(context.state()) != Some(account) {
         return Err((ErrorReason::Full, full(EMOJI_PER_USER_MAX)));
     }
     // The list must fit in a frame, so a name that was removed before is no exception.
@@ -142,7 +141,7 @@ impl FeatureHandler for AddEmoji {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_name(self, context.rooms())?;
+        check_name(self, context.state())?;
         check_image(&self.image).map_err(|error| (ErrorReason::Invalid, error))?;
         check_limits(context, subkey(&self.name))?;
         let header = to_bytes(&(&self.name, digest(&self.image)));
@@ -157,7 +156,7 @@ fn authorize_removal(
     request: &RemoveEmoji,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
-    let creator = emoji_named(context.rooms(), &request.name)?.creator;
+    let creator = emoji_named(context.state(), &request.name)?.creator;
     if creator == context.account() || context.chat_rank() >= ChatRank::Administrator {
         return context.require_authority_over(creator, None);
     }
@@ -184,7 +183,7 @@ impl FeatureHandler for RemoveEmoji {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let creator = emoji_named(context.rooms(), &self.name)?.creator;
+        let creator = emoji_named(context.state(), &self.name)?.creator;
         let account = context.account();
         if creator != account {
             context.audit(Draft::new(AuditAction::EmojiRemoved, account).target(creator));

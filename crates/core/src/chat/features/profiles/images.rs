@@ -8,7 +8,7 @@ use crate::chat::features::profiles::emoji::stored_emoji;
 use crate::chat::features::timeline::files::authorize_transfer;
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::types::event::Identity;
@@ -24,9 +24,9 @@ const ALL_IMAGES: Identity =
     Identity { room: RoomId::new(0), account: AccountId::new(0), mid: Mid::new(0) };
 
 /// An account's current photo.
-pub(super) fn photo_of(rooms: &Rooms, account: AccountId) -> Option<ImageId> {
-    let source = rooms.profile_source(account, registers::photo_header)?;
-    Some(ImageId::new(ImageSubject::Photo(source), rooms.get(registers::photo_header(source))?))
+pub(super) fn photo_of(state: &ReplicatedState, account: AccountId) -> Option<ImageId> {
+    let source = state.profile_source(account, registers::photo_header)?;
+    Some(ImageId::new(ImageSubject::Photo(source), state.get(registers::photo_header(source))?))
 }
 
 impl FeatureHandler for SetPhoto {
@@ -100,18 +100,18 @@ pub(super) fn locate_for(
         ImageSubject::Photo(account) => {
             Viewer::new(chat, node, now_ms, viewer).profile(account).photo
         }
-        ImageSubject::Emoji(name) => stored_emoji(&chat.rooms, name).map(|emoji| emoji.image),
+        ImageSubject::Emoji(name) => stored_emoji(&chat.state, name).map(|emoji| emoji.image),
         _ => None,
     };
-    event_of(&chat.rooms, image.subject).filter(|_| current == Some(image))
+    event_of(&chat.state, image.subject).filter(|_| current == Some(image))
 }
 
 /// The event that holds the current image of a subject.
-pub(crate) fn event_of(rooms: &Rooms, subject: ImageSubject) -> Option<EventId> {
+pub(crate) fn event_of(state: &ReplicatedState, subject: ImageSubject) -> Option<EventId> {
     let register = match subject {
         ImageSubject::Photo(account) => registers::photo(account).raw(),
         ImageSubject::Emoji(name) => registers::emoji(name).raw(),
         _ => return None,
     };
-    rooms.written_by(&register).map(|key| key.event())
+    state.written_by(&register).map(|key| key.event())
 }

@@ -15,50 +15,50 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::presence::Presence;
 use crate::chat::registers;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::profiles::ProfileField;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::profiles::ProfileField;
 use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::{ErrorReason, Item};
 
 /// What every user can know about an account.
-pub(super) fn bare_profile(rooms: &Rooms, account: AccountId) -> UserProfile {
-    let mut profile = UserProfile::new(account, rooms.display_name(account));
-    profile.is_deleted = rooms.is_account_deleted(account);
+pub(super) fn bare_profile(state: &ReplicatedState, account: AccountId) -> UserProfile {
+    let mut profile = UserProfile::new(account, state.display_name(account));
+    profile.is_deleted = state.is_account_deleted(account);
     profile
 }
 
 /// An account's profile. While it is suspended, only its names remain.
 pub(crate) fn user_profile(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     presence: &Presence,
     now_ms: u64,
     account: AccountId,
 ) -> UserProfile {
-    let user = rooms.identity_holder(account).unwrap_or(account);
-    if rooms.is_account_deleted(user) {
-        return bare_profile(rooms, account);
+    let user = state.identity_holder(account).unwrap_or(account);
+    if state.is_account_deleted(user) {
+        return bare_profile(state, account);
     }
-    let name: String = rooms.profile_field(account, ProfileField::Name);
+    let name: String = state.profile_field(account, ProfileField::Name);
     let is_like_another =
-        |name: &str| !name.is_empty() && (resembles_label(name) || rooms.has_namesake(user, name));
+        |name: &str| !name.is_empty() && (resembles_label(name) || state.has_namesake(user, name));
     let is_name_ambiguous = is_like_another(&name)
         || (name.is_empty()
             && account.is_imported()
-            && is_like_another(&rooms.display_name(account)));
-    let mut profile = bare_profile(rooms, account);
+            && is_like_another(&state.display_name(account)));
+    let mut profile = bare_profile(state, account);
     profile.name = name;
     profile.is_name_ambiguous = is_name_ambiguous;
-    profile.is_external = rooms.is_external(user) || (user.is_imported() && rooms.was_guest(user));
-    if suspension(rooms, now_ms, account).is_some() {
+    profile.is_external = state.is_external(user) || (user.is_imported() && state.was_guest(user));
+    if suspension(state, now_ms, account).is_some() {
         return profile;
     }
-    let status: UserStatus = rooms.profile_value(account, registers::status);
-    profile.title = rooms.profile_field(account, ProfileField::Title);
-    profile.time_zone = rooms.profile_field(account, ProfileField::TimeZone);
+    let status: UserStatus = state.profile_value(account, registers::status);
+    profile.title = state.profile_field(account, ProfileField::Title);
+    profile.time_zone = state.profile_field(account, ProfileField::TimeZone);
     profile.status = status.is_shown(now_ms).then_some(status);
-    profile.photo = photo_of(rooms, account);
-    let preferences = preferences_of(rooms, account);
+    profile.photo = photo_of(state, account);
+    let preferences = preferences_of(state, account);
     let from_ms =
         if preferences.is_quiet(now_ms) { Some(0) } else { preferences.next_change_ms(now_ms) };
     profile.pause_ms = from_ms
@@ -101,12 +101,12 @@ impl FeatureHandler for GetProfiles {
         let mut profiles: Vec<_> = accounts.map(|account| viewer.profile(account)).collect();
         // An unknown account is watched too, because its message can arrive before its name.
         context.chat.sessions.subscriptions.people.watch(context.id, &profiles);
-        profiles.retain(|profile| !context.rooms().hides_user(context.account(), profile.account));
+        profiles.retain(|profile| !context.state().hides_user(context.account(), profile.account));
         profiles.retain(|profile| {
             profile.is_deleted
-                || context.rooms().wanted_nick(profile.account).is_some()
+                || context.state().wanted_nick(profile.account).is_some()
                 || (profile.account.is_imported()
-                    && *profile != bare_profile(&context.chat.rooms, profile.account))
+                    && *profile != bare_profile(&context.chat.state, profile.account))
         });
         context.answer(ProfileList::new(profiles).to_item());
         context.done();

@@ -12,7 +12,7 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::TypedKey;
-use crate::chat::rooms::profiles::{ProfileField, skeleton};
+use crate::chat::state::profiles::{ProfileField, skeleton};
 use crate::text;
 use crate::types::annotation::check_emoji;
 use crate::types::id::AccountId;
@@ -131,7 +131,7 @@ fn write_field<T: Serialize + for<'a> Deserialize<'a> + Default + PartialEq>(
 ) -> Result<(), Refusal> {
     let Some(value) = value else { return Ok(()) };
     let register = field(context.account());
-    let is_current = context.rooms().profile_value(context.account(), field) == value;
+    let is_current = context.state().profile_value(context.account(), field) == value;
     let is_written = context.applied_change().is_some() && context.has_written(&register.raw());
     if is_written || (is_current && context.is_caught_up()) {
         return Ok(());

@@ -27,7 +27,7 @@ impl<'a> Viewer<'a> {
     pub(crate) fn new(chat: &'a Chat, node: &Node, now_ms: u64, account: AccountId) -> Self {
         let is_open = chat.admits_strangers(node);
         let sees_everyone =
-            (!is_open && !account.is_of_visitor()) || chat.rooms.can_administer(account);
+            (!is_open && !account.is_of_visitor()) || chat.state.can_administer(account);
         Self { chat, now_ms, account, sees_everyone, public_rooms: BTreeMap::new() }
     }
 
@@ -38,34 +38,34 @@ impl<'a> Viewer<'a> {
 
     pub(crate) fn sees(&mut self, other: AccountId) -> bool {
         let Self { chat, now_ms, account, .. } = *self;
-        let rooms = &chat.rooms;
-        if rooms.hides_user(account, other) {
+        let state = &chat.state;
+        if state.hides_user(account, other) {
             return false;
         }
         let mut is_listed_in = |room| {
             let is_readable = self.public_rooms.entry(room).or_insert_with(|| {
-                is_public(rooms, room)
+                is_public(state, room)
                     && chat.check_access(now_ms, account, room, Permission::Read).is_ok()
             });
-            rooms.is_member(room, account)
+            state.is_member(room, account)
                 || (*is_readable && !chat.gateways.users.is_invisible(other))
         };
         self.sees_everyone
             || other == account
-            || rooms
+            || state
                 .memberships(other)
-                .chain(rooms.identity_rooms(other))
-                .any(|room| rooms.name(room).is_some() && is_listed_in(room))
-            || rooms.directs(other).any(|room| rooms.direct_with(room, other) == Some(account))
-            || rooms.identity_holder(other).is_some_and(|holder| self.sees(holder))
+                .chain(state.identity_rooms(other))
+                .any(|room| state.name(room).is_some() && is_listed_in(room))
+            || state.directs(other).any(|room| state.direct_with(room, other) == Some(account))
+            || state.identity_holder(other).is_some_and(|holder| self.sees(holder))
     }
 
     /// As much of a profile as this user can see.
     pub(crate) fn profile(&mut self, other: AccountId) -> UserProfile {
         if self.sees(other) {
-            user_profile(&self.chat.rooms, &self.chat.presence, self.now_ms, other)
+            user_profile(&self.chat.state, &self.chat.presence, self.now_ms, other)
         } else {
-            bare_profile(&self.chat.rooms, other)
+            bare_profile(&self.chat.state, other)
         }
     }
 }

@@ -116,7 +116,7 @@ impl PeopleWatchers {
         let mut changed = take(&mut self.changed);
         let lagging = take(&mut self.lagging);
         changed.extend(
-            changed.iter().flat_map(|account| chat.rooms.namesakes(*account)).collect::<Vec<_>>(),
+            changed.iter().flat_map(|account| chat.state.namesakes(*account)).collect::<Vec<_>>(),
         );
         let with_fingerprint = |profile| (fingerprint(&profile), profile);
         let mut current = BTreeMap::new();
@@ -138,7 +138,7 @@ impl PeopleWatchers {
             let mut viewer = Viewer::new(chat, node, now_ms, own);
             let profiles = due
                 .into_iter()
-                .filter(|account| !chat.rooms.hides_user(own, *account))
+                .filter(|account| !chat.state.hides_user(own, *account))
                 .filter_map(|account| {
                     let key = (account, viewer.sees(account));
                     let (latest, profile) = current
@@ -170,10 +170,10 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
         }
     }
     let (external, others): (Vec<_>, Vec<_>) =
-        outdated.into_iter().partition(|id| chat.rooms.is_external(chat.sessions.account(*id)));
+        outdated.into_iter().partition(|id| chat.state.is_external(chat.sessions.account(*id)));
     for sessions in [external, others] {
         let Some(viewer) = sessions.first().map(|id| chat.sessions.account(*id)) else { continue };
-        let list = emoji_for(&chat.rooms, viewer);
+        let list = emoji_for(&chat.state, viewer);
         chat.send_update(node, sessions, &list);
     }
 }

@@ -17,16 +17,14 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::ADDED;
-use crate::chat::rooms::Rooms;
-use crate::chat::sessions::messages::mentions::at_mentions;
-use crate::chat::sessions::messages::mentions::mentioned_groups;
+use crate::chat::sessions::messages::mentions::{at_mentions, mentioned_groups};
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ReplicatedState;
 use crate::chat::{access, registers};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::audit::AuditAction;
-use crate::types::event::GROUP_MENTIONS_MAX;
-use crate::types::event::TEXT_BYTES_MAX;
+use crate::types::event::{GROUP_MENTIONS_MAX, TEXT_BYTES_MAX};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::{ErrorReason, Item};
@@ -64,7 +62,7 @@ impl FeatureHandler for AddMember {
     /// Writes the join if a crash lost it. A user who has left or was removed since stays out.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let lacks_join = context.resolve_user(&self.user).is_ok_and(|account| {
-            added_at(context.rooms(), self.room, account) >= context.applied_change()
+            added_at(context.state(), self.room, account) >= context.applied_change()
                 && !context.has_written(&RegisterKey::Member(self.room, account))
         });
         if lacks_join || bug!(AddedAgain) {
@@ -75,8 +73,8 @@ impl FeatureHandler for AddMember {
     }
 }
 
-fn added_at(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<Key> {
-    rooms.winner(&registers::added(room, account).raw())
+fn added_at(state: &ReplicatedState, room: RoomId, account: AccountId) -> Option<Key> {
+    state.winner(&registers::added(room, account).raw())
 }
 
 /// Checks that the requester can add this user. The reasons that they may not know share one refusal.
@@ -85,20 +83,20 @@ fn check_addable(
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let now_ms = context.clock_ms();
     let nick = context.nick_of(account);
     let is_moderator = context.authorize(room, Permission::LetIn).is_ok();
-    if is_moderator || rooms.is_member(room, account) {
+    if is_moderator || state.is_member(room, account) {
         check_admissible(context, room, account)?;
     }
-    if rooms.is_member(room, account) {
+    if state.is_member(room, account) {
         // The requester may have seen them leave. Another join could undo a kick that is on its way here.
         let reason =
             text!("rooms-add-syncing", "this server is still syncing recent changes; try again");
         return Err((ErrorReason::Busy, reason));
     }
-    if rooms.is_visitor(account) || context.node.check_feature(ADDED).is_err() {
+    if state.is_visitor(account) || context.node.check_feature(ADDED).is_err() {
         let reason = text!(
             "rooms-add-must-join",
             "{nick} has to join by themselves; invite them instead",
@@ -106,7 +104,7 @@ fn check_addable(
         );
         return Err((ErrorReason::JoinFirst, reason));
     }
-    if !is_moderator && let Err(denied) = access::check_entry(rooms, account, room, "") {
+    if !is_moderator && let Err(denied) = access::check_entry(state, account, room, "") {
         return Err(match denied {
             Denied::Full => (
                 ErrorReason::RoomFull,
@@ -118,7 +116,7 @@ fn check_addable(
             ),
         });
     }
-    let is_kept_out = access::removal_of(rooms, now_ms, account, room).is_some()
+    let is_kept_out = access::removal_of(state, now_ms, account, room).is_some()
         || context.chat.check_access(now_ms, account, room, Permission::Join).is_err();
     if (is_kept_out && !is_moderator) || !context.can_add(account) {
         return Err(not_addable(context, account));
@@ -126,12 +124,16 @@ fn check_addable(
     Ok(())
 }
 
-pub(crate) fn added_by(rooms: &Rooms, room: RoomId, account: AccountId) -> Option<AddedBy> {
-    let by = rooms.author(registers::added(room, account))?;
-    let added = added_at(rooms, room, account)?;
-    let (joined, _) = rooms.membership(room, account)?;
+pub(crate) fn added_by(
+    state: &ReplicatedState,
+    room: RoomId,
+    account: AccountId,
+) -> Option<AddedBy> {
+    let by = state.author(registers::added(room, account))?;
+    let added = added_at(state, room, account)?;
+    let (joined, _) = state.membership(room, account)?;
     let is_current = joined.origin == added.origin && joined.seq.checked_sub(1) == Some(added.seq);
-    Some(AddedBy::new(room, rooms.nick(by).filter(|_| is_current).map(|nick| (by, nick))))
+    Some(AddedBy::new(room, state.nick(by).filter(|_| is_current).map(|nick| (by, nick))))
 }
 
 impl FeatureHandler for FindMentionedOutsiders {
@@ -150,16 +152,16 @@ impl FeatureHandler for FindMentionedOutsiders {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let rooms = context.rooms();
-        let users = at_mentions(&self.text, |name| rooms.account(name));
-        let members = mentioned_groups(&self.text, rooms, context.account())
+        let state = context.state();
+        let users = at_mentions(&self.text, |name| state.account(name));
+        let members = mentioned_groups(&self.text, state, context.account())
             .into_iter()
-            .flat_map(|name| rooms.user_group_members(name));
+            .flat_map(|name| state.user_group_members(name));
         let members: BTreeSet<_> = members.filter(|member| !users.contains(member)).collect();
         let users = users
             .into_iter()
             .chain(members.into_iter().take(GROUP_MENTIONS_MAX))
-            .filter(|account| !rooms.is_member(self.room, *account) && !rooms.is_visitor(*account))
+            .filter(|account| !state.is_member(self.room, *account) && !state.is_visitor(*account))
             .map(|account| (account, context.nick_of(account)));
         let outsiders = MentionedOutsiders::new(self.room, users.collect());
         context.answer(outsiders.to_item());

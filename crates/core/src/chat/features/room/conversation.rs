@@ -10,10 +10,9 @@ pub use chatty_protocol::features::room::group::OpenGroupConversation;
 use super::group::{CreateGroup, GROUP_MAX, name_of, unavailable};
 use crate::bugs::bug;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
-use crate::chat::gate::ChatRank;
-use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, CONVERSATION};
-use crate::chat::rooms::SECRET_DIGITS;
+use crate::chat::state::SECRET_DIGITS;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::check_direction;
@@ -52,21 +51,21 @@ impl FeatureHandler for OpenGroupConversation {
             return Err((ErrorReason::Invalid, reason));
         }
         let room = RoomId::conversation(&members);
-        let rooms = context.rooms();
-        let is_missing = |account: &AccountId| rooms.membership(room, *account).is_none();
+        let state = context.state();
+        let is_missing = |account: &AccountId| state.membership(room, *account).is_none();
         let missing: Vec<_> = members.iter().copied().filter(is_missing).collect();
-        if let Some(name) = rooms.name(room).filter(|_| missing.is_empty()) {
+        if let Some(name) = state.name(room).filter(|_| missing.is_empty()) {
             context.open(name.to_owned());
             return Ok(());
         }
         let is_available = |account: AccountId| {
-            account == me || (context.can_add(account) && !rooms.is_visitor(account))
+            account == me || (context.can_add(account) && !state.is_visitor(account))
         };
         if let Some(account) = missing.iter().find(|account| !is_available(**account)) {
             return Err(unavailable(context, *account));
         }
         for one in &members {
-            members.range(one..).try_for_each(|other| rooms.check_can_converse(*one, *other))?;
+            members.range(one..).try_for_each(|other| state.check_can_converse(*one, *other))?;
         }
         context.charge_conversation(room)?;
         // This comes first, because it keeps out the servers that would give the room a founder.

@@ -11,8 +11,8 @@ use crate::chat::access::Permission;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::DEFAULT_ROOM;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::rules::is_archived;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::rules::is_archived;
 use crate::chat::{Chat, access, registers};
 use crate::text;
 use crate::types::audit::AuditAction;
@@ -32,16 +32,16 @@ impl FeatureHandler for SetDefaultRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { room, is_default, .. } = *self;
-        let rooms = context.rooms();
-        if is_default && !can_be_default(rooms, room) {
+        let state = context.state();
+        if is_default && !can_be_default(state, room) {
             let reason = text!(
                 "rooms-default-not-public",
                 "a default room must be public and listed, without a key, and not archived"
             );
             return Err((ErrorReason::Invalid, reason));
         }
-        let is_change = is_chosen(rooms, room) != is_default;
-        if is_default && is_change && in_effect(rooms).len() >= DEFAULT_ROOMS_MAX {
+        let is_change = is_chosen(state, room) != is_default;
+        if is_default && is_change && in_effect(state).len() >= DEFAULT_ROOMS_MAX {
             let reason = text!(
                 "rooms-default-limit",
                 "there are {max} default rooms, which is the limit; remove one first",
@@ -57,29 +57,29 @@ impl FeatureHandler for SetDefaultRoom {
     }
 }
 
-pub(crate) fn default_rooms(rooms: &Rooms) -> Option<DefaultRooms> {
-    rooms
+pub(crate) fn default_rooms(state: &ReplicatedState) -> Option<DefaultRooms> {
+    state
         .features(DEFAULT_ROOM, RoomId::cluster())
         .next()
-        .map(|_| DefaultRooms::new(in_effect(rooms)))
+        .map(|_| DefaultRooms::new(in_effect(state)))
 }
 
-fn can_be_default(rooms: &Rooms, room: RoomId) -> bool {
-    rooms.name(room).is_some() && access::is_public(rooms, room) && !is_archived(rooms, room)
+fn can_be_default(state: &ReplicatedState, room: RoomId) -> bool {
+    state.name(room).is_some() && access::is_public(state, room) && !is_archived(state, room)
 }
 
-fn is_chosen(rooms: &Rooms, room: RoomId) -> bool {
-    rooms.get(registers::default_room(room)) == Some(true)
+fn is_chosen(state: &ReplicatedState, room: RoomId) -> bool {
+    state.get(registers::default_room(room)) == Some(true)
 }
 
 /// The chosen rooms that still qualify, earliest choice first.
-fn in_effect(rooms: &Rooms) -> Vec<RoomId> {
-    let mut chosen: Vec<RoomId> = rooms
+fn in_effect(state: &ReplicatedState) -> Vec<RoomId> {
+    let mut chosen: Vec<RoomId> = state
         .subjects(DEFAULT_ROOM, RoomId::cluster())
         .map(RoomId::new)
-        .filter(|room| is_chosen(rooms, *room) && can_be_default(rooms, *room))
+        .filter(|room| is_chosen(state, *room) && can_be_default(state, *room))
         .collect();
-    chosen.sort_by_key(|room| rooms.winner(&registers::default_room(*room).raw()));
+    chosen.sort_by_key(|room| state.winner(&registers::default_room(*room).raw()));
     chosen.truncate(DEFAULT_ROOMS_MAX);
     chosen
 }
@@ -87,19 +87,19 @@ fn in_effect(rooms: &Rooms) -> Vec<RoomId> {
 /// Joins the requester to the default rooms that they are new to, and returns whether there were any. If this server
 /// can't, it is left to their next connection.
 pub(crate) fn join_as_newcomer(context: &mut RequestContext<'_>) -> bool {
-    let rooms = context.rooms();
+    let state = context.state();
     let account = context.account();
-    let mut due = in_effect(rooms);
+    let mut due = in_effect(state);
     due.retain(|room| {
-        rooms.written_ms(registers::default_room(*room)) <= rooms.account_created_ms(account)
-            && rooms.membership(*room, account).is_none()
+        state.written_ms(registers::default_room(*room)) <= state.account_created_ms(account)
+            && state.membership(*room, account).is_none()
             && context.authorize(*room, Permission::Join).is_ok()
-            && access::check_entry(rooms, account, *room, "").is_ok()
+            && access::check_entry(state, account, *room, "").is_ok()
     });
     // They may have joined and left on another server.
     let may_have_left = !context.is_caught_up();
     if may_have_left
-        || rooms.is_visitor(account)
+        || state.is_visitor(account)
         || Chat::check_writable(context.node, context.request).is_err()
     {
         return false;
@@ -110,7 +110,7 @@ pub(crate) fn join_as_newcomer(context: &mut RequestContext<'_>) -> bool {
 
 /// Sends the default rooms again if a setting of one has changed, which decides whether it qualifies.
 pub(crate) fn room_changed(context: &mut CommitContext<'_>) {
-    if is_chosen(context.rooms(), context.event.room) {
+    if is_chosen(context.state(), context.event.room) {
         context.changed_for_all_devices();
     }
 }

@@ -7,8 +7,8 @@ pub use chatty_protocol::features::room::directory::{DirectoryMarks, ListAllRoom
 use crate::chat::access::{Permission, directory_visibility, is_public};
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::rooms::imported_direct::is_group_direct;
-use crate::chat::rooms::rules::is_archived;
+use crate::chat::state::imported_direct::is_group_direct;
+use crate::chat::state::rules::is_archived;
 use crate::wire::session::{Item, RoomInfo, RoomList};
 
 /// The maximum number of rooms that one [`DirectoryMarks`] covers.
@@ -28,7 +28,7 @@ impl FeatureHandler for ListRooms {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Some(mut list) = visible_rooms(context) {
-            list.retain(|room| !is_archived(context.rooms(), room.id));
+            list.retain(|room| !is_archived(context.state(), room.id));
             answer(context, list);
         }
         Ok(())
@@ -50,11 +50,11 @@ impl FeatureHandler for ListAllRooms {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(list) = visible_rooms(context) else { return Ok(()) };
         for part in list.chunks(MARKED_MAX) {
-            let rooms = context.rooms();
+            let state = context.state();
             let ids = part.iter().map(|room| room.id);
             let marks = DirectoryMarks::new(
-                ids.clone().filter(|room| is_archived(rooms, *room)).collect(),
-                ids.filter(|room| !is_public(rooms, *room)).collect(),
+                ids.clone().filter(|room| is_archived(state, *room)).collect(),
+                ids.filter(|room| !is_public(state, *room)).collect(),
             );
             context.answer(marks.to_item());
         }
@@ -65,17 +65,17 @@ impl FeatureHandler for ListAllRooms {
 
 /// The rooms that the requester can see, by name. `None` if the request was refused as too much work.
 fn visible_rooms(context: &mut RequestContext<'_>) -> Option<Vec<RoomInfo>> {
-    let entries = context.rooms().count() + context.presence().entry_count();
+    let entries = context.state().count() + context.presence().entry_count();
     if !context.pay_list(entries) {
         return None;
     }
-    let rooms = context.rooms();
+    let state = context.state();
     let by = context.account();
-    let watching = context.presence().room_counts(|room, account| rooms.is_member(room, account));
+    let watching = context.presence().room_counts(|room, account| state.is_member(room, account));
     let seen =
-        rooms.rooms().filter(|(room, _)| !is_group_direct(rooms, *room)).filter_map(|(room, _)| {
+        state.rooms().filter(|(room, _)| !is_group_direct(state, *room)).filter_map(|(room, _)| {
             let watching = watching.get(&room).map_or(0, BTreeSet::len);
-            context.room_info(room, directory_visibility(rooms, by, room), watching)
+            context.room_info(room, directory_visibility(state, by, room), watching)
         });
     let mut list: Vec<RoomInfo> = seen.collect();
     list.sort_by(|a, b| a.name.cmp(&b.name));

@@ -16,8 +16,8 @@ use crate::chat::features::{
     FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::rooms::modes::privileges;
 use crate::chat::sessions::gateway::activity::own_sessions;
+use crate::chat::state::modes::privileges;
 use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::text;
@@ -74,7 +74,7 @@ pub(super) fn check_entry(
     key: &str,
 ) -> Result<(), Refusal> {
     let Ok(room) = context.authorize_named(room_ref, Permission::Join) else { return Ok(()) };
-    access::check_entry(context.rooms(), context.account(), room, key)
+    access::check_entry(context.state(), context.account(), room, key)
         .map_err(|denied| denied.to_refusal(id_and_name(room_ref).1, Permission::Join))
 }
 
@@ -85,11 +85,11 @@ fn authorize_invitation(
     // IRC reports an unknown name first.
     context.account_named(&request.nick)?;
     let room = find_as_member(context, &request.room)?;
-    if !context.rooms().is_member(room, context.account()) {
+    if !context.state().is_member(room, context.account()) {
         return Err(not_in(&request.room));
     }
-    let is_private = RoomRules::of(context.rooms(), room).door == Door::Invited;
-    if is_private || context.rooms().is_external(context.account()) {
+    let is_private = RoomRules::of(context.state(), room).door == Door::Invited;
+    if is_private || context.state().is_external(context.account()) {
         context.authorize(room, Permission::LetIn)
     } else {
         Ok(())
@@ -179,15 +179,15 @@ pub(crate) fn announce(
     // The invitation may be stale and the user banned by now, in which case they must not learn
     // the room's name.
     let can_join = chat.check_access(now_ms, invited, room, Permission::Join).is_ok();
-    let Some(name) = chat.rooms.name(room).filter(|_| can_join).map(str::to_owned) else { return };
+    let Some(name) = chat.state.name(room).filter(|_| can_join).map(str::to_owned) else { return };
     let is_notified = |account| {
-        account != by.0 && account != invited && privileges(&chat.rooms, room, account).moderator
+        account != by.0 && account != invited && privileges(&chat.state, room, account).moderator
     };
     let mut gateways = chat.gateways_of_members(room, is_notified);
-    if !ignores(&chat.rooms, invited, by.0) {
+    if !ignores(&chat.state, invited, by.0) {
         gateways.extend(own_sessions(chat, invited));
         let to_you = RoomRelation::Joinable { by: by.1.clone() };
-        let details = room_details(&chat.rooms, room, to_you);
+        let details = room_details(&chat.state, room, to_you);
         chat.send_update(node, chat.sessions.followers_of(invited), &details);
     }
     let update = UserInvited { room: name, by, invited: (invited, chat.nick_of(invited)) };
@@ -207,14 +207,14 @@ impl FeatureHandler for ListInvitedRooms {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if !context.pay_list(context.rooms().count()) {
+        if !context.pay_list(context.state().count()) {
             return Ok(());
         }
-        let rooms = context.rooms();
+        let state = context.state();
         let account = context.account();
-        let invited = rooms.rooms().filter(|(room, _)| {
-            admit::is_admitted(rooms, *room, account)
-                && !rooms.is_member(*room, account)
+        let invited = state.rooms().filter(|(room, _)| {
+            admit::is_admitted(state, *room, account)
+                && !state.is_member(*room, account)
                 && context.authorize(*room, Permission::Join).is_ok()
         });
         let names = invited.take(INVITED_ROOMS_MAX).map(|(_, name)| name.to_owned()).collect();

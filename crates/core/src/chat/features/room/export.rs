@@ -8,29 +8,33 @@ use crate::chat::access::{DirectoryVisibility, Permission};
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::delivery::lists::ListEntry;
+use crate::chat::state::ReplicatedState;
 use crate::types::id::{AccountId, ClusterId, RoomId};
 use crate::wire::session::Item;
 
 /// Describes a conversation.
-pub(crate) fn export_step(cluster: ClusterId, rooms: &Rooms, room: Option<RoomId>) -> ExportStep {
+pub(crate) fn export_step(
+    cluster: ClusterId,
+    state: &ReplicatedState,
+    room: Option<RoomId>,
+) -> ExportStep {
     let Some(id) = room else {
         return ExportStepFields { cluster, room: None, members: Vec::new() }.build();
     };
-    let name = rooms.name(id).map(str::to_owned);
-    let accounts = rooms.members(id).chain(rooms.direct_members(id));
-    let unassigned = rooms.imported_members(id).into_iter().filter_map(|identity| {
-        let profile = rooms.identity(identity)?;
-        rooms.identity_holder(identity).is_none().then_some((identity, profile.name))
+    let name = state.name(id).map(str::to_owned);
+    let accounts = state.members(id).chain(state.direct_members(id));
+    let unassigned = state.imported_members(id).into_iter().filter_map(|identity| {
+        let profile = state.identity(identity)?;
+        state.identity_holder(identity).is_none().then_some((identity, profile.name))
     });
-    let members = accounts.map(|account| (account, rooms.display_name(account)));
+    let members = accounts.map(|account| (account, state.display_name(account)));
     let members: Vec<_> = members.chain(unassigned).collect();
     let founder =
-        rooms.founder(id).filter(|founder| members.iter().any(|(member, _)| member == founder));
-    let is_public = name.is_some() && access::is_public(rooms, id);
+        state.founder(id).filter(|founder| members.iter().any(|(member, _)| member == founder));
+    let is_public = name.is_some() && access::is_public(state, id);
     let room =
-        RoomOutlineFields { id, name, is_public, topic: rooms.topic(id).to_owned(), founder }
+        RoomOutlineFields { id, name, is_public, topic: state.topic(id).to_owned(), founder }
             .build();
     ExportStepFields { cluster, room: Some(room), members }.build()
 }
@@ -57,18 +61,18 @@ impl FeatureHandler for NextExportStep {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let rooms = context.rooms();
+        let state = context.state();
         let account = context.account();
         let now_ms = context.clock_ms();
         let is_next = |room: &RoomId| Some(*room) > self.after;
         let is_readable = |room: &RoomId| {
-            access::directory_visibility(rooms, account, *room) == DirectoryVisibility::All
-                && access::authorize(rooms, now_ms, account, *room, Permission::Read).is_ok()
+            access::directory_visibility(state, account, *room) == DirectoryVisibility::All
+                && access::authorize(state, now_ms, account, *room, Permission::Read).is_ok()
         };
-        let room = rooms.rooms().map(|(room, _)| room).filter(is_next).find(is_readable);
-        let next = room.into_iter().chain(rooms.directs(account).find(is_next)).min();
+        let room = state.rooms().map(|(room, _)| room).filter(is_next).find(is_readable);
+        let next = room.into_iter().chain(state.directs(account).find(is_next)).min();
         let ExportStep { cluster, room, members, .. } =
-            export_step(context.node.config.me.cluster, rooms, next);
+            export_step(context.node.config.me.cluster, state, next);
         if context.pay_list(members.len()) {
             if self.after.is_none() {
                 context.audit(Draft::new(AuditAction::ExportStarted, account));

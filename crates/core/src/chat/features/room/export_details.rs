@@ -16,40 +16,40 @@ use crate::chat::features::timeline::pins::pinned;
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::{BANS, PINS, QUIET};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::bans::StoredBan;
-use crate::chat::rooms::imported_direct::is_direct;
-use crate::chat::rooms::members::is_quiet;
-use crate::chat::rooms::rules::is_archived;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::bans::StoredBan;
+use crate::chat::state::imported_direct::is_direct;
+use crate::chat::state::members::is_quiet;
+use crate::chat::state::rules::is_archived;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::message::MessageRef;
 use crate::wire::session::Item;
 
-fn has_restricted_users(rooms: &Rooms, room: RoomId) -> bool {
-    let users = |kind| rooms.features(kind, room).map(|(user, ..)| AccountId::new(user));
-    users(BANS).any(|user| StoredBan::of(rooms, room, user).is_some())
-        || users(QUIET).any(|user| is_quiet(rooms, room, user))
+fn has_restricted_users(state: &ReplicatedState, room: RoomId) -> bool {
+    let users = |kind| state.features(kind, room).map(|(user, ..)| AccountId::new(user));
+    users(BANS).any(|user| StoredBan::of(state, room, user).is_some())
+        || users(QUIET).any(|user| is_quiet(state, room, user))
 }
 
 /// Describes a room, with the personal state of `users`.
 pub(crate) fn export_details(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     room: RoomId,
     users: impl Iterator<Item = AccountId>,
 ) -> ExportDetails {
-    let group = group_members(rooms, room, AccountId::default());
+    let group = group_members(state, room, AccountId::default());
     ExportDetailsFields {
         room,
-        is_direct: group.is_some_and(|group| !group.others.is_empty()) || is_direct(rooms, room),
-        is_archived: is_archived(rooms, room),
-        section: rooms.get(crate::chat::registers::section(room)).unwrap_or_default().to_owned(),
-        is_default: default_rooms(rooms).is_some_and(|defaults| defaults.rooms.contains(&room)),
+        is_direct: group.is_some_and(|group| !group.others.is_empty()) || is_direct(state, room),
+        is_archived: is_archived(state, room),
+        section: state.get(crate::chat::registers::section(room)).unwrap_or_default().to_owned(),
+        is_default: default_rooms(state).is_some_and(|defaults| defaults.rooms.contains(&room)),
         restrictions: (
-            RoomRules::of(rooms, room).writers != Writers::All,
-            has_restricted_users(rooms, room),
+            RoomRules::of(state, room).writers != Writers::All,
+            has_restricted_users(state, room),
         ),
-        pins: pinned(rooms, room).map(MessageRef::from).collect(),
-        favourite_of: users.filter(|user| is_favourite(rooms, *user, room)).collect(),
+        pins: pinned(state, room).map(MessageRef::from).collect(),
+        favourite_of: users.filter(|user| is_favourite(state, *user, room)).collect(),
     }
     .build()
 }
@@ -66,11 +66,11 @@ impl FeatureHandler for GetExportDetails {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.pay_list(context.rooms().features(PINS, self.room).count()) {
-            let rooms = context.rooms();
+        if context.pay_list(context.state().features(PINS, self.room).count()) {
+            let state = context.state();
             let account = context.account();
-            let member = rooms.is_member(self.room, account).then_some(account);
-            let details = export_details(rooms, self.room, member.into_iter());
+            let member = state.is_member(self.room, account).then_some(account);
+            let details = export_details(state, self.room, member.into_iter());
             context.answer(details.to_item());
             context.done();
         }
@@ -79,10 +79,10 @@ impl FeatureHandler for GetExportDetails {
 }
 
 pub(crate) fn exported_user(chat: &Chat, now_ms: u64, account: AccountId) -> ExportedUser {
-    let rooms = &chat.rooms;
-    let profile = user_profile(&chat.rooms, &chat.presence, now_ms, account);
-    let holder = rooms.identity_holder(account).unwrap_or(account);
-    if rooms.is_account_deleted(holder) {
+    let state = &chat.state;
+    let profile = user_profile(&chat.state, &chat.presence, now_ms, account);
+    let holder = state.identity_holder(account).unwrap_or(account);
+    if state.is_account_deleted(holder) {
         return ExportedUserFields {
             profile,
             email: String::new(),
@@ -92,15 +92,15 @@ pub(crate) fn exported_user(chat: &Chat, now_ms: u64, account: AccountId) -> Exp
         }
         .build();
     }
-    let identities = std::iter::once(account).chain(rooms.identities_of(account));
-    let mut emails = identities.map(|identity| rooms.identity_contact(identity).email);
+    let identities = std::iter::once(account).chain(state.identities_of(account));
+    let mut emails = identities.map(|identity| state.identity_contact(identity).email);
     ExportedUserFields {
         is_external: profile.is_external,
         profile,
         email: emails.find(|email| !email.is_empty()).unwrap_or_default(),
-        is_bot: rooms.identity(account).is_some_and(|identity| identity.is_bot),
-        is_deactivated: suspension(rooms, now_ms, holder).is_some()
-            || rooms.identity_contact(account).is_deactivated,
+        is_bot: state.identity(account).is_some_and(|identity| identity.is_bot),
+        is_deactivated: suspension(state, now_ms, holder).is_some()
+            || state.identity_contact(account).is_deactivated,
     }
     .build()
 }

@@ -10,7 +10,7 @@ use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::{self, TypedKey};
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::types::audit::AuditAction;
 use crate::types::event::Change;
 use crate::types::id::RoomId;
@@ -29,7 +29,7 @@ impl FeatureHandler for SetArchived {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.is_archived {
-            super::paging::check_room_unused(context.rooms(), self.room)?;
+            super::paging::check_room_unused(context.state(), self.room)?;
         }
         set(context, registers::archived(self.room), self.is_archived)
     }
@@ -54,7 +54,7 @@ impl FeatureHandler for SetRoomMentions {
 
 fn set(context: &mut RequestContext<'_>, flag: TypedKey<bool>, is_on: bool) -> Result<(), Refusal> {
     // A value that this version can't decode is always replaced.
-    let was_on = context.rooms().get_or(flag, !is_on).unwrap_or(false);
+    let was_on = context.state().get_or(flag, !is_on).unwrap_or(false);
     if was_on != is_on || !context.is_caught_up() {
         context.change(flag, &is_on)?;
     }
@@ -63,16 +63,22 @@ fn set(context: &mut RequestContext<'_>, flag: TypedKey<bool>, is_on: bool) -> R
 }
 
 /// The flags that a room's subscribers receive, if they were ever set.
-pub(crate) fn subscriber_updates(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = RawUpdate> {
-    let mentions = rooms.get(registers::room_mentions_restricted(room));
+pub(crate) fn subscriber_updates(
+    state: &ReplicatedState,
+    room: RoomId,
+) -> impl Iterator<Item = RawUpdate> {
+    let mentions = state.get(registers::room_mentions_restricted(room));
     let mentions = mentions.map(|is_restricted| RoomMentionRule::new(room, is_restricted).to_raw());
-    mentions.into_iter().chain(member_updates(rooms, room))
+    mentions.into_iter().chain(member_updates(state, room))
 }
 
 /// The flags and the section, which its members also receive with their conversation lists.
-pub(crate) fn member_updates(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = RawUpdate> {
-    let archived = rooms.get_or(registers::archived(room), true);
-    let section = rooms
+pub(crate) fn member_updates(
+    state: &ReplicatedState,
+    room: RoomId,
+) -> impl Iterator<Item = RawUpdate> {
+    let archived = state.get_or(registers::archived(room), true);
+    let section = state
         .get(registers::section(room))
         .map(|name| RoomSection::new(room, name.to_owned()).to_raw());
     archived

@@ -20,10 +20,9 @@ use super::policy::{Door, RoomRules};
 use crate::bugs::bug;
 use crate::chat::features::account::push::notify_all_by_default;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
-use crate::chat::gate::ChatRank;
-use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::GENERATED_NAME;
-use crate::chat::rooms::{Naming, Rooms, imported_direct};
+use crate::chat::state::{Naming, ReplicatedState, imported_direct};
 use crate::chat::{access, registers};
 use crate::text;
 use crate::types::event::Rank;
@@ -54,15 +53,15 @@ impl FeatureHandler for CreateGroup {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let own = context.new_group_id();
         let me = context.account();
-        let begun = context.rooms().name(own).map(str::to_owned);
+        let begun = context.state().name(own).map(str::to_owned);
         if let Some(name) = &begun
-            && context.rooms().membership(own, me).is_some()
+            && context.state().membership(own, me).is_some()
         {
             // Everything is persisted. Another room may have claimed the name first.
             context.open(name.clone());
             return Ok(());
         }
-        if context.rooms().is_deleted(own) {
+        if context.state().is_deleted(own) {
             return Err(access::no_such_room_id());
         }
         let mut users = Vec::new();
@@ -142,7 +141,7 @@ fn free_name(
         let name = name_of(&nicks, nth);
         let room = context.room_of(&name)?;
         let unreserved =
-            context.rooms().check_unreserved(context.account(), &name, Naming::Explicit);
+            context.state().check_unreserved(context.account(), &name, Naming::Explicit);
         if (context.is_free(room) && unreserved.is_ok()) || group_exists(context, room, users) {
             return Ok((room, name));
         }
@@ -157,46 +156,46 @@ fn free_name(
 }
 
 pub(crate) fn group_members(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     room: RoomId,
     account: AccountId,
 ) -> Option<GroupMembers> {
     if room.is_conversation() {
-        let others = rooms
+        let others = state
             .get(registers::conversation_members(room))?
             .into_iter()
             .filter(|member| *member != account);
         return Some(GroupMembers::new(
             room,
-            others.map(|other| (other, rooms.display_name(other))).collect(),
+            others.map(|other| (other, state.display_name(other))).collect(),
         ));
     }
-    let is_unnamed = match imported_direct::is_marked(rooms, room) {
-        true => imported_direct::is_direct(rooms, room),
-        false => generated_name(rooms, room)? == rooms.name(room)?,
+    let is_unnamed = match imported_direct::is_marked(state, room) {
+        true => imported_direct::is_direct(state, room),
+        false => generated_name(state, room)? == state.name(room)?,
     };
     let is_group = is_unnamed
-        && RoomRules::of(rooms, room).door == Door::Invited
-        && rooms.members(room).nth(GROUP_MAX + 1).is_none();
+        && RoomRules::of(state, room).door == Door::Invited
+        && state.members(room).nth(GROUP_MAX + 1).is_none();
     if !is_group {
         return Some(GroupMembers::new(room, Vec::new()));
     }
-    let others = rooms.members(room).filter(|member| *member != account);
-    let others = others.filter_map(|other| Some((other, rooms.nick(other)?)));
-    let others = others.chain(imported_direct::absent_members(rooms, room));
+    let others = state.members(room).filter(|member| *member != account);
+    let others = others.filter_map(|other| Some((other, state.nick(other)?)));
+    let others = others.chain(imported_direct::absent_members(state, room));
     Some(GroupMembers::new(room, others.take(GROUP_MAX).collect()))
 }
 
 /// Whether a room is listed with its members.
-pub(crate) fn is_named_by_members(rooms: &Rooms, room: RoomId) -> bool {
+pub(crate) fn is_named_by_members(state: &ReplicatedState, room: RoomId) -> bool {
     room.is_conversation()
-        || generated_name(rooms, room).is_some()
-        || imported_direct::is_marked(rooms, room)
+        || generated_name(state, room).is_some()
+        || imported_direct::is_marked(state, room)
 }
 
 /// The first name of a group that was created without one.
-pub(crate) fn generated_name(rooms: &Rooms, room: RoomId) -> Option<String> {
-    rooms.get(registers::generated_name(room)).map(str::to_owned)
+pub(crate) fn generated_name(state: &ReplicatedState, room: RoomId) -> Option<String> {
+    state.get(registers::generated_name(room)).map(str::to_owned)
 }
 
 /// A name for the `nth` group of these users. A room name has one text direction, so nicknames in
@@ -218,11 +217,11 @@ pub(crate) fn name_of(nicks: &[String], nth: usize) -> String {
 
 /// Whether the requester created a group of that name with exactly these members.
 fn group_exists(context: &RequestContext<'_>, room: RoomId, users: &[AccountId]) -> bool {
-    let rooms = context.rooms();
+    let state = context.state();
     let wanted: BTreeSet<AccountId> = users.iter().copied().collect();
-    rooms.rank(room, context.account()) == Rank::Founder
-        && RoomRules::of(rooms, room).door == Door::Invited
-        && rooms.members(room).eq(wanted)
+    state.rank(room, context.account()) == Rank::Founder
+        && RoomRules::of(state, room).door == Door::Invited
+        && state.members(room).eq(wanted)
 }
 
 fn create(
@@ -238,7 +237,7 @@ fn create(
     policy::make_private(context, room)?;
     // Until every server is upgraded, it becomes an ordinary private room.
     if is_name_generated
-        && generated_name(context.rooms(), room).is_none()
+        && generated_name(context.state(), room).is_none()
         && context.node.check_feature(GENERATED_NAME).is_ok()
     {
         // It is a direct message to several people.
@@ -248,7 +247,7 @@ fn create(
     // The requester is first in the list and is added last. Writes replicate in order, so wherever
     // the requester is a member the group is complete.
     for account in users.iter().rev() {
-        if context.rooms().membership(room, *account).is_none() {
+        if context.state().membership(room, *account).is_none() {
             context.add_member(room, *account)?;
         }
     }

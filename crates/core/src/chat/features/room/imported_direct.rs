@@ -9,25 +9,24 @@ pub use chatty_protocol::features::room::imported_direct::{
 use crate::chat::access::Permission;
 use crate::chat::features::timeline::read_messages::check_selection;
 use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
-use crate::chat::gate::Readable;
-use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::imported_direct::{earlier_rooms, is_direct, is_marked, peer};
+use crate::chat::gate::{Access, Audit, Needs, Readable, Scopes};
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::imported_direct::{earlier_rooms, is_direct, is_marked, peer};
 use crate::types::id::{AccountId, RoomId};
 
 pub(crate) fn imported_direct(
-    rooms: &Rooms,
+    replicated: &ReplicatedState,
     room: RoomId,
     account: AccountId,
 ) -> Option<ImportedDirect> {
-    let state = match is_marked(rooms, room).then(|| peer(rooms, room, account))? {
+    let state = match is_marked(replicated, room).then(|| peer(replicated, room, account))? {
         Some(peer) if peer.is_imported() => DirectState::Waiting,
         Some(peer) => {
-            let members = rooms.imported_members(room).into_iter();
-            let identities = members.filter(|member| rooms.is_author(peer, *member)).collect();
-            DirectState::History { peer, nick: rooms.display_name(peer), identities }
+            let members = replicated.imported_members(room).into_iter();
+            let identities = members.filter(|member| replicated.is_author(peer, *member)).collect();
+            DirectState::History { peer, nick: replicated.display_name(peer), identities }
         }
-        None if is_direct(rooms, room) => DirectState::Group,
+        None if is_direct(replicated, room) => DirectState::Group,
         None => DirectState::Room,
     };
     Some(ImportedDirect::new(room, state))
@@ -56,12 +55,12 @@ impl FeatureHandler for ReadDirectHistory {
 
 /// The imported rooms that belong to one of the requester's direct conversations. Any other room has none.
 pub(crate) fn readable_history(context: &RequestContext<'_>, direct: RoomId) -> Vec<Readable> {
-    context.only_readable(earlier_rooms(context.rooms(), context.account(), direct))
+    context.only_readable(earlier_rooms(context.state(), context.account(), direct))
 }
 
 /// Tells the members of a room that it is a direct conversation, in which every message notifies them.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    for member in context.rooms().members(context.event.room).into_iter().collect::<Vec<_>>() {
+    for member in context.state().members(context.event.room).into_iter().collect::<Vec<_>>() {
         context.changed_for_devices_of(member);
     }
 }

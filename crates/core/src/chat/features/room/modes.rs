@@ -16,9 +16,9 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::BANS;
-use crate::chat::rooms::bans::StoredBan;
-use crate::chat::rooms::modes::Posting;
-use crate::chat::rooms::{Rooms, masks, modes};
+use crate::chat::state::bans::StoredBan;
+use crate::chat::state::modes::Posting;
+use crate::chat::state::{ReplicatedState, masks, modes};
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Item;
 
@@ -49,25 +49,25 @@ impl FeatureHandler for GetRoomModes {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.room(&self.0)?;
-        let rooms = context.rooms();
+        let state = context.state();
         let mut response = RoomModes {
             room,
             name: context.name_of(room)?,
-            created_ms: modes::created_ms(rooms, room),
+            created_ms: modes::created_ms(state, room),
             topic: None,
-            modes: settings(rooms, room).into_iter().filter(RoomMode::is_on).collect(),
+            modes: settings(state, room).into_iter().filter(RoomMode::is_on).collect(),
             masks: Vec::new(),
-            welcomes_outsiders: Posting::of(rooms, room).members_only == Some(false),
+            welcomes_outsiders: Posting::of(state, room).members_only == Some(false),
             voiced: Vec::new(),
-            rules: RoomRules::of(rooms, room),
+            rules: RoomRules::of(state, room),
         };
         if context.authorize(room, Permission::Read).is_ok() {
             response.topic = context.chat.topic_details(room);
             // They name people who are not in the room.
-            if !rooms.is_external(context.account()) {
-                response.masks = entries(rooms, context.clock_ms(), room);
+            if !state.is_external(context.account()) {
+                response.masks = entries(state, context.clock_ms(), room);
             }
-            let voiced = modes::voiced_members(rooms, room).take(LISTED_USERS_MAX);
+            let voiced = modes::voiced_members(state, room).take(LISTED_USERS_MAX);
             response.voiced = voiced.map(|account| context.nick_of(account)).collect();
         } else {
             // In a room with a key, only members and moderators can read.
@@ -84,33 +84,33 @@ impl FeatureHandler for GetRoomModes {
 }
 
 /// The values of the modes that are not about single users or masks.
-fn settings(rooms: &Rooms, room: RoomId) -> [RoomMode; 7] {
-    let rules = RoomRules::of(rooms, room);
-    let posting = Posting::of(rooms, room);
+fn settings(state: &ReplicatedState, room: RoomId) -> [RoomMode; 7] {
+    let rules = RoomRules::of(state, room);
+    let posting = Posting::of(state, room);
     [
         RoomMode::Private(rules.door == Door::Invited),
         RoomMode::Hidden(rules.listing == Listing::Hidden),
         RoomMode::Moderated(posting.moderated),
         RoomMode::MembersOnly(posting.members_only == Some(true)),
-        RoomMode::TopicLocked(modes::is_topic_locked(rooms, room)),
-        RoomMode::Key(modes::key(rooms, room)),
-        RoomMode::Limit(modes::limit(rooms, room)),
+        RoomMode::TopicLocked(modes::is_topic_locked(state, room)),
+        RoomMode::Key(modes::key(state, room)),
+        RoomMode::Limit(modes::limit(state, room)),
     ]
 }
 
 /// A room's masks and banned accounts, oldest first.
-fn entries(rooms: &Rooms, now_ms: u64, room: RoomId) -> Vec<MaskEntry> {
-    let listed = masks::listed(rooms, room).map(|(subkey, stored)| {
-        let at_ms = rooms.written_ms(registers::room_mask(room, subkey));
+fn entries(state: &ReplicatedState, now_ms: u64, room: RoomId) -> Vec<MaskEntry> {
+    let listed = masks::listed(state, room).map(|(subkey, stored)| {
+        let at_ms = state.written_ms(registers::room_mask(room, subkey));
         MaskEntry { list: stored.list, mask: stored.mask, by: stored.by, at_ms }
     });
-    let banned = rooms.features(BANS, room).filter_map(|(subkey, _, by)| {
+    let banned = state.features(BANS, room).filter_map(|(subkey, _, by)| {
         let account = AccountId::new(subkey);
-        let mask = account_mask(rooms, account)?;
-        let is_listed = is_banned(rooms, now_ms, room, account)
-            && !masks::contains(rooms, room, MaskList::Bans, &mask);
-        let by = rooms.display_name(by);
-        let at_ms = rooms.written_ms(registers::ban(room, account));
+        let mask = account_mask(state, account)?;
+        let is_listed = is_banned(state, now_ms, room, account)
+            && !masks::contains(state, room, MaskList::Bans, &mask);
+        let by = state.display_name(by);
+        let at_ms = state.written_ms(registers::ban(room, account));
         is_listed.then_some(MaskEntry { list: MaskList::Bans, mask, by, at_ms })
     });
     let mut entries: Vec<_> = listed.chain(banned.take(LISTED_USERS_MAX)).collect();
@@ -122,22 +122,22 @@ fn entries(rooms: &Rooms, now_ms: u64, room: RoomId) -> Vec<MaskEntry> {
 const ANY_HOST: &str = "!*@*";
 
 /// The entry that stands for an account's ban.
-fn account_mask(rooms: &Rooms, account: AccountId) -> Option<String> {
-    Some(rooms.nick(account)? + ANY_HOST)
+fn account_mask(state: &ReplicatedState, account: AccountId) -> Option<String> {
+    Some(state.nick(account)? + ANY_HOST)
 }
 
-fn is_banned(rooms: &Rooms, now_ms: u64, room: RoomId, account: AccountId) -> bool {
-    StoredBan::of(rooms, room, account).is_some_and(|ban| !ban.is_expired(now_ms))
+fn is_banned(state: &ReplicatedState, now_ms: u64, room: RoomId, account: AccountId) -> bool {
+    StoredBan::of(state, room, account).is_some_and(|ban| !ban.is_expired(now_ms))
 }
 
 /// The banned account that an entry stands for, if any.
 fn banned_account(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     now_ms: u64,
     room: RoomId,
     list: MaskList,
     mask: &str,
 ) -> Option<AccountId> {
-    let account = rooms.account(mask.strip_suffix(ANY_HOST)?)?;
-    (list == MaskList::Bans && is_banned(rooms, now_ms, room, account)).then_some(account)
+    let account = state.account(mask.strip_suffix(ANY_HOST)?)?;
+    (list == MaskList::Bans && is_banned(state, now_ms, room, account)).then_some(account)
 }

@@ -1,6 +1,6 @@
 //! Creating, renaming, deleting and finding rooms by name.
 //!
-//! A renamed room keeps its ID and is still found by its old names; `chat/rooms/naming.rs` resolves
+//! A renamed room keeps its ID and is still found by its old names; `chat/state/naming.rs` resolves
 //! them. Each name is a separate register, so both of two concurrent renames find the room. Names
 //! and deletion markers are never erased, because a server that missed them would resurrect the
 //! room.
@@ -15,8 +15,7 @@ pub use chatty_protocol::features::room::naming::{
 };
 
 use crate::bugs::bug;
-use crate::chat::access::Permission;
-use crate::chat::access::Scope;
+use crate::chat::access::{Permission, Scope};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost, fixed_texts,
 };
@@ -31,19 +30,19 @@ use crate::types::id::RoomId;
 use crate::types::strings::name::{composed, fold};
 use crate::wire::session::{ErrorReason, validate_room};
 
-pub(crate) use crate::chat::rooms::rules::{is_name, name_subkey};
+pub(crate) use crate::chat::state::rules::{is_name, name_subkey};
 
 /// The room that currently has this name.
 fn room_named(context: &RequestContext<'_>, name: &str) -> Option<RoomId> {
-    let rooms = context.rooms();
-    let has_name = |room: &RoomId| rooms.name(*room).is_some_and(|now| fold(now) == fold(name));
-    rooms.find(name).filter(has_name)
+    let state = context.state();
+    let has_name = |room: &RoomId| state.name(*room).is_some_and(|now| fold(now) == fold(name));
+    state.find(name).filter(has_name)
 }
 
 /// Checks that a room can take this name.
 fn check_new(context: &RequestContext<'_>, name: &str) -> Result<(), Refusal> {
     // Someone else may be creating it right now.
-    if room_named(context, name).is_some() || !context.is_free(context.rooms().next_id_for(name)) {
+    if room_named(context, name).is_some() || !context.is_free(context.state().next_id_for(name)) {
         return Err(name_taken(name));
     }
     context.check_name(name)
@@ -80,9 +79,9 @@ impl FeatureHandler for RenameRoom {
         }
         if before != name || !context.is_caught_up() {
             let about = name_subkey(&name);
-            let names = context.rooms().features(ROOM, self.room);
+            let names = context.state().features(ROOM, self.room);
             let count = names.filter(|(about, ..)| is_name(*about)).count();
-            if count >= NAMES_MAX && !context.rooms().has(registers::room_name(self.room, about)) {
+            if count >= NAMES_MAX && !context.state().has(registers::room_name(self.room, about)) {
                 let reason = text!(
                     "limit-room-names",
                     "{name} has reached the limit of {max} names; reuse \
@@ -120,7 +119,7 @@ impl FeatureHandler for DeleteRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_all_linked(context)?;
-        super::paging::check_room_unused(context.rooms(), self.room)?;
+        super::paging::check_room_unused(context.state(), self.room)?;
         // Message IDs use the clock of any server, which may be this far ahead of ours.
         let ahead_ms = context.max_skew_ms().saturating_mul(2);
         let ms = context.clock_ms().saturating_add(ahead_ms);
@@ -178,11 +177,11 @@ impl FeatureHandler for MakeRoom {
         let there = room_named(context, &self.name);
         let is_mine = there
             .filter(|room| context.authorize(*room, Permission::Find).is_ok())
-            .is_some_and(|room| context.rooms().rank(room, context.account()) == Rank::Founder);
+            .is_some_and(|room| context.state().rank(room, context.account()) == Rank::Founder);
         if !is_mine {
             check_new(context, &self.name)?;
             context.require_changes_enabled()?;
-            let room = context.rooms().next_id_for(&self.name);
+            let room = context.state().next_id_for(&self.name);
             context.create_room(room, &self.name)?;
         }
         context.done();
@@ -237,9 +236,9 @@ pub(crate) fn created(context: &mut CommitContext<'_, RoomCreate>) {
 
 /// Closes the room for everyone if it is deleted. The deletion may arrive before the creation.
 fn close_if_deleted<What>(context: &mut CommitContext<'_, What>, by: String) {
-    let rooms = context.rooms();
+    let state = context.state();
     let room = context.event.room;
-    if rooms.written_by(&RegisterKey::Room(room)).is_some() && rooms.is_deleted(room) {
+    if state.written_by(&RegisterKey::Room(room)).is_some() && state.is_deleted(room) {
         context.close(by, DELETED_REASON);
     }
 }
@@ -247,7 +246,7 @@ fn close_if_deleted<What>(context: &mut CommitContext<'_, What>, by: String) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::rooms::rules::DELETED;
+    use crate::chat::state::rules::DELETED;
 
     #[test]
     fn name_subkeys_are_distinct_from_each_other_and_from_settings() {

@@ -17,10 +17,10 @@ use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::messages::format::require_format_7;
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::annotation::AnnotationKind;
 use crate::types::attention::ACKNOWLEDGEMENT;
@@ -35,8 +35,8 @@ const WEBHOOKS_MAX: usize = 200;
 const ACKNOWLEDGED_PER_STEP: usize = 128;
 
 /// The name of a group as it was written.
-fn group_named(rooms: &Rooms, name: &str) -> Result<String, Refusal> {
-    let found = rooms.mentioned_group(name).map(str::to_owned);
+fn group_named(state: &ReplicatedState, name: &str) -> Result<String, Refusal> {
+    let found = state.mentioned_group(name).map(str::to_owned);
     found.ok_or_else(|| {
         (ErrorReason::Unknown, text!("no-such-user-group", "no group is named {name:?}", name))
     })
@@ -44,10 +44,10 @@ fn group_named(rooms: &Rooms, name: &str) -> Result<String, Refusal> {
 
 /// Refuses a change that would keep a paging webhook from working.
 fn refuse_if_used(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     is_affected: impl Fn(&StoredWebhook, &str) -> bool,
 ) -> Result<(), Refusal> {
-    let mut all = StoredWebhook::paging(rooms);
+    let mut all = StoredWebhook::paging(state);
     let Some((webhook, _)) = all.find(|(webhook, group)| is_affected(webhook, group)) else {
         return Ok(());
     };
@@ -60,17 +60,17 @@ fn refuse_if_used(
 }
 
 /// Checks that a room can be deleted or archived.
-pub(super) fn check_room_unused(rooms: &Rooms, room: RoomId) -> Result<(), Refusal> {
-    refuse_if_used(rooms, |webhook, _| webhook.room == room)
+pub(super) fn check_room_unused(state: &ReplicatedState, room: RoomId) -> Result<(), Refusal> {
+    refuse_if_used(state, |webhook, _| webhook.room == room)
 }
 
 /// Checks that a user group can be removed.
 pub(crate) fn check_group_unused(chat: &crate::chat::Chat, name: &str) -> Result<(), Refusal> {
     let is_it = |other: &str| fold(other) == fold(name);
     let pages_it = |group: &str| {
-        is_it(group) || chat.rooms.fallback(group).is_some_and(|fallback| is_it(&fallback.group))
+        is_it(group) || chat.state.fallback(group).is_some_and(|fallback| is_it(&fallback.group))
     };
-    refuse_if_used(&chat.rooms, |_, group| pages_it(group))?;
+    refuse_if_used(&chat.state, |_, group| pages_it(group))?;
     // A revoked webhook's alerts still page.
     if chat.pushes.open_alerts.by_webhook().keys().any(|source| pages_it(source.group)) {
         let reason = text!(
@@ -88,16 +88,16 @@ pub(crate) fn authorize_acknowledgement(
     room: RoomId,
     group: &str,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let user = context.account();
-    let fallback = rooms.fallback(group);
+    let fallback = state.fallback(group);
     let mut groups = [group].into_iter().chain(fallback.as_ref().map(|to| to.group.as_str()));
-    let is_paged = rooms.is_member(room, user)
-        && groups.any(|group| rooms.user_group_members(group).contains(&user));
-    let is_full_member = !rooms.is_external(user) && !rooms.is_visitor(user);
+    let is_paged = state.is_member(room, user)
+        && groups.any(|group| state.user_group_members(group).contains(&user));
+    let is_full_member = !state.is_external(user) && !state.is_visitor(user);
     // A revoked webhook's room can be archived while its alerts are open.
     let can_post = context.authorize(room, Permission::Say).is_ok()
-        || (crate::chat::rooms::rules::is_archived(rooms, room) && rooms.is_member(room, user));
+        || (crate::chat::state::rules::is_archived(state, room) && state.is_member(room, user));
     if !user.is_bot() && (is_paged || (is_full_member && can_post)) {
         return Ok(());
     }
@@ -113,7 +113,7 @@ fn authorize_creation(
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
     context.authorize(request.webhook.room, Permission::ManageWebhooks)?;
-    let group = context.rooms().user_group(&request.group);
+    let group = context.state().user_group(&request.group);
     let is_editor = group.is_some_and(|(_, editors)| editors.contains(&context.account()));
     if is_editor || context.chat_rank() >= ChatRank::Administrator {
         return Ok(());
@@ -144,8 +144,8 @@ impl FeatureHandler for CreatePagingWebhook {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let group = group_named(context.rooms(), &self.group)?;
-        if StoredWebhook::paging(context.rooms()).count() >= WEBHOOKS_MAX {
+        let group = group_named(context.state(), &self.group)?;
+        if StoredWebhook::paging(context.state()).count() >= WEBHOOKS_MAX {
             let reason = text!(
                 "limit-paging-webhooks",
                 "this chat has reached the limit of {max} paging webhooks; revoke one",
@@ -181,7 +181,7 @@ impl FeatureHandler for RevokePagingWebhook {
         if !pay_scan(context) {
             return Ok(());
         }
-        let found = StoredWebhook::paging(context.rooms())
+        let found = StoredWebhook::paging(context.state())
             .find(|(webhook, _)| webhook.id().eq_ignore_ascii_case(&self.id));
         let Some((webhook, _)) = found else {
             let reason = text!("no-such-paging-webhook", "no paging webhook has that ID");
@@ -210,10 +210,10 @@ impl FeatureHandler for SetFallback {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let group = group_named(context.rooms(), &self.group)?;
+        let group = group_named(context.state(), &self.group)?;
         let mut fallback = self.fallback.clone();
         if let Some(fallback) = &mut fallback {
-            fallback.group = group_named(context.rooms(), &fallback.group)?;
+            fallback.group = group_named(context.state(), &fallback.group)?;
             if fallback.group == group {
                 let reason = text!("fallback-is-same", "a group can't be its own fallback");
                 return Err((ErrorReason::Invalid, reason));
@@ -239,7 +239,7 @@ pub(crate) fn forget_fallback(
     group: &str,
 ) -> Result<(), Refusal> {
     let register = registers::user_group_fallback(group);
-    if context.rooms().get(register).flatten().is_some() {
+    if context.state().get(register).flatten().is_some() {
         context.change_as(Author::without_session(context.account()), register, &None)?;
     }
     Ok(())

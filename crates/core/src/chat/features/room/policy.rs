@@ -16,8 +16,8 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::{ROOM, Trailing, TypedKey};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::rules::{LISTING, WRITERS};
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::rules::{LISTING, WRITERS};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::audit::AuditAction;
@@ -25,11 +25,15 @@ use crate::types::event::Rank;
 use crate::types::id::RoomId;
 use crate::wire::session::ErrorReason;
 
-pub(crate) use crate::chat::rooms::rules::JOIN_POLICY;
+pub(crate) use crate::chat::state::rules::JOIN_POLICY;
 
-pub(crate) fn room_details(rooms: &Rooms, room: RoomId, to_you: RoomRelation) -> RoomDetails {
-    let name = rooms.name(room).unwrap_or_default().to_string();
-    RoomDetails { room, name, rules: RoomRules::of(rooms, room), to_you }
+pub(crate) fn room_details(
+    state: &ReplicatedState,
+    room: RoomId,
+    to_you: RoomRelation,
+) -> RoomDetails {
+    let name = state.name(room).unwrap_or_default().to_string();
+    RoomDetails { room, name, rules: RoomRules::of(state, room), to_you }
 }
 
 impl FeatureHandler for SetRoom {
@@ -55,7 +59,7 @@ impl FeatureHandler for SetRoom {
         set(context, registers::join_policy(self.room), self.door)?;
         set(context, registers::listing(self.room), self.listing)?;
         let current =
-            context.rooms().get(registers::writers(self.room)).map(|(writers, _)| writers);
+            context.state().get(registers::writers(self.room)).map(|(writers, _)| writers);
         if let Some(writers) =
             self.writers.filter(|writers| current != Some(*writers) || !context.is_caught_up())
         {
@@ -122,9 +126,9 @@ pub(super) fn require_lasting_role(
     context: &RequestContext<'_>,
     room: RoomId,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let account = context.account();
-    if rooms.rank(room, account) >= Rank::Op || is_founder(rooms, room, account) {
+    if state.rank(room, account) >= Rank::Op || is_founder(state, room, account) {
         return Ok(());
     }
     let reason = text!(
@@ -139,11 +143,11 @@ pub(super) fn keep_requester_in(
     context: &mut RequestContext<'_>,
     room: RoomId,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let account = context.account();
     require_lasting_role(context, room)?;
-    let is_left_out = bug!(OwnerLockedOut) && rooms.rank(room, account) < Rank::Op;
-    if rooms.is_member(room, account) || is_left_out {
+    let is_left_out = bug!(OwnerLockedOut) && state.rank(room, account) < Rank::Op;
+    if state.is_member(room, account) || is_left_out {
         return Ok(());
     }
     context.require_changes_enabled()?;
@@ -157,7 +161,7 @@ pub(super) fn set<T: Serialize + DeserializeOwned + PartialEq>(
     to: Option<T>,
 ) -> Result<(), Refusal> {
     let Some(to) = to else { return Ok(()) };
-    let current = context.rooms().get(register);
+    let current = context.state().get(register);
     if current.as_ref() == Some(&to) && context.is_caught_up() {
         return Ok(());
     }
@@ -168,7 +172,7 @@ pub(super) fn set<T: Serialize + DeserializeOwned + PartialEq>(
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     naming::changed(context);
     let room = context.event.room;
-    if !context.rooms().is_deleted(room) {
+    if !context.state().is_deleted(room) {
         context.changed_for_all();
         context.evict_unauthorized(
             room,

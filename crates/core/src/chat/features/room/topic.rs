@@ -30,7 +30,7 @@ impl FeatureHandler for TopicLine {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.readable(self.room)?;
-        match context.rooms().winner(&RegisterKey::Topic(self.room)) {
+        match context.state().winner(&RegisterKey::Topic(self.room)) {
             // It is not a message, so it is in no timeline.
             Some(set) => context.read_event(room, set),
             None => context.read_entries(room, Vec::new()),
@@ -45,7 +45,7 @@ fn set_topic(
     text: &str,
 ) -> Result<(), Refusal> {
     let room = permit.room();
-    if context.rooms().topic(room) == text && context.is_caught_up() {
+    if context.state().topic(room) == text && context.is_caught_up() {
         return Ok(());
     }
     let body = Body::Topic(event::Topic { nick: context.nick(), text: text.to_owned() });
@@ -71,9 +71,9 @@ impl FeatureHandler for Topic {
             let permit = context.room_to_write(&self.room, Permission::SetTopic)?;
             set_topic(context, permit, text)?;
         }
-        let now = context.rooms().topic(room);
+        let now = context.state().topic(room);
         let topic = self.text.as_deref().unwrap_or(now).to_string();
-        let name = context.rooms().name(room).unwrap_or(&self.room).to_string();
+        let name = context.state().name(room).unwrap_or(&self.room).to_string();
         context.answer(Item::TopicIs(TopicIs { request: self.request, room: name, topic }));
         Ok(())
     }

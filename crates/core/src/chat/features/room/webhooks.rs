@@ -31,8 +31,8 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::WEBHOOK;
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
@@ -110,7 +110,7 @@ impl FeatureHandler for CreateWebhook {
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (secret, account) = stored::new_secret(context);
-        let Some(webhook) = StoredWebhook::find(context.rooms(), account) else {
+        let Some(webhook) = StoredWebhook::find(context.state(), account) else {
             return Err((
                 ErrorReason::Conflict,
                 "another change was already made with this id".into(),
@@ -151,7 +151,7 @@ impl FeatureHandler for ListWebhooks {
         if !pay_scan(context) {
             return Ok(());
         }
-        let active = StoredWebhook::active_in(context.rooms(), self.room);
+        let active = StoredWebhook::active_in(context.state(), self.room);
         let mut webhooks: Vec<_> = active.map(|webhook| describe(context, &webhook)).collect();
         webhooks.sort_by_key(|info| info.created_ms);
         context.answer(WebhookList::new(self.room, webhooks).to_item());
@@ -179,11 +179,11 @@ impl FeatureHandler for RevokeWebhook {
         if !pay_scan(context) {
             return Ok(());
         }
-        let found = StoredWebhook::all(context.rooms()).find(|webhook| {
+        let found = StoredWebhook::all(context.state()).find(|webhook| {
             webhook.room == self.room && webhook.id().eq_ignore_ascii_case(&self.id)
         });
         match found {
-            Some(webhook) if webhook.was_revoked(context.rooms()) => context.done(),
+            Some(webhook) if webhook.was_revoked(context.state()) => context.done(),
             Some(webhook) => {
                 context.require_authority_over(webhook.creator, Some(self.room))?;
                 context.change(registers::webhook_revocation(webhook.account), &())?;
@@ -211,12 +211,12 @@ impl FeatureHandler for RevokeWebhook {
 
 /// The webhooks of these rooms with a folded name such as `alerts` or `alerts~hook`, including revoked ones.
 pub(crate) fn authors_named(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     name: &str,
     within: &BTreeSet<RoomId>,
 ) -> Vec<AccountId> {
     let name = name.strip_suffix(NAME_SUFFIX).unwrap_or(name);
-    let named = StoredWebhook::all(rooms)
+    let named = StoredWebhook::all(state)
         .filter(|webhook| within.contains(&webhook.room) && fold(&webhook.name) == name);
     named.map(|webhook| webhook.account).collect()
 }
@@ -226,28 +226,28 @@ fn describe(context: &RequestContext<'_>, webhook: &StoredWebhook) -> WebhookInf
         id: webhook.id(),
         name: webhook.name.clone(),
         creator: context.nick_of(webhook.creator),
-        created_ms: webhook.created_ms(context.rooms()),
-        is_paused: webhook.is_paused(context.rooms(), context.clock_ms()),
+        created_ms: webhook.created_ms(context.state()),
+        is_paused: webhook.is_paused(context.state(), context.clock_ms()),
     }
     .build()
 }
 
 /// Charges for a pass over all webhooks. If this returns false, the request was refused as busy.
 pub(crate) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
-    let entries = context.rooms().features(WEBHOOK, RoomId::cluster()).count();
+    let entries = context.state().features(WEBHOOK, RoomId::cluster()).count();
     context.pay_list(entries)
 }
 
 /// Checks that the limits allow another webhook in a room.
 fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let user = context.account();
     let counts = |webhook: &StoredWebhook| {
-        (!webhook.is_revoked(rooms) && !rooms.is_deleted(webhook.room))
-            || context.clock_ms().saturating_sub(webhook.created_ms(rooms)) < RECENT_MS
+        (!webhook.is_revoked(state) && !state.is_deleted(webhook.room))
+            || context.clock_ms().saturating_sub(webhook.created_ms(state)) < RECENT_MS
     };
-    let creators = || StoredWebhook::all(rooms).filter(counts).map(|webhook| webhook.creator);
-    let reason = if StoredWebhook::active_in(rooms, room).count() >= WEBHOOKS_PER_ROOM_MAX {
+    let creators = || StoredWebhook::all(state).filter(counts).map(|webhook| webhook.creator);
+    let reason = if StoredWebhook::active_in(state, room).count() >= WEBHOOKS_PER_ROOM_MAX {
         text!(
             "limit-room-webhooks",
             "this room has reached the limit of {max} webhooks; revoke one",
@@ -260,7 +260,7 @@ fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refu
              another moderator to create this one",
             max = STORED_PER_ACCOUNT_MAX
         )
-    } else if creators().count() >= STORED_MAX && owner(rooms) != Some(user) {
+    } else if creators().count() >= STORED_MAX && owner(state) != Some(user) {
         text!(
             "limit-webhooks",
             "the cluster has reached the limit of {max} webhooks; only its owner can \

@@ -39,7 +39,7 @@ pub(crate) fn authorize_edit(
             (if code == ErrorReason::CannotWrite { ErrorReason::Forbidden } else { code }, reason)
         },
     )?;
-    if context.rooms().is_author(context.account(), message.account) {
+    if context.state().is_author(context.account(), message.account) {
         return Ok(());
     }
     Err((ErrorReason::Forbidden, text!("edit-own-only", "you can only edit your own messages")))
@@ -110,10 +110,10 @@ pub(crate) fn authorize_deletion(
 ) -> Result<(), Refusal> {
     let Identity { room, account: author, .. } = message;
     let account = context.account();
-    if context.rooms().is_author(account, author) {
+    if context.state().is_author(account, author) {
         return context.authorize_conversation(room, Permission::Read);
     }
-    if context.rooms().direct_with(room, account).is_some() {
+    if context.state().direct_with(room, account).is_some() {
         let reason = text!(
             "delete-own-only",
             "in a direct conversation, you can only delete your own messages"
@@ -122,7 +122,7 @@ pub(crate) fn authorize_deletion(
     }
     context.authorize(room, Permission::DeleteMessages)?;
     context.require_authority_over(
-        context.rooms().identity_holder(author).unwrap_or(author),
+        context.state().identity_holder(author).unwrap_or(author),
         Some(room),
     )
 }
@@ -143,7 +143,7 @@ impl FeatureHandler for DeleteMessage {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = self.message.room;
         let account = context.account();
-        let is_own = context.rooms().is_author(account, self.message.account);
+        let is_own = context.state().is_author(account, self.message.account);
 
         if context.lookup == MessageLookup::Deleted {
             context.done();
@@ -207,7 +207,7 @@ impl FeatureHandler for React {
         if let Some(alert) = alert {
             // A member who was paged first can still acknowledge after a handover.
             let was_paged = details.attention.is_urgent_for(account)
-                && context.rooms().is_member(room, account);
+                && context.state().is_member(room, account);
             if self.add && !was_paged {
                 paging::authorize_acknowledgement(context, room, &alert.group)?;
             }
@@ -232,7 +232,7 @@ impl FeatureHandler for React {
             reactions.iter().find(|reaction| bare(&reaction.emoji) == bare(&self.emoji))
         });
         if let Some(name) = custom_emoji_name(&self.emoji).filter(|_| self.add && same.is_none()) {
-            emoji_named(context.rooms(), name)?;
+            emoji_named(context.state(), name)?;
         }
         if self.add && same.is_none() && reactions.len() >= EMOJI_PER_MESSAGE_MAX {
             let reason = text!(
@@ -278,7 +278,7 @@ fn withdraw_imported_reaction(
     message: Identity,
     reaction: &Reaction,
 ) -> Result<(), Refusal> {
-    let identities = context.rooms().identities_of(context.account());
+    let identities = context.state().identities_of(context.account());
     for identity in identities.filter(|identity| reaction.includes(*identity)).collect::<Vec<_>>() {
         context.check_annotation(message.room)?;
         let removal = AnnotationKind::Reaction { emoji: reaction.emoji.clone(), added: false };

@@ -28,9 +28,9 @@ impl FeatureHandler for FollowAccount {
             context.rerun_when_durable();
             return Ok(());
         }
-        let rooms = context.rooms();
+        let state = context.state();
         let account = context.account();
-        let entries = rooms.memberships(account).count() + rooms.directs(account).count();
+        let entries = state.memberships(account).count() + state.directs(account).count();
         if context.pay_list(entries) {
             context.follow();
         }

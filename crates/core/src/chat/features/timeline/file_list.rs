@@ -36,13 +36,13 @@ impl FeatureHandler for ListFiles {
 
         let broadcast = &context.node.broadcast;
         let shown = context.chat.withheld.shown(broadcast.durable());
-        let rooms = context.rooms();
+        let state = context.state();
         let mut lists: Vec<_> = earlier
             .into_iter()
             .map(Readable::room)
             .chain([self.room])
             .map(|room| {
-                let cutoff_ms = rooms.cutoff_ms(room);
+                let cutoff_ms = state.cutoff_ms(room);
                 let files = broadcast.files.newest_in(room, self.before);
                 files
                     .take_while(move |(message, _)| !is_before_cutoff(message.mid, cutoff_ms))
@@ -60,8 +60,8 @@ impl FeatureHandler for ListFiles {
                 continue;
             }
             last = Some(message);
-            if !rooms.is_account_erased(message.author)
-                && !ignores(rooms, context.account(), message.author)
+            if !state.is_account_erased(message.author)
+                && !ignores(state, context.account(), message.author)
             {
                 messages.push(message);
             }

@@ -12,7 +12,7 @@ use crate::chat::features::{
     FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes, check_credential};
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::node::files::Usage;
@@ -85,9 +85,9 @@ impl FeatureHandler for CheckUpload {
     }
 }
 
-pub(crate) fn file_setting(rooms: &Rooms) -> Option<FileSetting> {
-    let is_off = rooms.cluster_setting(FILE_SIZE) == FILE_SIZE.kind.normalize("0");
-    rooms.was_ever_set(FILE_SIZE).then(|| FileSetting::new(is_off))
+pub(crate) fn file_setting(state: &ReplicatedState) -> Option<FileSetting> {
+    let is_off = state.cluster_setting(FILE_SIZE) == FILE_SIZE.kind.normalize("0");
+    state.was_ever_set(FILE_SIZE).then(|| FileSetting::new(is_off))
 }
 
 /// An account's files that it can't delete, because it can no longer read their rooms.
@@ -238,15 +238,15 @@ pub(crate) fn authorize_transfer(
         return Ok(());
     }
     let checked = match bug!(TicketKeepsLogin) {
-        true => access::check_active(&chat.rooms, now_ms, account, Scope::Login),
-        false => check_credential(&chat.rooms, now_ms, account, Credential::of_ticket(login)),
+        true => access::check_active(&chat.state, now_ms, account, Scope::Login),
+        false => check_credential(&chat.state, now_ms, account, Credential::of_ticket(login)),
     };
     checked.map_err(
         |(code, reason)| if code == ErrorReason::NotReady { behind() } else { forbidden(&reason) },
     )?;
     // Tickets for a direct conversation are only issued to its two users, who never lose access.
     let room = ticket.message.room;
-    if chat.rooms.name(room).is_some()
+    if chat.state.name(room).is_some()
         && chat.check_access(now_ms, account, room, Permission::Download).is_err()
     {
         return Err(forbidden("you no longer have access to this room's files"));
@@ -256,7 +256,7 @@ pub(crate) fn authorize_transfer(
         Some(entry) if !node.broadcast.durable().covers(entry.key().event()) => Err(behind()),
         Some(entry) if chat.withheld.has(node, entry) && !bug!(WithheldFileServed) => Err(behind()),
         Some(entry) if entry.event.kind == Msg::KIND => {
-            chat.rooms.name(room).map(drop).ok_or_else(behind)
+            chat.state.name(room).map(drop).ok_or_else(behind)
         }
         _ => Ok(()),
     }

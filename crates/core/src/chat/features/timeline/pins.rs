@@ -9,10 +9,10 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::PINS;
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::PAGE_BYTES_MAX;
 use crate::chat::sessions::request::context::MessageLookup;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ReplicatedState;
 use crate::store::is_before_cutoff;
 use crate::text;
 use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity};
@@ -22,13 +22,13 @@ use crate::wire::session::ErrorReason;
 const _: () = assert!(PINS_MAX * (BODY_BYTES_MAX + EVENT_OVERHEAD_BYTES) <= PAGE_BYTES_MAX);
 
 /// Counts a room's pins.
-pub(crate) fn pin_count(rooms: &Rooms, room: RoomId) -> PinCount {
-    PinCount { room, lines: u16::try_from(pinned(rooms, room).count()).unwrap_or(u16::MAX) }
+pub(crate) fn pin_count(state: &ReplicatedState, room: RoomId) -> PinCount {
+    PinCount { room, lines: u16::try_from(pinned(state, room).count()).unwrap_or(u16::MAX) }
 }
 
-pub(crate) fn pinned_messages(rooms: &Rooms, room: RoomId) -> Option<PinnedMessages> {
-    rooms.features(PINS, room).next()?;
-    Some(PinnedMessages::new(room, pinned(rooms, room).map(Into::into).collect()))
+pub(crate) fn pinned_messages(state: &ReplicatedState, room: RoomId) -> Option<PinnedMessages> {
+    state.features(PINS, room).next()?;
+    Some(PinnedMessages::new(room, pinned(state, room).map(Into::into).collect()))
 }
 
 impl FeatureHandler for Pin {
@@ -44,7 +44,7 @@ impl FeatureHandler for Pin {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let name = context.name_of(self.room)?;
-        let pinned: Vec<Identity> = pinned(context.rooms(), self.room).collect();
+        let pinned: Vec<Identity> = pinned(context.state(), self.room).collect();
         let message = Identity { room: self.room, account: self.author, mid: self.line };
         let is_up = match self.place {
             Place::Up => pinned.contains(&message),
@@ -87,7 +87,7 @@ pub(super) fn unpin_deleted(
     context: &mut RequestContext<'_>,
     message: Identity,
 ) -> Result<(), Refusal> {
-    if !pinned(context.rooms(), message.room).any(|held| held == message) {
+    if !pinned(context.state(), message.room).any(|held| held == message) {
         return Ok(());
     }
     let by = Author::without_session(context.account());
@@ -112,11 +112,11 @@ impl FeatureHandler for ListPins {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         // The scan includes unpinned entries.
-        let entries = context.rooms().features(PINS, self.room).count();
+        let entries = context.state().features(PINS, self.room).count();
         if !context.pay_list(entries) {
             return Ok(());
         }
-        let messages = pinned(context.rooms(), self.room).collect();
+        let messages = pinned(context.state(), self.room).collect();
         context.read_entries(context.readable(self.room)?, messages);
         Ok(())
     }
@@ -140,16 +140,20 @@ fn missing(name: &str, context: &RequestContext<'_>) -> Refusal {
 }
 
 /// The pinned messages that are still retained.
-pub(crate) fn pinned(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Identity> + '_ {
-    rooms.subjects(PINS, room).filter_map(move |mid| pinned_message(rooms, room, Mid::new(mid)))
+pub(crate) fn pinned(state: &ReplicatedState, room: RoomId) -> impl Iterator<Item = Identity> + '_ {
+    state.subjects(PINS, room).filter_map(move |mid| pinned_message(state, room, Mid::new(mid)))
 }
 
 /// A register's message, if it is pinned and still retained.
-pub(crate) fn pinned_message(rooms: &Rooms, room: RoomId, mid: Mid) -> Option<Identity> {
-    let (account, state) = rooms.get(registers::pin(room, mid))?;
+pub(crate) fn pinned_message(
+    replicated: &ReplicatedState,
+    room: RoomId,
+    mid: Mid,
+) -> Option<Identity> {
+    let (account, state) = replicated.get(registers::pin(room, mid))?;
     let message = Identity { room, account, mid };
     (state == Place::Up
-        && !rooms.is_account_erased(account)
-        && !is_before_cutoff(message.mid, rooms.cutoff_ms(room)))
+        && !replicated.is_account_erased(account)
+        && !is_before_cutoff(message.mid, replicated.cutoff_ms(room)))
     .then_some(message)
 }

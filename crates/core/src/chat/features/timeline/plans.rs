@@ -63,8 +63,8 @@ fn check_time(context: &RequestContext<'_>, at_ms: u64) -> Result<(), Refusal> {
 
 /// Lets the client warn of messages that are due after their author's access has ended.
 fn announce_access_end(context: &mut RequestContext<'_>) {
-    let sign_on_ms = renew_by_ms(context.rooms(), context.account());
-    let membership_ms = context.rooms().external(context.account()).and_then(|terms| terms.ends_ms);
+    let sign_on_ms = renew_by_ms(context.state(), context.account());
+    let membership_ms = context.state().external(context.account()).and_then(|terms| terms.ends_ms);
     if sign_on_ms.or(membership_ms).is_some() {
         context.answer(AccessEnd::new(sign_on_ms, membership_ms).to_item());
     }
@@ -134,7 +134,7 @@ impl FeatureHandler for ScheduleMessage {
                 "the replied-to message's id is in the future".into(),
             ));
         }
-        if to.is_some() && !context.rooms().has_direct(message.room) {
+        if to.is_some() && !context.state().has_direct(message.room) {
             context.chat.check_conversation_limit(context.node, context.id, message.room)?;
         }
         let Some(FoundPlans { scheduled, .. }) = own_plans(context, None) else { return Ok(()) };
@@ -155,7 +155,7 @@ impl FeatureHandler for ScheduleMessage {
         content.extensions = Extensions::marking(self.extensions.mark());
         let mentioned = mentioned_users(
             &self.text,
-            context.rooms(),
+            context.state(),
             context.account(),
             &MentionedUsers::UNRECORDED,
         );

@@ -67,7 +67,7 @@ fn withdraw_imported_votes(
     let has_voted =
         |identity: &AccountId| notes.votes.iter().any(|option| option.includes(*identity));
     for identity in
-        context.rooms().identities_of(context.account()).filter(has_voted).collect::<Vec<_>>()
+        context.state().identities_of(context.account()).filter(has_voted).collect::<Vec<_>>()
     {
         let none =
             format::annotation(context.chat, context.node, context.now, &MessageNote::Vote(0, id));
@@ -143,7 +143,7 @@ impl FeatureHandler for ClosePoll {
             return Ok(());
         }
         let Identity { room, account: author, .. } = self.message;
-        if !context.rooms().is_author(context.account(), author) {
+        if !context.state().is_author(context.account(), author) {
             context.check_annotation(room)?;
             context.audit(
                 Draft::new(AuditAction::PollClosed, context.account()).target(author).room(room),

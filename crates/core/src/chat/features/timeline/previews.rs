@@ -61,7 +61,7 @@ pub(crate) fn request(chat: &mut Chat, node: &Node, message: Identity, text: &st
     if let Some(link) = is_wanted.then(|| first_link(text)).flatten() {
         let servers =
             node.members().all.iter().filter_map(|server| chat.listeners.web_address(&server.name));
-        let names = [PUBLIC_NAME, PREVIOUS_NAME].map(|setting| chat.rooms.cluster_setting(setting));
+        let names = [PUBLIC_NAME, PREVIOUS_NAME].map(|setting| chat.state.cluster_setting(setting));
         let own_addresses = servers.map(str::to_owned).chain(names.into_iter().flatten()).collect();
         chat.preview_requests.push(PreviewRequest { message, link, own_addresses, cause });
     }
@@ -91,7 +91,7 @@ pub(super) fn on_edit(
 ) -> Result<(), Refusal> {
     let link = first_link(before);
     let mid = context.mid.unwrap_or_default();
-    if !context.rooms().was_ever_set(LINK_PREVIEWS) || link == first_link(text) {
+    if !context.state().was_ever_set(LINK_PREVIEWS) || link == first_link(text) {
         return Ok(());
     }
     if link.is_some() && context.node.check_feature(registers::PLANS_USED).is_ok() {

@@ -47,7 +47,7 @@ impl FeatureHandler for SendSignal {
         let RequestContext { chat, node, .. } = context;
         // It does not travel in this server's log, so it must name that log's changes too.
         let in_room = to.is_none().then_some(room);
-        let access = chat.withheld.newest_changes_except(&chat.rooms, node, in_room, None);
+        let access = chat.withheld.newest_changes_except(&chat.state, node, in_room, None);
         let payload = crate::types::to_bytes(&(&received, access));
         chat.ephemeral_outbox.push(RawEphemeral {
             account: from,

@@ -37,9 +37,9 @@ impl FeatureHandler for StartTyping {
 pub(crate) fn announce(context: &mut RequestContext<'_>, room: RoomId, status: Option<String>) {
     let account = context.account();
     let RequestContext { chat, node, .. } = context;
-    let in_room = chat.rooms.direct_with(room, account).is_none().then_some(room);
+    let in_room = chat.state.direct_with(room, account).is_none().then_some(room);
     // It does not travel in this server's log, so it must name that log's changes too.
-    let access = chat.withheld.newest_changes_except(&chat.rooms, node, in_room, None);
+    let access = chat.withheld.newest_changes_except(&chat.state, node, in_room, None);
     let mut payload = crate::types::to_bytes(&access);
     payload.extend(status.iter().flat_map(crate::types::to_bytes));
     chat.ephemeral_outbox.push(RawEphemeral { account, room, number: TYPING_EVENT, what: payload });

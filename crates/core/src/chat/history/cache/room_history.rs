@@ -7,7 +7,7 @@ use crate::bugs::bug;
 use crate::chat::features::timeline::conversations::{
     LastMessage, PREVIEW_BYTES_MAX, UNREAD_COUNT_MAX,
 };
-use crate::chat::rooms::read_state::ReadState;
+use crate::chat::state::read_state::ReadState;
 use crate::types::content::{Kind, kind_of};
 use crate::types::event::Body;
 use crate::types::id::{AccountId, Mid, RoomId};

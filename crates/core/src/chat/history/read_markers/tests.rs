@@ -38,7 +38,7 @@ fn further_reading_does_not_postpone_write() {
         marks.held[&ANN],
         BufferedMarker { read: read(4), state: MarkerState::Received, at: at(700) }
     );
-    assert_eq!(marks.read_state(&Rooms::default(), ANN), read(4));
+    assert_eq!(marks.read_state(&ReplicatedState::default(), ANN), read(4));
     assert!(marks.hold(ANN, &read(4), MarkerState::Announced, at(650)));
     assert_eq!(marks.next_deadline(), Some(at(650)));
     marks.write_soon();
@@ -145,9 +145,9 @@ fn marker_is_broadcast_once() {
 
 #[test]
 fn persisted_part_is_dropped_and_rest_waits_again() {
-    let mut rooms = Rooms::default();
+    let mut replicated = ReplicatedState::default();
     let on_disk = Register::Mark { seen: read(1).to_vector() };
-    rooms.write_for_tests(RegisterKey::Mark(ANN.1, ANN.0), on_disk);
+    replicated.write_for_tests(RegisterKey::Mark(ANN.1, ANN.0), on_disk);
     let mut rest = ReadState::default();
     let mut all = read(1);
     rest.add(Key { hlc: Hlc::at_ms(2), origin: Origin::new(2), seq: 2 });
@@ -155,7 +155,7 @@ fn persisted_part_is_dropped_and_rest_waits_again() {
     let waits_until = |state, until| {
         let mut marks = ReadMarkers::default();
         marks.hold(ANN, &all, state, until);
-        marks.written(&rooms, ANN, at(900));
+        marks.written(&replicated, ANN, at(900));
         assert_eq!(marks.held[&ANN].read, rest);
         marks.held[&ANN].at
     };

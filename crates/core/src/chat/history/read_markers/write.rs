@@ -4,7 +4,7 @@
 //! first-release server may still reopen this disk, it is written as a legacy mark instead.
 
 use super::{MarkerKey, MarkerState, ReadState, WRITE_SOON, staggered_deadline};
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::chat::{Chat, registers};
 use crate::io::Severity;
 use crate::node::Node;
@@ -17,15 +17,21 @@ use crate::types::time::{Hlc, Now};
 const MARKER_MID: Mid = Mid::new(0x7265_6164);
 
 /// Writes an account's read position in a room.
-pub(super) fn write(node: &mut Node, now: Now, rooms: &Rooms, marker: MarkerKey, read: &ReadState) {
+pub(super) fn write(
+    node: &mut Node,
+    now: Now,
+    state: &ReplicatedState,
+    marker: MarkerKey,
+    read: &ReadState,
+) {
     let (account, room) = marker;
     let about = (room, account, MARKER_MID);
-    let before = rooms.winner(&registers::read_state(room, account).raw());
+    let before = state.winner(&registers::read_state(room, account).raw());
     let before = before.map_or_else(Hlc::default, |key| key.hlc);
     // A change cannot replace one from a clock that is far ahead, but a legacy mark counts
     // alongside it.
     let written = if node.uses_changes() && node.clock.is_within_skew(now, before) {
-        let mut all = ReadState::of(rooms, room, account);
+        let mut all = ReadState::of(state, room, account);
         all.merge(read);
         all.compact();
         node.append_change(now, before, about, &registers::read_state(room, account).change(&all))
@@ -42,7 +48,7 @@ impl Chat {
     /// is applied.
     pub(crate) fn merged_read_state(&self, event: &Event) -> Option<(MarkerKey, ReadState)> {
         let (account, read) = ReadState::from_event(event)?;
-        let mut all = ReadState::of(&self.rooms, event.room, account);
+        let mut all = ReadState::of(&self.state, event.room, account);
         all.merge(&read);
         all.compact();
         Some(((account, event.room), all))
@@ -61,7 +67,7 @@ impl Chat {
         all: ReadState,
     ) {
         self.mark_written(node, now, marker);
-        let lost = all.difference(&ReadState::with_legacy_marks(&self.rooms, marker.1, marker.0));
+        let lost = all.difference(&ReadState::with_legacy_marks(&self.state, marker.1, marker.0));
         if !lost.is_empty() {
             self.marks.hold(
                 marker,
@@ -75,7 +81,7 @@ impl Chat {
     /// Handles a marker that has reached the disk.
     pub(crate) fn mark_written(&mut self, node: &Node, now: Now, marker: MarkerKey) {
         let at = self.marks.write_at(node, now);
-        self.marks.written(&self.rooms, marker, at);
+        self.marks.written(&self.state, marker, at);
         self.changed_for(now, marker.0, marker.1);
     }
 }

@@ -176,7 +176,7 @@ impl MessageWriter<'_> {
         if bug!(ImportUnguarded) {
             return Vec::new();
         }
-        self.chat.withheld.newest_changes_except(&self.chat.rooms, self.node, Some(room), None)
+        self.chat.withheld.newest_changes_except(&self.chat.state, self.node, Some(room), None)
     }
 
     fn append(&mut self, of: &ImportedMessage, events: Vec<Event>) -> Result<(), ImportOutcome> {

@@ -59,7 +59,7 @@ fn read(context: &mut RequestContext<'_>, room: Option<Readable>, detail: Detail
     let account = context.account();
     let RequestContext { chat, node, id, request, mid, raw_request, .. } = context;
     let within = chat.withheld.shown(node.broadcast.durable());
-    let query = query(&chat.rooms, &chat.marks, account, room, Arc::clone(&within), detail);
+    let query = query(&chat.state, &chat.marks, account, room, Arc::clone(&within), detail);
     let pending = PendingActivity {
         request: *request,
         mid: *mid,
@@ -174,10 +174,10 @@ impl PendingActivity {
 /// Whether the requester can be shown a message that was read from the disk.
 pub(crate) fn can_show(context: &mut RequestContext<'_>, entry: Line) -> Option<Line> {
     let room = entry.event.room;
-    let rooms = context.rooms();
+    let state = context.state();
     let is_shown = !entry.event.is_update()
-        && !rooms.is_account_erased(entry.event.actor)
-        && is_retained(&entry.event, rooms.cutoff_ms(room))
+        && !state.is_account_erased(entry.event.actor)
+        && is_retained(&entry.event, state.cutoff_ms(room))
         && (context.chat.access().may_read(context.clock_ms(), context.account(), room)
             || bug!(ActivityWithoutAccess));
     context
@@ -216,7 +216,7 @@ fn respond_with_page(
         }
         last_key = Some(item.key);
         let mut listed = ActivityItem::new(item.kind, item.message, entry);
-        listed.room_name = context.rooms().name(item.message.room).map(str::to_owned);
+        listed.room_name = context.state().name(item.message.room).map(str::to_owned);
         listed.is_unread = item.is_unread;
         listed.new_replies = u8::try_from(item.new_replies).unwrap_or(u8::MAX);
         page.items.push(listed);

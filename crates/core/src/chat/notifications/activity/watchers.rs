@@ -224,7 +224,7 @@ pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: 
             let members = chat
                 .activity
                 .watching_accounts()
-                .filter(|account| chat.rooms.is_member(*room, *account));
+                .filter(|account| chat.state.is_member(*room, *account));
             members
                 .collect::<Vec<_>>()
                 .into_iter()
@@ -259,7 +259,7 @@ pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: 
             (_, kinds::ERASED_ACCOUNT | kinds::OWNER) => activity.changed_for_all(None),
             (_, kinds::ACTIVITY_USED) => {
                 activity.changed_for_all(None);
-                for room in chat.rooms.sums().map(|(room, _)| room).collect::<Vec<_>>() {
+                for room in chat.state.sums().map(|(room, _)| room).collect::<Vec<_>>() {
                     chat.changed(now, room);
                 }
                 // Compaction indexes the older messages.
@@ -289,7 +289,7 @@ fn start_reads(chat: &mut Chat, node: &mut Node) {
         let token = chat.sessions.read_token();
         node.emit(Output::Read(
             token,
-            query(&chat.rooms, &chat.marks, read.account, read.room, within, detail),
+            query(&chat.state, &chat.marks, read.account, read.room, within, detail),
         ));
         chat.activity.reads.insert(token, read);
     }

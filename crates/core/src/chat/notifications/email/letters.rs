@@ -61,16 +61,16 @@ impl Letter {
         key: &TokenKey,
         now_ms: u64,
     ) -> Option<(Job, Draft)> {
-        let rooms = context.rooms;
-        let language_of = |account: &AccountId| email_preferences(rooms, *account).language;
+        let state = context.state;
+        let language_of = |account: &AccountId| email_preferences(state, *account).language;
         let name_of = |account: &AccountId| {
             let name =
-                rooms.registered_name(*account).map(str::to_owned).or_else(|| rooms.nick(*account));
-            name.filter(|_| !rooms.is_account_deleted(*account))
+                state.registered_name(*account).map(str::to_owned).or_else(|| state.nick(*account));
+            name.filter(|_| !state.is_account_deleted(*account))
         };
         let (to, language, content) = match &self {
             Self::Confirmation { account, pending } => {
-                pending_address(rooms, now_ms, *account).filter(|current| current == pending)?;
+                pending_address(state, now_ms, *account).filter(|current| current == pending)?;
                 let name = name_of(account)?;
                 let secret = pending.secret(key, CONFIRMATIONS, *account);
                 let content = EmailContent::Confirmation { name, secret };
@@ -82,15 +82,15 @@ impl Letter {
             }
             Self::Reset { account, minute } => {
                 let target = ResetTarget { name: name_of(account)?, account: *account };
-                let secret = reset_secret(rooms, key, now_ms, &target, *minute)?;
+                let secret = reset_secret(state, key, now_ms, &target, *minute)?;
                 let content = EmailContent::Reset { name: target.name, secret };
-                (confirmed_address(rooms, *account)?.address, language_of(account), content)
+                (confirmed_address(state, *account)?.address, language_of(account), content)
             }
             Self::Invitation { to, secret, language, .. } => {
                 let creator =
-                    inviter(context.rooms, context.invitations, key, now_ms, secret).ok()?;
+                    inviter(context.state, context.invitations, key, now_ms, secret).ok()?;
                 let inviter =
-                    user_profile(context.rooms, context.presence, now_ms, creator).label();
+                    user_profile(context.state, context.presence, now_ms, creator).label();
                 let content = EmailContent::Invitation { inviter, secret: secret.clone() };
                 (to.clone(), language.clone(), content)
             }

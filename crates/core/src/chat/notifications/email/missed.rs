@@ -8,21 +8,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::Emails;
-use super::{Draft, EmailContent, Job, MissedMessage, retry_delay};
+use super::{Draft, EmailContent, Emails, Job, MissedMessage, retry_delay};
 use crate::bugs::bug;
 use crate::chat::features::account::email::{
     UNSUBSCRIPTIONS, confirmed_address, email_preferences,
 };
 use crate::chat::features::account::notifications::preferences_of;
-use crate::chat::notifications::Context;
-use crate::chat::notifications::Effect;
 use crate::chat::notifications::describe::{Description, describe};
-use crate::chat::notifications::{activity, push};
+use crate::chat::notifications::{Context, Effect, activity, push};
 use crate::chat::registers;
 use crate::chat::registers::values::{SentEmails, StoredAddress};
 use crate::chat::registers::{EMAIL, NOTIFICATIONS};
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::io::Output;
 use crate::node::Node;
 use crate::node::setting_table::{EMAIL_DELAY, EMAIL_HOST, EMAIL_INCLUDE_TEXT};
@@ -79,9 +76,9 @@ struct Reading {
 }
 
 impl Missed {
-    pub(super) fn load(rooms: &Rooms, now: Time) -> Self {
+    pub(super) fn load(state: &ReplicatedState, now: Time) -> Self {
         let mut missed = Self::default();
-        for (.., account) in rooms.features_everywhere(EMAIL).filter(|_| !bug!(EmailForgotten)) {
+        for (.., account) in state.features_everywhere(EMAIL).filter(|_| !bug!(EmailForgotten)) {
             missed.plan(account, now, 0);
         }
         missed
@@ -130,29 +127,29 @@ fn turn_ms(node: &Node, account: AccountId) -> u64 {
 }
 
 /// The address of an account that wants these emails.
-fn subscriber(rooms: &Rooms, account: AccountId) -> Option<StoredAddress> {
-    confirmed_address(rooms, account).filter(|_| email_preferences(rooms, account).sends_missed)
+fn subscriber(state: &ReplicatedState, account: AccountId) -> Option<StoredAddress> {
+    confirmed_address(state, account).filter(|_| email_preferences(state, account).sends_missed)
 }
 
-fn addressees(rooms: &Rooms, message: &Event) -> Vec<AccountId> {
+fn addressees(state: &ReplicatedState, message: &Event) -> Vec<AccountId> {
     let room = message.room;
-    if let Some(other) = rooms.direct_with(room, message.actor) {
+    if let Some(other) = state.direct_with(room, message.actor) {
         vec![other]
     } else if room.is_conversation()
         || message.details().attention.room_mention == Some(RoomMention::Channel)
     {
-        rooms.members(room).collect()
+        state.members(room).collect()
     } else {
         message.trailing_fields().mentions
     }
 }
 
 fn direct_messages(context: &mut Context<'_>, node: &Node, account: AccountId) -> Query {
-    let groups = context.rooms.memberships(account).filter(|room| room.is_conversation());
-    let read = |room| (room, context.marks.read_state(context.rooms, (account, room)).to_vector());
+    let groups = context.state.memberships(account).filter(|room| room.is_conversation());
+    let read = |room| (room, context.marks.read_state(context.state, (account, room)).to_vector());
     Query::Waiting {
         account,
-        rooms: context.rooms.directs(account).chain(groups).map(read).collect(),
+        rooms: context.state.directs(account).chain(groups).map(read).collect(),
         within: context.withheld.shown(node.broadcast.durable()),
         limit: READ_MAX,
         bytes_max: READ_BYTES_MAX,
@@ -171,7 +168,7 @@ impl Emails {
     /// Plans checks for new messages, and for users whose quiet hours have changed.
     pub(in crate::chat) fn on_persisted(
         &mut self,
-        rooms: &Rooms,
+        state: &ReplicatedState,
         node: &Node,
         now: Now,
         batch: &Batch,
@@ -187,7 +184,7 @@ impl Emails {
             .map(|entry| &entry.event)
         {
             let (accounts, wait_ms) = if event.identity().is_some() {
-                (addressees(rooms, event), (event.hlc.ms() + delay_ms(node)).saturating_sub(now_ms))
+                (addressees(state, event), (event.hlc.ms() + delay_ms(node)).saturating_sub(now_ms))
             } else if event.kind == Change::KIND && Change::feature_of(&event.body) == NOTIFICATIONS
             {
                 (vec![event.actor], 0)
@@ -195,7 +192,7 @@ impl Emails {
                 continue;
             };
             for account in
-                accounts.into_iter().filter(|account| subscriber(rooms, *account).is_some())
+                accounts.into_iter().filter(|account| subscriber(state, *account).is_some())
             {
                 self.missed.plan_in(account, now, wait_ms);
             }
@@ -212,13 +209,13 @@ impl Emails {
             return missed.insert(account, Check { next: turn, ..check });
         }
         // The end of an attempt plans the next check.
-        if subscriber(context.rooms, account).is_none() || self.is_sending_missed(account) {
+        if subscriber(context.state, account).is_none() || self.is_sending_missed(account) {
             return;
         }
         let within = context.withheld.shown(node.broadcast.durable());
         let page =
             Detail::Page { filter: ActivityFilter::Unread, before: Key::MAX, limit: READ_MAX };
-        let query = activity::query(context.rooms, context.marks, account, None, within, page);
+        let query = activity::query(context.state, context.marks, account, None, within, page);
         let token = context.reads.next_token();
         self.missed.reading =
             Some(Reading { token, account, failures: check.failures, mentions: Vec::new() });
@@ -271,13 +268,13 @@ impl Emails {
         account: AccountId,
         mut lines: Vec<Line>,
     ) -> Option<(Job, Draft)> {
-        let rooms = context.rooms;
+        let state = context.state;
         let now_ms = node.clock.client_time_ms(now);
-        let stored = subscriber(rooms, account)?;
-        let sent = rooms.get(registers::sent_emails(account)).unwrap_or_default();
-        let since_ms = rooms.written_ms(registers::email_address(account));
+        let stored = subscriber(state, account)?;
+        let sent = state.get(registers::sent_emails(account)).unwrap_or_default();
+        let since_ms = state.written_ms(registers::email_address(account));
         lines.retain(|line| line.event.hlc.ms() >= since_ms && !sent.covers(line.key()));
-        let quiet = preferences_of(rooms, account);
+        let quiet = preferences_of(state, account);
         if !lines.is_empty() && quiet.is_quiet(now_ms) {
             self.missed.plan_in(account, now, quiet.next_change_ms(now_ms)? - now_ms);
             return None;
@@ -299,7 +296,7 @@ impl Emails {
             return None;
         }
 
-        let preferences = email_preferences(context.rooms, account);
+        let preferences = email_preferences(context.state, account);
         let includes_text = preferences.includes_text
             && node.settings.stored.switch(EMAIL_INCLUDE_TEXT) != Some(false);
         let listed = |line: &Line| {
@@ -328,7 +325,7 @@ impl Emails {
     /// Records that these messages need no further attempt by any server.
     pub(super) fn record(
         &mut self,
-        rooms: &Rooms,
+        state: &ReplicatedState,
         node: &Node,
         now: Now,
         account: AccountId,
@@ -336,7 +333,7 @@ impl Emails {
     ) -> Effect {
         let register = registers::sent_emails(account);
         let at_ms = node.clock.client_time_ms(now);
-        let mut newest = [&rooms.get(register).unwrap_or_default().newest, keys].concat();
+        let mut newest = [&state.get(register).unwrap_or_default().newest, keys].concat();
         newest.sort_unstable_by(|one, other| other.cmp(one));
         let mut logs = BTreeSet::new();
         newest.retain(|key| key.hlc.ms() + AGE_MAX_MS >= at_ms && logs.insert(key.origin));

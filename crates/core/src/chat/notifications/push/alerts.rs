@@ -113,7 +113,7 @@ impl Pushes {
             accounts.extend(followers.iter().chain(&message.mentions));
             if message.details.attention.room_mention.is_some() {
                 let watching = context.activity.watching_accounts();
-                accounts.extend(watching.filter(|account| context.rooms.is_member(room, *account)));
+                accounts.extend(watching.filter(|account| context.state.is_member(room, *account)));
             }
         }
         let now_ms = node.clock.client_time_ms(now);
@@ -133,7 +133,7 @@ impl Pushes {
             .into_iter()
             .filter(is_alerted)
             .flat_map(|account| context.activity.watchers_of(account));
-        let alert = Alert::new(line.clone(), context.rooms.name(room).map(str::to_owned), *round);
+        let alert = Alert::new(line.clone(), context.state.name(room).map(str::to_owned), *round);
         Effect::Alert { sessions: sessions.collect(), alert }
     }
 }

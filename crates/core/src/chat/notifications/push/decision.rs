@@ -78,7 +78,7 @@ impl Pushes {
             return None;
         }
         let mut all =
-            subscriptions(context.rooms, recipient.account).map(|(_, subscription)| subscription);
+            subscriptions(context.state, recipient.account).map(|(_, subscription)| subscription);
         let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
         if subscription.is_ntfy() && urgent_round.is_none() {
             return None;

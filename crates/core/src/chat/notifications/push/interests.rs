@@ -8,7 +8,7 @@ use super::rules::Message;
 use crate::chat::features::account::push::{notifies_all_by_default, notify_all_rooms};
 use crate::chat::features::account::settings::{Setting, settings_of};
 use crate::chat::registers::PUSH_SUBSCRIPTION;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::store::LoadedState;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::attention::RoomMention;
@@ -26,13 +26,13 @@ pub(crate) struct Interests {
 }
 
 impl Interests {
-    pub(super) fn load(rooms: &Rooms, loaded: &LoadedState) -> Self {
+    pub(super) fn load(state: &ReplicatedState, loaded: &LoadedState) -> Self {
         let mut interests = Self::default();
         for register in &loaded.registers {
             if let (RegisterKey::Feature(PUSH_SUBSCRIPTION, ..), Register::Feature { by, .. }) =
                 register
             {
-                interests.add_subscriber(rooms, *by);
+                interests.add_subscriber(state, *by);
             }
         }
         interests
@@ -42,25 +42,25 @@ impl Interests {
         self.subscribers.is_empty()
     }
 
-    pub(crate) fn add_subscriber(&mut self, rooms: &Rooms, account: AccountId) {
+    pub(crate) fn add_subscriber(&mut self, state: &ReplicatedState, account: AccountId) {
         if self.subscribers.insert(account) {
-            self.update(rooms, account);
+            self.update(state, account);
         }
     }
 
     /// Adds an account's current settings, if it is a subscriber.
-    pub(crate) fn update(&mut self, rooms: &Rooms, account: AccountId) {
+    pub(crate) fn update(&mut self, state: &ReplicatedState, account: AccountId) {
         if !self.subscribers.contains(&account) {
             return;
         }
-        for setting in settings_of(rooms, account).settings {
+        for setting in settings_of(state, account).settings {
             let Setting::Word(word) = setting else { continue };
             self.words.insert(&word);
             if let Some(number) = self.words.number(&word) {
                 self.by_word.entry(number).or_default().insert(account);
             }
         }
-        for room in notify_all_rooms(rooms, account).unwrap_or_default().rooms {
+        for room in notify_all_rooms(state, account).unwrap_or_default().rooms {
             self.by_room.entry(room).or_default().insert(account);
         }
     }
@@ -84,24 +84,24 @@ impl Interests {
     /// The subscribers whom a message may notify.
     pub(super) fn candidates(
         &self,
-        rooms: &Rooms,
+        state: &ReplicatedState,
         decoded: &Message<'_>,
         followers: &[AccountId],
     ) -> BTreeSet<AccountId> {
         let message = &*decoded.line.event;
         let mut accounts = BTreeSet::new();
-        if let Some(other) = rooms.direct_with(message.room, message.actor) {
+        if let Some(other) = state.direct_with(message.room, message.actor) {
             accounts.insert(other);
         } else if decoded.details.attention.room_mention == Some(RoomMention::Channel)
-            || notifies_all_by_default(rooms, message.room)
+            || notifies_all_by_default(state, message.room)
         {
-            accounts.extend(rooms.members(message.room));
+            accounts.extend(state.members(message.room));
         } else {
             let words = self.words_in(message);
             let lists = words.iter().filter_map(|word| self.by_word.get(word));
             accounts.extend(lists.chain(self.by_room.get(&message.room)).flatten());
             accounts.extend(decoded.mentions.iter().chain(followers));
-            accounts.retain(|account| rooms.is_member(message.room, *account));
+            accounts.retain(|account| state.is_member(message.room, *account));
         }
         accounts.retain(|account| self.subscribers.contains(account));
         accounts

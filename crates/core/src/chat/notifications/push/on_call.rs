@@ -10,9 +10,9 @@ use crate::chat::features::account::settings::{Setting, settings_of};
 use crate::chat::features::room::paging::{Fallback, Reach};
 use crate::chat::notifications::Context;
 use crate::chat::presence::Presence;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::account_kinds::Ability;
 use crate::chat::sessions::rooms::live_access::LiveAccess;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::account_kinds::Ability;
 use crate::types::id::{AccountId, RoomId};
 
 #[derive(Clone, Copy, Debug)]
@@ -37,7 +37,7 @@ pub(crate) struct OnCallTeam {
 
 /// What decides whether an alert of one webhook reaches someone.
 struct Rule<'a> {
-    rooms: &'a Rooms,
+    state: &'a ReplicatedState,
     access: &'a LiveAccess<'a>,
     presence: &'a Presence,
     pushes: &'a Pushes,
@@ -48,23 +48,23 @@ struct Rule<'a> {
 
 impl Rule<'_> {
     fn reach(&self, account: AccountId) -> Reach {
-        let Self { rooms, now_ms, room, .. } = *self;
-        let is_in_room = rooms.account_kind(account).can(Ability::BePaged)
-            && check_active(rooms, now_ms, account, Scope::Login).is_ok()
-            && rooms.is_member(room, account)
+        let Self { state, now_ms, room, .. } = *self;
+        let is_in_room = state.account_kind(account).can(Ability::BePaged)
+            && check_active(state, now_ms, account, Scope::Login).is_ok()
+            && state.is_member(room, account)
             && self.access.check(now_ms, account, room, Permission::Watch).is_ok();
         if !is_in_room {
             return Reach::NotInRoom;
         }
-        let settings = settings_of(rooms, account).settings;
-        let preferences = preferences_of(rooms, account);
+        let settings = settings_of(state, account).settings;
+        let preferences = preferences_of(state, account);
         let is_quiet = preferences.is_quiet(now_ms) || settings.contains(&Setting::Muted(room));
         if settings.contains(&Setting::Ignored(self.webhook))
             || (preferences.silences_urgent && is_quiet)
         {
             return Reach::Silenced;
         }
-        let all = subscriptions(rooms, account).map(|(_, subscription)| subscription);
+        let all = subscriptions(state, account).map(|(_, subscription)| subscription);
         let mut live: Vec<_> =
             all.filter(|subscription| self.pushes.allows(subscription)).collect();
         let has_subscription = !live.is_empty();
@@ -77,7 +77,7 @@ impl Rule<'_> {
             Reach::Session
         } else if has_subscription {
             Reach::Failing
-        } else if ntfy::is_set_up(rooms, account) {
+        } else if ntfy::is_set_up(state, account) {
             Reach::NtfyEnded
         } else {
             Reach::Nothing
@@ -86,12 +86,12 @@ impl Rule<'_> {
 
     fn team(&self, group: &str) -> OnCallTeam {
         let members_of = |group: &str| {
-            let accounts = self.rooms.user_group_members(group).into_iter();
+            let accounts = self.state.user_group_members(group).into_iter();
             accounts
                 .map(|account| Member { account, reach: self.reach(account) })
                 .collect::<Vec<_>>()
         };
-        let fallback = self.rooms.fallback(group);
+        let fallback = self.state.fallback(group);
         let fallback_members =
             fallback.as_ref().map(|to| members_of(&to.group)).unwrap_or_default();
         OnCallTeam { members: members_of(group), fallback, fallback_members }
@@ -106,8 +106,8 @@ impl OnCallTeam {
         webhook: AccountId,
         group: &str,
     ) -> Self {
-        let Chat { rooms, presence, pushes, .. } = chat;
-        Rule { rooms, access: &chat.access(), presence, pushes, now_ms, room, webhook }.team(group)
+        let Chat { state, presence, pushes, .. } = chat;
+        Rule { state, access: &chat.access(), presence, pushes, now_ms, room, webhook }.team(group)
     }
 
     pub(super) fn in_context(
@@ -116,9 +116,9 @@ impl OnCallTeam {
         now_ms: u64,
         source: super::open_alerts::Source<'_>,
     ) -> Self {
-        let Context { rooms, access, presence, .. } = context;
+        let Context { state, access, presence, .. } = context;
         let super::open_alerts::Source { room, webhook, group } = source;
-        Rule { rooms, access, presence, pushes, now_ms, room, webhook }.team(group)
+        Rule { state, access, presence, pushes, now_ms, room, webhook }.team(group)
     }
 
     pub(crate) fn everyone(&self) -> impl Iterator<Item = &Member> {

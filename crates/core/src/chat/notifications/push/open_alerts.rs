@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use crate::bugs::bug;
 use crate::chat::registers::{self, PAGED_GROUP};
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::request::disk_reads::PendingReads;
+use crate::chat::state::ReplicatedState;
 use crate::io::Output;
 use crate::node::Node;
 use crate::store::{Batch, Committed, Query, Rows, is_retained};
@@ -109,9 +109,9 @@ impl OpenAlerts {
     }
 
     /// Plans to read all, once the cluster may have any.
-    pub(super) fn plan_load(&mut self, rooms: &Rooms, now: Time) {
+    pub(super) fn plan_load(&mut self, state: &ReplicatedState, now: Time) {
         let is_unread = !self.is_loaded && self.reading.is_none();
-        if is_unread && rooms.features(PAGED_GROUP, RoomId::cluster()).next().is_some() {
+        if is_unread && state.features(PAGED_GROUP, RoomId::cluster()).next().is_some() {
             self.read_at.get_or_insert(now);
             self.is_loaded = bug!(AlertForgotten);
         }
@@ -119,12 +119,12 @@ impl OpenAlerts {
 
     pub(super) fn on_persisted(
         &mut self,
-        rooms: &Rooms,
+        state: &ReplicatedState,
         now: Time,
         batch: &Batch,
         committed: &Committed,
     ) {
-        self.plan_load(rooms, now);
+        self.plan_load(state, now);
         // A message can arrive before the registers of its webhook.
         let events = batch.entries.iter().map(|entry| &entry.event);
         let posted = events.filter(|event| event.actor.is_webhook() && event.is_alert());
@@ -132,7 +132,7 @@ impl OpenAlerts {
         let annotated = committed.annotated.keys().copied().filter(|message| {
             self.open.contains_key(message)
                 || (message.account.is_webhook()
-                    && rooms.has(registers::paged_group(message.account)))
+                    && state.has(registers::paged_group(message.account)))
         });
         let changed: Vec<_> = posted.chain(annotated).collect();
         if !changed.is_empty() {
@@ -203,11 +203,11 @@ impl OpenAlerts {
     }
 
     /// Drops those that have paged for a day, or whose messages are gone.
-    pub(super) fn expire(&mut self, rooms: &Rooms, now: Time, now_ms: u64) {
+    pub(super) fn expire(&mut self, state: &ReplicatedState, now: Time, now_ms: u64) {
         self.open.retain(|message, alert| {
             now_ms.saturating_sub(alert.content.fired_ms) < PAGES_FOR_MS
-                && is_retained(&alert.line.event, rooms.cutoff_ms(message.room))
-                && !rooms.is_account_erased(message.account)
+                && is_retained(&alert.line.event, state.cutoff_ms(message.room))
+                && !state.is_account_erased(message.account)
         });
         if self.is_truncated && self.open.len() < OPEN_MAX / 2 {
             self.is_truncated = false;

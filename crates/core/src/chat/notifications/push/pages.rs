@@ -267,7 +267,7 @@ impl Check<'_> {
         }
         let account = member.account;
         let target = |subscription| Target { account, subscription, webhook: source.webhook };
-        for (_, subscription) in subscriptions(self.context.rooms, account) {
+        for (_, subscription) in subscriptions(self.context.state, account) {
             let target = target(subscription.id());
             if self.pushes.allows(&subscription)
                 && due.is_owed(target, &self.pushes.notices, self.now_ms)
@@ -280,7 +280,7 @@ impl Check<'_> {
             if due.is_owed(target, &self.pushes.pages.alerted, self.now_ms)
                 && due.can_show(self.context, self.node)
             {
-                let room = self.context.rooms.name(source.room).map(str::to_owned);
+                let room = self.context.state.name(source.room).map(str::to_owned);
                 let alert = Alert::new(due.newest.line.clone(), room, due.round(self.now_ms));
                 let effect = Effect::Alert { sessions: vec![session], alert };
                 self.alerts.push((target, effect, due.notices(target, self.now_ms)));
@@ -318,7 +318,7 @@ impl Pushes {
             return Vec::new();
         }
         let now_ms = node.clock.client_time_ms(now);
-        self.open_alerts.expire(context.rooms, now.time, now_ms);
+        self.open_alerts.expire(context.state, now.time, now_ms);
         self.pages.check_at = (!self.open_alerts.is_empty()).then(|| now.time + CHECK_INTERVAL);
         // It may still lack acknowledgements, and changes of the groups.
         if node.state() == ServerState::CatchingUp {

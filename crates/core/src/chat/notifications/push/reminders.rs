@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use super::Pushes;
 use super::rules::Message;
-use crate::chat::notifications::Context;
-use crate::chat::notifications::Effect;
+use crate::chat::notifications::{Context, Effect};
 
 use crate::bugs::bug;
 use crate::chat::registers;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::io::{Output, Severity};
 use crate::node::Node;
 use crate::store::{Query, Rows};
@@ -73,9 +72,9 @@ impl Reminders {
     }
 
     /// Plans to read the stored urgent messages, once the cluster may have any.
-    pub(super) fn plan_load(&mut self, rooms: &Rooms, now: Time) {
+    pub(super) fn plan_load(&mut self, state: &ReplicatedState, now: Time) {
         if self.load == Load::Unneeded
-            && rooms.has(registers::activity_used())
+            && state.has(registers::activity_used())
             && !bug!(ReminderForgotten)
         {
             self.load = Load::Due(now);

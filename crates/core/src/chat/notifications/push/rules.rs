@@ -119,25 +119,25 @@ impl<'a> Message<'a> {
         if let Some((occasion, due_ms)) = recipient.plan {
             let is_wanted = match occasion {
                 Occasion::NotSent => {
-                    check_active(context.rooms, now_ms, account, Scope::Login).is_ok()
+                    check_active(context.state, now_ms, account, Scope::Login).is_ok()
                 }
                 _ => {
-                    is_retained(event, context.rooms.cutoff_ms(event.room))
-                        && !context.rooms.is_account_erased(event.actor)
-                        && check_active(context.rooms, now_ms, account, Scope::Login).is_ok()
+                    is_retained(event, context.state.cutoff_ms(event.room))
+                        && !context.state.is_account_erased(event.actor)
+                        && check_active(context.state, now_ms, account, Scope::Login).is_ok()
                         && context.access.may_read(now_ms, account, event.room)
                         && !context.activity.has_ended_reminder(account, self.line, due_ms)
                 }
             };
-            let is_quiet = preferences_of(context.rooms, account).is_quiet(now_ms);
+            let is_quiet = preferences_of(context.state, account).is_quiet(now_ms);
             return (is_wanted && !is_quiet && now_ms <= due_ms + AGE_MAX_MS)
                 .then_some(Reason::Activity);
         }
         let is_reminder = round.is_some_and(|round| round > 0);
         if self.is_too_old(now_ms, medium, round.is_some())
             || (!is_reminder && self.is_seen(context, account, keys) && !bug!(PushRead))
-            || (!is_retained(event, context.rooms.cutoff_ms(event.room)) && !bug!(PushExpired))
-            || (context.rooms.is_account_erased(event.actor) && !bug!(PushDeleted))
+            || (!is_retained(event, context.state.cutoff_ms(event.room)) && !bug!(PushExpired))
+            || (context.state.is_account_erased(event.actor) && !bug!(PushDeleted))
             || (!has_access(context, now_ms, medium, account, event.room)
                 && !bug!(PushWithoutAccess))
         {
@@ -158,13 +158,13 @@ impl<'a> Message<'a> {
     ) -> Option<Reason> {
         let event = &*self.line.event;
         let account = recipient.account;
-        let Settings { settings } = settings_of(context.rooms, account);
+        let Settings { settings } = settings_of(context.state, account);
         let is_own = event.actor == account && !bug!(PushOwn);
         let is_blocked = settings.contains(&Setting::Ignored(event.actor)) && !bug!(PushBlocked);
         if is_own || is_blocked {
             return None;
         }
-        let preferences = preferences_of(context.rooms, account);
+        let preferences = preferences_of(context.state, account);
         let is_quiet = preferences.is_quiet(now_ms) && !bug!(PushQuiet);
         let is_muted = settings.contains(&Setting::Muted(event.room)) && !bug!(PushMuted);
         let attention = &self.details.attention;
@@ -183,14 +183,14 @@ impl<'a> Message<'a> {
         } else if is_muted {
             None
         } else if recipient.follows_thread
-            || (mentions_room && context.rooms.is_member(event.room, account))
+            || (mentions_room && context.state.is_member(event.room, account))
         {
             Some(Reason::Activity)
-        } else if context.rooms.has_direct(event.room) || interests.is_highlighted(event, &settings)
+        } else if context.state.has_direct(event.room) || interests.is_highlighted(event, &settings)
         {
             Some(Reason::Highlight)
         } else {
-            let wants_all = notifies_all(context.rooms, account, event.room) || bug!(PushUnwanted);
+            let wants_all = notifies_all(context.state, account, event.room) || bug!(PushUnwanted);
             (wants_all && !attention.is_thread_only).then_some(Reason::Room)
         }
     }
@@ -200,8 +200,8 @@ impl<'a> Message<'a> {
     fn is_seen(&self, context: &Context<'_>, account: AccountId, keys: &[Key]) -> bool {
         let room = self.line.event.room;
         let is_in_room = !self.details.attention.is_thread_only || bug!(ThreadReadWithRoom);
-        let membership = context.rooms.membership(room, account);
-        let joined = membership.filter(|_| context.rooms.is_member(room, account));
+        let membership = context.state.membership(room, account);
+        let joined = membership.filter(|_| context.state.is_member(room, account));
         joined.is_some_and(|(joined, _)| keys.iter().any(|key| *key <= joined))
             || (is_in_room && is_read(context, account, room, keys))
             || context.activity.has_seen(account, self.line)
@@ -232,7 +232,7 @@ pub(super) fn is_read(
     room: RoomId,
     keys: &[Key],
 ) -> bool {
-    let read = context.marks.read_state(context.rooms, (account, room));
+    let read = context.marks.read_state(context.state, (account, room));
     let seen = read.to_vector();
     keys.iter().any(|key| *key <= read.since() || seen.covers(key.event()))
 }
@@ -247,10 +247,10 @@ fn has_access(
 ) -> bool {
     let is_in_room = || {
         let is_watching = medium == Medium::Alert && context.presence.is_in(room, account);
-        context.rooms.name(room).is_some()
-            && (context.rooms.is_member(room, account) || is_watching)
+        context.state.name(room).is_some()
+            && (context.state.is_member(room, account) || is_watching)
             && context.access.check(now_ms, account, room, Permission::Watch).is_ok()
     };
-    check_active(context.rooms, now_ms, account, Scope::Login).is_ok()
-        && (context.rooms.direct_with(room, account).is_some() || is_in_room())
+    check_active(context.state, now_ms, account, Scope::Login).is_ok()
+        && (context.state.direct_with(room, account).is_some() || is_in_room())
 }

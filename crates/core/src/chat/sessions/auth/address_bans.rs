@@ -13,9 +13,9 @@ use std::net::IpAddr;
 
 use crate::chat::Chat;
 use crate::chat::accounts::cache::AccountCache;
-use crate::chat::rooms::bans::{ADDRESS_BAN_MS, AddressBan};
-use crate::chat::rooms::members;
 use crate::chat::sessions::rooms::live_access::LiveAccess;
+use crate::chat::state::bans::{ADDRESS_BAN_MS, AddressBan};
+use crate::chat::state::members;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::token::AddressHash;
 use crate::wire::frame::RawEphemeral;
@@ -91,7 +91,7 @@ impl LiveAccess<'_> {
     /// Admission by a moderator overrides this.
     pub(crate) fn is_address_banned(&self, now_ms: u64, room: RoomId, account: AccountId) -> bool {
         self.address_banned_since(now_ms, room, account).is_some()
-            && !members::was_admitted(self.rooms, room, account)
+            && !members::was_admitted(self.state, room, account)
     }
 
     /// The time of the address ban that applies to the account, ignoring admission, in Unix
@@ -108,10 +108,10 @@ impl LiveAccess<'_> {
         }
         let address = self.addresses.of(account)?;
         let bans = self
-            .rooms
+            .state
             .address_bans
             .of(room, address)
-            .filter_map(|banned| AddressBan::stored(self.rooms, now_ms, room, banned));
+            .filter_map(|banned| AddressBan::stored(self.state, now_ms, room, banned));
         let held = bans.filter(|address_ban| address_ban.applies_to(now_ms, address, account));
         held.map(|address_ban| address_ban.since_ms).max()
     }
@@ -129,7 +129,7 @@ impl Chat {
     ) -> Option<AddressBan> {
         let now =
             self.addresses.of(account).map(|address| AddressBan { address, since_ms: now_ms });
-        let before = AddressBan::stored(&self.rooms, now_ms, room, account);
+        let before = AddressBan::stored(&self.state, now_ms, room, account);
         let is_there = |before: &AddressBan| now.is_none_or(|now| now.address == before.address);
         before.filter(|before| before.is_active(now_ms) && is_there(before)).or(now)
     }
@@ -139,8 +139,8 @@ impl Chat {
 mod tests {
     use super::*;
     use crate::chat::registers::BANS;
-    use crate::chat::rooms::Rooms;
-    use crate::chat::rooms::bans::AddressBanIndex;
+    use crate::chat::state::ReplicatedState;
+    use crate::chat::state::bans::AddressBanIndex;
     use crate::store::register::{Register, RegisterKey};
     use crate::types::event::Merge;
     use crate::types::time::Key;
@@ -178,7 +178,7 @@ mod tests {
 
     #[test]
     fn index_tracks_banned_addresses_until_lifted() {
-        let mut rooms = Rooms::default();
+        let mut state = ReplicatedState::default();
         let room = RoomId::new(7);
         let pat = AccountId::new(5);
         let address_ban = AddressBan { address: address("10.0.0.1"), since_ms: NOW_MS };
@@ -186,13 +186,13 @@ mod tests {
             let value = postcard::to_allocvec(&(until, until.map(|_| address_ban))).unwrap();
             let key = Key { seq, ..Key::MIN };
             let value = Register::Feature { key, merge: Merge::Last, value, by: pat };
-            rooms.write_for_tests(RegisterKey::Feature(BANS, room, pat.bits()), value);
-            rooms.address_bans.of(room, address_ban.address).collect::<Vec<_>>()
+            state.write_for_tests(RegisterKey::Feature(BANS, room, pat.bits()), value);
+            state.address_bans.of(room, address_ban.address).collect::<Vec<_>>()
         };
         assert_eq!(write(2, Some((0, "spam"))), [pat]);
         assert_eq!(write(1, None), [pat], "older news is none");
         assert_eq!(write(3, None), []);
-        assert_eq!(rooms.address_bans, AddressBanIndex::default());
+        assert_eq!(state.address_bans, AddressBanIndex::default());
     }
 
     fn receive(server: &mut Addresses, events: &[RawEphemeral]) {
@@ -235,13 +235,13 @@ mod tests {
         let ban =
             |ban: Option<(u64, &str)>| postcard::to_allocvec(&(ban, Some(address_ban))).unwrap();
         let read = |bytes: &[u8]| {
-            let mut rooms = Rooms::default();
+            let mut state = ReplicatedState::default();
             let room = RoomId::new(1);
             let by = AccountId::new(7);
             let value =
                 Register::Feature { key: Key::MIN, merge: Merge::Last, value: bytes.to_vec(), by };
-            rooms.write_for_tests(RegisterKey::Feature(BANS, room, by.bits()), value);
-            AddressBan::stored(&rooms, NOW_MS + 9, room, by)
+            state.write_for_tests(RegisterKey::Feature(BANS, room, by.bits()), value);
+            AddressBan::stored(&state, NOW_MS + 9, room, by)
         };
         assert_eq!(read(&ban(Some((0, "spam")))), Some(address_ban), "permanently");
         assert_eq!(read(&[ban(Some((NOW_MS + 9, "spam"))), vec![7]].concat()), Some(address_ban));

@@ -75,7 +75,7 @@ impl RequestContext<'_> {
         mut work: PasswordWork,
     ) -> Result<PasswordCheck, Refusal> {
         let account = self.account();
-        let event = self.rooms().password(account).map(|password| password.event);
+        let event = self.state().password(account).map(|password| password.event);
         let Some(session) = self.chat.sessions.all.get_mut(&self.id) else {
             return Ok(PasswordCheck::Pending);
         };
@@ -114,10 +114,10 @@ impl RequestContext<'_> {
     pub(crate) fn set_password(&mut self, hash: String, device: &str) -> Result<(), Refusal> {
         let account = self.account();
         let gone = || (ErrorReason::Forbidden, device_name_exhausted());
-        let id = self.rooms().device_named(account, device).ok_or_else(gone)?;
+        let id = self.state().device_named(account, device).ok_or_else(gone)?;
         let new = || Mid::at(self.now.wall_ms, self.node.rng.bits128());
         let event = self.mid.unwrap_or_else(new);
-        let mut changes = self.rooms().credential_changes(account);
+        let mut changes = self.state().credential_changes(account);
         changes.password.id = event;
         let stored = StoredDevice {
             name: device.to_string(),
@@ -144,20 +144,20 @@ impl RequestContext<'_> {
 
     /// Checks that the requester can set a password, and that their login is enough for that.
     pub(crate) fn require_own_password(&self) -> Result<(), Refusal> {
-        let rooms = self.rooms();
+        let state = self.state();
         let account = self.account();
-        if rooms.is_provider_managed(account) {
+        if state.is_provider_managed(account) {
             return Err(provider::password_refused());
         }
         let Some(login) = self.login() else { return Ok(()) };
         // A token from a server that lacked the second factor must not be exchanged for one that names it.
         let is_current =
-            rooms.generation(account).is_some_and(|generation| generation.id == login.password);
-        if rooms.has_second_factor(account) && !is_current {
+            state.generation(account).is_some_and(|generation| generation.id == login.password);
+        if state.has_second_factor(account) && !is_current {
             return Err(credentials_not_here());
         }
         // A new password comes with a full login, which an app password must not gain without a code.
-        if rooms.password(account).is_none() || rooms.has_second_factor(account) {
+        if state.password(account).is_none() || state.has_second_factor(account) {
             self.chat.check_scope(self.id, Scopes::FULL)?;
         }
         Ok(())
@@ -186,7 +186,7 @@ impl RequestContext<'_> {
 
     /// The name of the requesting device.
     pub(crate) fn device_name(&self) -> String {
-        let stored = self.device().and_then(|id| self.rooms().device(self.account(), id));
+        let stored = self.device().and_then(|id| self.state().device(self.account(), id));
         stored.map_or_else(|| "a device".to_string(), |(_, device)| device.name)
     }
 

@@ -9,10 +9,10 @@ use crate::chat::features::account::approval::Approvals;
 use crate::chat::features::account::second_factor::CodeGuard;
 use crate::chat::features::{FeatureUpdate as _, Refusal};
 use crate::chat::registers::{SECOND_FACTOR, Trailing, TypedKey};
-use crate::chat::rooms::logins::Generation;
 use crate::chat::sessions::connect::tokens::logged_in;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::logins::Generation;
 use crate::chat::{Chat, registers};
 use crate::store::register::RegisterKey;
 use crate::text;
@@ -79,11 +79,11 @@ impl RequestContext<'_> {
         generation: Generation,
         name: &str,
     ) -> Result<(), Refusal> {
-        let id = self.rooms().device_named(account, name);
+        let id = self.state().device_named(account, name);
         let id = id.ok_or_else(|| (ErrorReason::Forbidden, device_name_exhausted()))?;
         let stored =
             StoredDevice { name: name.into(), password: generation.id, access: DeviceAccess::Open };
-        if self.rooms().active_device(account, id).is_none_or(|(_, device)| device != stored) {
+        if self.state().active_device(account, id).is_none_or(|(_, device)| device != stored) {
             self.require_device_capacity(account, id)?;
             self.write_own_of(
                 account,
@@ -113,7 +113,7 @@ impl RequestContext<'_> {
         id: Mid,
         value: &V,
     ) -> Result<Generation, Refusal> {
-        let seen = self.rooms().generation(account).unwrap_or_default().since;
+        let seen = self.state().generation(account).unwrap_or_default().since;
         let author = Author { account, mid: None, seen };
         let key = self.change_as(author, register, value)?;
         Ok(Generation { id, since: key.hlc })
@@ -125,7 +125,7 @@ impl RequestContext<'_> {
         let register = RegisterKey::Nick(account);
         let seen = self.chat.min_timestamp(self.node, self.now, Hlc::default(), register)?;
         let mid = Mid::at(self.now.wall_ms, self.node.rng.bits128());
-        let before = self.rooms().nick(account).unwrap_or_default();
+        let before = self.state().nick(account).unwrap_or_default();
         let body = Body::Nick(Nick { nick: nick.into(), before });
         let key = self.node.append(self.now, seen, (RoomId::new(0), account, mid), &body);
         let key = key.map_err(|error| (ErrorReason::Invalid, error))?;

@@ -43,11 +43,11 @@ impl Chat {
     /// they claim one again. Otherwise their old claim would revive and beat that of the name's
     /// current holder.
     fn is_visit_due(&self, node: &Node, now: Now, account: AccountId) -> bool {
-        let keeps_name = self.rooms.has_registered(account);
-        if !node.uses_changes() || keeps_name || self.rooms.is_freed(account) {
+        let keeps_name = self.state.has_registered(account);
+        if !node.uses_changes() || keeps_name || self.state.is_freed(account) {
             return false;
         }
-        let last = self.rooms.last_used(account);
+        let last = self.state.last_used(account);
         last.is_some_and(|last| now.wall_ms >= last.ms().saturating_add(millis(VISIT_INTERVAL)))
     }
 
@@ -64,13 +64,13 @@ impl Chat {
         here.into_iter()
             .for_each(|account| self.write_guest_usage(node, now, account, GuestUsage::Now));
         let last_ms = node.clock.client_time_ms(now).saturating_sub(millis(FREED_AFTER));
-        let idle = self.rooms.guests_idle_before(Hlc::at_ms(last_ms)).take(BATCH_MAX);
+        let idle = self.state.guests_idle_before(Hlc::at_ms(last_ms)).take(BATCH_MAX);
         let idle: Vec<AccountId> = idle.collect();
         for account in idle {
             if self.is_cutoff_setter(node, now, RoomId::own(account)) {
                 // Guests who joined before visits could be recorded have none.
                 let is_in_use =
-                    self.presence.is_attached(account) || self.rooms.last_used(account).is_none();
+                    self.presence.is_attached(account) || self.state.last_used(account).is_none();
                 self.write_guest_usage(
                     node,
                     now,

@@ -106,14 +106,14 @@ impl Chat {
         };
         let mut found = Vec::new();
         let mut hashes = Vec::new();
-        for account in self.rooms.login_candidates(&login.name) {
-            let claims = self.rooms.claims_of(account, app_passwords::device_of(&login.password));
+        for account in self.state.login_candidates(&login.name) {
+            let claims = self.state.claims_of(account, app_passwords::device_of(&login.password));
             if let Some(claims) = claims.filter(|_| with_code.change.is_none()) {
                 let response = logged_in(node, account, claims, DeviceScope::Limited);
                 self.answer(node, id, response.to_item());
                 return Ok(());
             }
-            let Some(password) = self.rooms.stored_password(account) else { continue };
+            let Some(password) = self.state.stored_password(account) else { continue };
             hashes.push(password.hash.to_string());
             found.push(known_by(account, password.event));
         }
@@ -229,7 +229,7 @@ impl Chat {
             return Err(wrong_credentials(*request));
         };
         // The password may have changed during the check.
-        if self.rooms.stored_password(account).is_none_or(|password| password.event != event) {
+        if self.state.stored_password(account).is_none_or(|password| password.event != event) {
             return Err(wrong_credentials(*request));
         }
         let from = self.sessions.address_of(id);

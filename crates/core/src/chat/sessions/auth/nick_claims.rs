@@ -89,10 +89,10 @@ impl RequestContext<'_> {
         }
         self.require_free_nick(name)?;
         let account = self.account();
-        let rooms = self.rooms();
-        let before = rooms.wanted_nick(account).map(str::to_string);
-        let requested_nick = rooms.nick_request(account).map(|(key, _)| key.event());
-        let is_freed = rooms.is_freed(account);
+        let state = self.state();
+        let before = state.wanted_nick(account).map(str::to_string);
+        let requested_nick = state.nick_request(account).map(|(key, _)| key.event());
+        let is_freed = state.is_freed(account);
         let is_news = before.as_deref() != Some(name) || is_freed;
         let event = match requested_nick {
             Some(requested_nick) if !is_news && self.is_caught_up() => requested_nick,
@@ -116,7 +116,7 @@ impl RequestContext<'_> {
         if self.is_claiming(name) {
             return self.claim_nick(name);
         }
-        let requested_nick = self.rooms().nick_request(self.account());
+        let requested_nick = self.state().nick_request(self.account());
         let requested_nick = requested_nick
             .filter(|(_, requested_nick)| *requested_nick == name)
             .map(|(key, _)| key.event());
@@ -150,7 +150,7 @@ impl RequestContext<'_> {
         self.mid = mid;
         let account = self.account();
         if taken? == ClaimStatus::Pending {
-            let event = self.rooms().password(account).map(|password| password.event);
+            let event = self.state().password(account).map(|password| password.event);
             let done = match proved {
                 PasswordCheck::NewHash(hash) => PasswordDone::Hashed(hash.clone()),
                 PasswordCheck::Correct | PasswordCheck::Pending => PasswordDone::Matched(0),
@@ -165,7 +165,7 @@ impl RequestContext<'_> {
         self.chat.send_nick(self.node, account);
         // The user may hold it only with a suffix.
         self.require_free_nick(name)?;
-        if self.rooms().registered_name(account) != Some(name) || !self.is_caught_up() {
+        if self.state().registered_name(account) != Some(name) || !self.is_caught_up() {
             self.store_own(registers::registered_name(self.account()), &name)?;
         }
         Ok(ClaimStatus::Settled)
@@ -184,9 +184,9 @@ impl Chat {
     ) -> Result<(), Refusal> {
         let durable = node.broadcast.durable().upto(node.own_log());
         let is_uncommitted = self.sessions.uncommitted.is_claimed(durable, account, name);
-        let is_group = self.rooms.mentioned_group(name).is_some();
-        let is_reserved = is_room_mention(name) && self.rooms.account(name) != Some(account);
-        if (is_uncommitted || is_group || is_reserved || !self.rooms.is_free_for(account, name))
+        let is_group = self.state.mentioned_group(name).is_some();
+        let is_reserved = is_room_mention(name) && self.state.account(name) != Some(account);
+        if (is_uncommitted || is_group || is_reserved || !self.state.is_free_for(account, name))
             && !bug!(ClaimedTwice)
         {
             return Err(nick_taken(name));
@@ -194,8 +194,8 @@ impl Chat {
         // Respelling one's own name is a new claim, which sorts after those of users who have it
         // with a suffix.
         let respells = |own: &&str| *own != name && fold(own) == fold(name);
-        if let Some(own) = self.rooms.wanted_nick(account).filter(respells)
-            && self.rooms.is_contested(account, name)
+        if let Some(own) = self.state.wanted_nick(account).filter(respells)
+            && self.state.is_contested(account, name)
         {
             let reason = text!(
                 "nick-awaited",
@@ -239,8 +239,8 @@ impl Chat {
         let account = self.sessions.account(id);
         let name = &claim.name;
         // The user may have changed their name on another device since.
-        let is_current = self.rooms.wanted_nick(account) == Some(name.as_str());
-        if !is_current || self.rooms.is_free_for(account, name) || bug!(ClaimedTwice) {
+        let is_current = self.state.wanted_nick(account) == Some(name.as_str());
+        if !is_current || self.state.is_free_for(account, name) || bug!(ClaimedTwice) {
             return Ok(());
         }
         // An account with no other name keeps this one, with a suffix.

@@ -104,12 +104,12 @@ pub(crate) fn operator_link(
 ) -> Result<ResetLink, Refusal> {
     Chat::check_ready(node, super::super::request::refuse::SESSION)?;
     let unknown = || (ErrorReason::NoSuchPerson, format!("No account is named {nick:?}.").into());
-    let account = chat.rooms.account(nick).ok_or_else(unknown)?;
+    let account = chat.state.account(nick).ok_or_else(unknown)?;
     let seed = node.rng.bits128().to_be_bytes();
     let key = &node.config.token_key;
     let now_ms = node.clock.client_time_ms(now);
     let random = key.sign(OPERATOR_LINKS, &seed).to_be_bytes();
-    let stored = StoredLink::new(&chat.rooms, key, now_ms, account, None, &random)?;
+    let stored = StoredLink::new(&chat.state, key, now_ms, account, None, &random)?;
     let value = (stored, Trailing::ABSENT);
     chat.write_change(
         node,

@@ -107,7 +107,7 @@ impl Chat {
         id: SessionId,
         attach: &Attach,
     ) -> Result<(), RequestRejection> {
-        let is_closed = attach.token.is_empty() && self.rooms.has_external_members();
+        let is_closed = attach.token.is_empty() && self.state.has_external_members();
         let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
         // The setting may have changed since the client connected.
         let is_open = session.client.admission.guests == GuestPolicy::Allowed
@@ -130,24 +130,24 @@ impl Chat {
     /// Whether anyone can join on some listener of this server.
     pub(crate) fn admits_strangers(&self, node: &Node) -> bool {
         node.settings.stored.switch(GUESTS).unwrap_or(!self.listeners.refuse_guests)
-            && !self.rooms.has_external_members()
+            && !self.state.has_external_members()
     }
 
     /// Whether a newcomer has presented an invitation for external members.
     pub(super) fn is_external_newcomer(&self, id: SessionId) -> bool {
         let link =
             self.sessions.all.get(&id).and_then(|session| session.client.admission.presented_link);
-        matches!(link, Some(PresentedLink::Invitation(id)) if invite::admits_external(&self.rooms, id))
+        matches!(link, Some(PresentedLink::Invitation(id)) if invite::admits_external(&self.state, id))
     }
 
     fn check_newcomer(&self, node: &Node, now: Now, shown: PresentedLink) -> Result<(), Refusal> {
         let now_ms = node.clock.client_time_ms(now);
         match shown {
-            PresentedLink::Pass(pass) => owner::check_unredeemed(&self.rooms, pass, now_ms),
+            PresentedLink::Pass(pass) => owner::check_unredeemed(&self.state, pass, now_ms),
             PresentedLink::Invitation(id) => {
-                let invitation = Invitation::find(&self.rooms, id, &node.unreachable())?;
+                let invitation = Invitation::find(&self.state, id, &node.unreachable())?;
                 invitation.check_newcomer(now_ms, self.invitations.uses(id))?;
-                Validator::new(&self.rooms, now_ms).check(id, InvitationAudience::Anybody)
+                Validator::new(&self.state, now_ms).check(id, InvitationAudience::Anybody)
             }
         }
     }

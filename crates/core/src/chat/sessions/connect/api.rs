@@ -59,12 +59,12 @@ impl Chat {
             return Err(refusal(SESSION, ErrorReason::BadToken, reason));
         };
         // The gate refuses a token that has no login to look up.
-        let login = api_tokens::check(&self.rooms, account, id).unwrap_or_default();
+        let login = api_tokens::check(&self.state, account, id).unwrap_or_default();
         let credential = Credential { login, api_token: Some(id), ..Credential::default() };
         let credential = self
             .admit_credential(node, node.clock.client_time_ms(now), account, credential)
             .map_err(refused)?;
-        if attach.direct == Direct::Take && self.rooms.can_only_post(account) {
+        if attach.direct == Direct::Take && self.state.can_only_post(account) {
             return Err(refusal(SESSION, ErrorReason::Forbidden, posting_only()));
         }
         let cost = if attach.direct == Direct::Take { 2 * cost::READ } else { cost::LOOKUP };
@@ -85,7 +85,7 @@ impl Chat {
             .is_some_and(|session| session.is_api() && session.client.direct)
         {
             for room in
-                self.rooms.memberships(self.sessions.account(id)).into_iter().collect::<Vec<_>>()
+                self.state.memberships(self.sessions.account(id)).into_iter().collect::<Vec<_>>()
             {
                 self.stream_room(now_ms, id, room);
             }
@@ -94,7 +94,7 @@ impl Chat {
 
     /// Opens a room in an account's event streams, if the account has become a member.
     pub(crate) fn extend_streams(&mut self, now: Now, account: AccountId, room: RoomId) {
-        if !self.rooms.is_member(room, account) {
+        if !self.state.is_member(room, account) {
             return;
         }
         let sessions = &self.sessions;
@@ -114,10 +114,10 @@ impl Chat {
         let account = self.sessions.account(id);
         let can_watch = self.check_access(now_ms, account, room, Permission::Watch).is_ok();
         if can_watch {
-            let name = self.rooms.name(room).unwrap_or_default().to_owned();
+            let name = self.state.name(room).unwrap_or_default().to_owned();
             // Leaving closes the room only in sessions that opened it earlier.
             let since = self
-                .rooms
+                .state
                 .membership(room, account)
                 .map_or_else(Hlc::default, |membership| membership.0.hlc);
             self.enter_room(id, room, OpenRoom { name, since, newest: Key::MIN });

@@ -12,13 +12,12 @@ use super::api::has_api_token;
 use crate::chat::Chat;
 use crate::chat::access::Credential;
 use crate::chat::features::cost;
-use crate::chat::rooms::Rooms;
-use crate::chat::sessions::auth::nick_claims::NickClaim;
-use crate::chat::sessions::auth::nick_claims::is_room_mention;
+use crate::chat::sessions::auth::nick_claims::{NickClaim, is_room_mention};
 use crate::chat::sessions::gateway::{GatewayContext, Progress};
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, busy, refusal};
 use crate::chat::sessions::rooms::legacy_ids::RoomAddressing;
 use crate::chat::sessions::{Phase, Session};
+use crate::chat::state::ReplicatedState;
 use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::text;
@@ -93,8 +92,8 @@ pub(super) struct Admitted {
 
 /// Whether a returning client asks for a name that its account no longer wants. It repeats the last name it knew. Its
 /// cursor tells whether it has seen the account's newest name, which another device may have taken.
-fn has_outdated_nick(rooms: &Rooms, account: AccountId, attach: &Attach) -> bool {
-    let (Some(requested), Some((key, wanted))) = (&attach.nick, rooms.nick_request(account)) else {
+fn has_outdated_nick(state: &ReplicatedState, account: AccountId, attach: &Attach) -> bool {
+    let (Some(requested), Some((key, wanted))) = (&attach.nick, state.nick_request(account)) else {
         return false;
     };
     requested != wanted && !attach.cursor.is_empty() && !attach.cursor.covers(key.event())
@@ -211,7 +210,7 @@ impl Chat {
                 let need = Vector::new();
                 return Ok(Admitted { account, credential: Credential::default(), seen, need });
             }
-            if self.rooms.accounts() >= node.config.limits.accounts {
+            if self.state.accounts() >= node.config.limits.accounts {
                 let reason = text!(
                     "limit-accounts",
                     "this cluster has reached its account limit; log in with an existing account"
@@ -331,9 +330,9 @@ impl Chat {
         }
         let account = session.account;
         let seen = session.causal.seen;
-        let held = self.rooms.wanted_nick(account).map(str::to_string);
-        let is_freed = self.rooms.is_freed(account);
-        if has_outdated_nick(&self.rooms, account, &attaching.attach) {
+        let held = self.state.wanted_nick(account).map(str::to_string);
+        let is_freed = self.state.is_freed(account);
+        if has_outdated_nick(&self.state, account, &attaching.attach) {
             attaching.name = NickIntent::Outdated;
             attaching.attach.nick = None;
         }
@@ -365,7 +364,7 @@ impl Chat {
             let Some(seen) = seen.ok().filter(|_| paid) else {
                 return self.advance(node, now, id);
             };
-            let before = self.rooms.nick(account).unwrap_or_default();
+            let before = self.state.nick(account).unwrap_or_default();
             let mid = Mid::at(now.wall_ms, node.rng.bits128());
             let body = Body::Nick(Nick { nick: nick.clone(), before });
             // A name is short: it always fits.

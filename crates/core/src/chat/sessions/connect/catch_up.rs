@@ -38,7 +38,7 @@ impl Chat {
         };
         if attach.cursor.is_empty() {
             let rooms: Vec<_> =
-                self.rooms.directs(account).map(|room| (room, self.seen_by(id, room))).collect();
+                self.state.directs(account).map(|room| (room, self.seen_by(id, room))).collect();
             if !takes_direct || rooms.is_empty() {
                 self.go_live(node, now, id, &attach.cursor, position);
                 return;
@@ -76,7 +76,7 @@ impl Chat {
         let Some(session) = self.sessions.all.get(&id) else { return BTreeSet::new() };
         let mut rooms: BTreeSet<RoomId> = session.rooms.keys().copied().collect();
         if session.client.direct {
-            rooms.extend(self.rooms.directs(session.account));
+            rooms.extend(self.state.directs(session.account));
         }
         rooms
     }

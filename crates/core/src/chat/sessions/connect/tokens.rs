@@ -57,7 +57,7 @@ impl Chat {
             let account = self.sessions.account(id);
             let now_ms = node.clock.client_time_ms(now);
             if self
-                .rooms
+                .state
                 .external(account)
                 .and_then(|external| external.ends_ms)
                 .is_some_and(|ends_ms| ends_ms <= now_ms)

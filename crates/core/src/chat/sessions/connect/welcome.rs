@@ -130,8 +130,8 @@ impl Chat {
         let mut rooms = Vec::new();
         let mut closed = Vec::new();
         for Opened { room: name, since } in opened {
-            if let Some(room) = self.rooms.deleted_since(name, *since)
-                && !self.rooms.hides_room(account, room)
+            if let Some(room) = self.state.deleted_since(name, *since)
+                && !self.state.hides_room(account, room)
             {
                 self.record_alias(id, room, name);
                 let reason = ClosedWhy::Kicked { by: String::new(), reason: DELETED_REASON.into() };
@@ -143,7 +143,7 @@ impl Chat {
             if rooms.iter().any(|open: &OpenedRoom| open.id == room) {
                 continue; // another spelling of a room already listed
             }
-            let reason = match self.rooms.membership(room, account) {
+            let reason = match self.state.membership(room, account) {
                 // The user left, and their server died before telling them. A timestamp that the
                 // clock has not reached says nothing about when.
                 Some((key, Membership::Left)) if *since < key.hlc && key.hlc <= last => {
@@ -183,9 +183,9 @@ impl Chat {
         let reported = self.sessions.all.get(&id).and_then(|session| session.alias_name(room));
         OpenedRoom {
             id: room,
-            name: reported.or_else(|| self.rooms.name(room)).unwrap_or(name).to_string(),
+            name: reported.or_else(|| self.state.name(room)).unwrap_or(name).to_string(),
             since,
-            topic: self.rooms.topic(room).to_string(),
+            topic: self.state.topic(room).to_string(),
         }
     }
 }

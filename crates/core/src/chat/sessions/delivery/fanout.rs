@@ -133,7 +133,7 @@ impl Chat {
     fn deduplicate(&mut self, entry: &Line, body: Option<&Body>) -> DedupOutcome {
         let register = body.and_then(|body| register_of(entry.event.room, body));
         let Some(register) = register else { return DedupOutcome::Change };
-        let winner = self.rooms.winner(&register);
+        let winner = self.state.winner(&register);
         self.sessions.recent.changes.record(register, entry, winner)
     }
 
@@ -227,20 +227,20 @@ impl Chat {
 
     pub(crate) fn named(&self, request: RequestId, account: AccountId) -> Item {
         let nick = self.nick_of(account);
-        let wanted = self.rooms.wanted_nick(account);
+        let wanted = self.state.wanted_nick(account);
         let taken = wanted.filter(|wanted| *wanted != nick).map(str::to_string);
         Item::Named(Named { request, nick, taken })
     }
 
     pub(crate) fn nick_of(&self, account: AccountId) -> String {
-        self.rooms.display_name(account)
+        self.state.display_name(account)
     }
 
     /// Delivers an entry to live sessions.
     fn show(&mut self, node: &mut Node, now: Now, mut ids: Vec<SessionId>, shown: &AddressedEntry) {
         let key = shown.line.key();
         let room = shown.line.event.room;
-        if !is_retained(&shown.line.event, self.rooms.cutoff_ms(room)) {
+        if !is_retained(&shown.line.event, self.state.cutoff_ms(room)) {
             return;
         }
         let is_update = shown.line.event.is_update();
@@ -320,7 +320,7 @@ impl Chat {
                 session.client.direct && [from, to].contains(&session.account)
             }
             Some(Audience::Updates) => {
-                let is_direct = self.rooms.direct_with(room, session.account).is_some();
+                let is_direct = self.state.direct_with(room, session.account).is_some();
                 session.rooms.contains_key(&room) || (session.client.direct && is_direct)
             }
             None => false,
@@ -385,7 +385,7 @@ impl Chat {
         let Some(account) = self.sessions.all.get(&id).map(|session| session.account) else {
             return;
         };
-        let with = self.rooms.direct_with(room, account);
+        let with = self.state.direct_with(room, account);
         self.deliver_answer(node, vec![id], Item::Gap(Gap { room, since, with }));
         self.send_updates_missed(node, id, room);
     }

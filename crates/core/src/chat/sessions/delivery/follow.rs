@@ -23,9 +23,9 @@ use crate::chat::features::FeatureUpdate;
 use crate::chat::features::account::settings::Setting;
 use crate::chat::features::room::group::is_named_by_members;
 use crate::chat::history::cache::Reader;
-use crate::chat::rooms::masks;
 use crate::chat::sessions::Sessions;
 use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::state::masks;
 use crate::node::Node;
 use crate::store::{Entry, Outcome};
 use crate::types::event::{Direct, Floor, Join, Kick, Leave, Mark, Msg, RoomCreate};
@@ -292,7 +292,7 @@ impl Chat {
         let requested = Some((request, now.time + FIRST_WAIT));
         let mut follower =
             Follower { reader: reader.clone(), request: requested, ..Follower::default() };
-        let rooms = self.rooms.memberships(account).chain(self.rooms.directs(account));
+        let rooms = self.state.memberships(account).chain(self.state.directs(account));
         let rooms: Vec<RoomId> =
             rooms.filter(|room| self.has_conversation(account, *room)).collect();
         for room in rooms {
@@ -327,19 +327,19 @@ impl Chat {
                 self.count_message(node, entry, outcome);
                 // This may be the first message, in which case no session is indexed for the room
                 // yet.
-                let other = self.rooms.direct_with(room, actor);
+                let other = self.state.direct_with(room, actor);
                 for account in [Some(actor), other].into_iter().flatten() {
                     self.changed_for(now, account, room);
                 }
             }
             // A group conversation is listed with its members.
-            Join::KIND | Leave::KIND | Kick::KIND if is_named_by_members(&self.rooms, room) => {
+            Join::KIND | Leave::KIND | Kick::KIND if is_named_by_members(&self.state, room) => {
                 self.changed(now, room)
             }
             Mark::KIND => self.mark_written(node, now, (actor, room)),
             Floor::KIND => {
                 self.on_cutoff(now);
-                self.tails.apply_cutoff(room, self.rooms.cutoff_ms(room));
+                self.tails.apply_cutoff(room, self.state.cutoff_ms(room));
                 self.changed(now, room);
                 self.sessions.subscriptions.room_changed(room);
             }
@@ -383,22 +383,22 @@ impl Chat {
             return;
         }
         let groups = self
-            .rooms
+            .state
             .memberships(account)
             // A deleted account is no longer a member.
             .chain(
-                self.rooms
+                self.state
                     .identities_of(account)
-                    .flat_map(|identity| self.rooms.identity_rooms(identity)),
+                    .flat_map(|identity| self.state.identity_rooms(identity)),
             )
-            .filter(|room| is_named_by_members(&self.rooms, *room));
-        let rooms: Vec<RoomId> = self.rooms.directs(account).chain(groups).collect();
+            .filter(|room| is_named_by_members(&self.state, *room));
+        let rooms: Vec<RoomId> = self.state.directs(account).chain(groups).collect();
         for room in rooms {
             self.changed(now, room);
         }
         // The name decides whether a ban mask keeps the user from posting.
-        let has_bans = |room: &RoomId| masks::has_bans(&self.rooms, *room);
-        for room in self.rooms.memberships(account).filter(has_bans).collect::<Vec<_>>() {
+        let has_bans = |room: &RoomId| masks::has_bans(&self.state, *room);
+        for room in self.state.memberships(account).filter(has_bans).collect::<Vec<_>>() {
             self.changed_for(now, account, room);
         }
     }

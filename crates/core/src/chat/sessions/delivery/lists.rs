@@ -74,7 +74,7 @@ impl Chat {
     }
 
     pub(crate) fn status(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {
-        if !self.pay_list(node, now, id, request, self.rooms.sums_len()) {
+        if !self.pay_list(node, now, id, request, self.state.sums_len()) {
             return;
         }
         let me = node.config.me.clone();
@@ -106,8 +106,8 @@ impl Chat {
             let network = network_status(node);
             self.answer(node, id, network.to_item());
         }
-        let is_outsider = self.rooms.is_external(self.sessions.account(id))
-            || (is_new && self.rooms.has_external_members());
+        let is_outsider = self.state.is_external(self.sessions.account(id))
+            || (is_new && self.state.has_external_members());
         for (rooms, more) in split_into_chunks(self.room_digests(!is_outsider)) {
             self.answer(node, id, Item::Status(Status { rooms, more, ..status.clone() }));
         }
@@ -121,10 +121,10 @@ impl Chat {
         let mut rooms = Vec::new();
         let mut others = None;
         // The remains of a deleted room are erased everywhere, and not compared.
-        let sums = self.rooms.sums().filter(|(room, _)| !self.rooms.is_deleted(*room));
+        let sums = self.state.sums().filter(|(room, _)| !self.state.is_deleted(*room));
         for (room, RoomChecksum { messages, digest }) in sums {
             let name =
-                self.rooms.name(room).filter(|_| has_names && access::is_public(&self.rooms, room));
+                self.state.name(room).filter(|_| has_names && access::is_public(&self.state, room));
             if let Some(name) = name {
                 rooms.push(RoomDigest { room: name.to_string(), messages, digest });
                 continue;
@@ -160,8 +160,8 @@ impl RequestContext<'_> {
         seen: DirectoryVisibility,
         watching: usize,
     ) -> Option<RoomInfo> {
-        let rooms = self.rooms();
-        let name = rooms.name(room)?.to_string();
+        let state = self.state();
+        let name = state.name(room)?.to_string();
         let keep = self.node.default_retention();
         let bare =
             RoomInfo { id: room, name, topic: String::new(), participants: 0, messages: 0, keep };
@@ -169,12 +169,12 @@ impl RequestContext<'_> {
             DirectoryVisibility::Nothing => None,
             DirectoryVisibility::Name => Some(bare),
             DirectoryVisibility::All => {
-                let here = rooms.members(room).count() + watching;
+                let here = state.members(room).count() + watching;
                 Some(RoomInfo {
-                    topic: rooms.topic(room).to_string(),
+                    topic: state.topic(room).to_string(),
                     participants: u32::try_from(here).unwrap_or(u32::MAX),
-                    messages: rooms.sum(room).messages,
-                    keep: rooms.retention(room).unwrap_or(keep),
+                    messages: state.sum(room).messages,
+                    keep: state.retention(room).unwrap_or(keep),
                     ..bare
                 })
             }

@@ -141,12 +141,12 @@ impl Chat {
         let deleted = Annotations::deleted();
         self.withheld.refresh(|message| (message.account == account).then_some(&deleted));
         self.sessions.recent.entries.clear();
-        for room in self.rooms.sums().map(|(room, _)| room).collect::<Vec<_>>() {
+        for room in self.state.sums().map(|(room, _)| room).collect::<Vec<_>>() {
             self.tails.invalidate(room);
             self.changed(now, room);
             self.sessions.subscriptions.room_changed(room);
         }
-        if let Some(key) = self.rooms.written_by(&erasure_of(account)) {
+        if let Some(key) = self.state.written_by(&erasure_of(account)) {
             self.erase_when_replicated(now, key.event());
         }
         let live =
@@ -160,9 +160,9 @@ impl Chat {
         if cursor.is_empty() || !self.sessions.takes_message_updates(id) {
             return;
         }
-        let erased = self.rooms.features(ERASED_ACCOUNT, RoomId::cluster());
+        let erased = self.state.features(ERASED_ACCOUNT, RoomId::cluster());
         let is_missed = |account: &AccountId| {
-            let key = self.rooms.written_by(&erasure_of(*account));
+            let key = self.state.written_by(&erasure_of(*account));
             key.is_some_and(|key| !cursor.covers(key.event()))
         };
         let missed = erased.map(|(account, ..)| AccountId::new(account)).filter(is_missed);

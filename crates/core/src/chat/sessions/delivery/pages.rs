@@ -60,7 +60,7 @@ impl Chat {
     ) {
         let mut entries = self.withheld.filter_visible(node, entries);
         let reader = self.sessions.account(id);
-        if self.rooms.can_only_post(reader) {
+        if self.state.can_only_post(reader) {
             // It needs its own messages, to update them and to post in their threads.
             entries
                 .retain(|entry| entry.identity().is_some_and(|message| message.account == reader));

@@ -207,7 +207,7 @@ impl Chat {
         let has_any = |room: RoomId, users: usize| {
             // Iterate over the smaller set, since either may have thousands of entries.
             if users < accounts.len() {
-                let mut users = self.rooms.members(room).chain(self.presence.in_room(room));
+                let mut users = self.state.members(room).chain(self.presence.in_room(room));
                 return users.any(|account| accounts.contains(&account));
             }
             accounts.iter().any(|account| self.is_participant(room, *account))
@@ -264,7 +264,7 @@ impl Chat {
 
     fn room_snapshot(&self, room: RoomId) -> RoomSnapshot {
         let is_absent = |member: &AccountId| !self.presence.is_in(room, *member);
-        let absent = self.rooms.members(room).filter(is_absent).count();
+        let absent = self.state.members(room).filter(is_absent).count();
         let users = self.presence.count_in(room) + absent;
         RoomSnapshot { participants: users, updates: features::room_updates(self, room) }
     }
@@ -299,7 +299,7 @@ impl RequestContext<'_> {
         let snapshot = match watched.map(|watched| watched.snapshot.clone()) {
             Some(snapshot) => snapshot,
             None => {
-                let entries = self.presence().count_in(room) + self.rooms().members(room).count();
+                let entries = self.presence().count_in(room) + self.state().members(room).count();
                 if !self.pay_list(entries) {
                     return Ok(());
                 }

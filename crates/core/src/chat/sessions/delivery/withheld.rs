@@ -42,8 +42,8 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::is_restricted;
 use crate::chat::registers::revocation::Revocation;
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::delivery::checkpoints::Checkpoints;
+use crate::chat::state::ReplicatedState;
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey, write_of};
 use crate::store::{Batch, LoadedState};
@@ -327,31 +327,31 @@ impl Withheld {
     /// The changes that a new message has to name. `room` is `None` for a direct message.
     pub(crate) fn newest_changes(
         &mut self,
-        rooms: &Rooms,
+        state: &ReplicatedState,
         node: &mut Node,
         room: Option<RoomId>,
     ) -> Vec<EventId> {
         // A server that has an event also has its predecessors in the same log.
         let own = node.own_log();
-        self.newest_changes_except(rooms, node, room, Some(own))
+        self.newest_changes_except(state, node, room, Some(own))
     }
 
     /// Like [`Self::newest_changes`], omitting the changes in the log `implied`.
     pub(crate) fn newest_changes_except(
         &mut self,
-        rooms: &Rooms,
+        state: &ReplicatedState,
         node: &mut Node,
         room: Option<RoomId>,
         implied: Option<Log>,
     ) -> Vec<EventId> {
-        if room.is_some_and(|room| !is_restricted(rooms, room)) || bug!(AccessUnnamed) {
+        if room.is_some_and(|room| !is_restricted(state, room)) || bug!(AccessUnnamed) {
             return Vec::new();
         }
         let mut others =
-            room.map_or_else(Vec::new, |room| self.changes_elsewhere(rooms, implied, room));
+            room.map_or_else(Vec::new, |room| self.changes_elsewhere(state, implied, room));
         let newest = others.iter().max().copied();
         if !bug!(SuspensionUnnamed) {
-            others.extend(self.changes_elsewhere(rooms, implied, RoomId::cluster()));
+            others.extend(self.changes_elsewhere(state, implied, RoomId::cluster()));
         }
         others.retain(|key| Some(*key) == newest || !is_everywhere(node, key.event()));
         others.sort_unstable_by(|one, other| other.cmp(one));
@@ -377,11 +377,16 @@ impl Withheld {
     }
 
     /// Each log's last access change in a room, except for the log `implied`.
-    fn changes_elsewhere(&mut self, rooms: &Rooms, implied: Option<Log>, room: RoomId) -> Vec<Key> {
+    fn changes_elsewhere(
+        &mut self,
+        state: &ReplicatedState,
+        implied: Option<Log>,
+        room: RoomId,
+    ) -> Vec<Key> {
         if self.changes.len() >= ROOMS_MAX && !self.changes.contains_key(&room) {
             self.changes.pop_first();
         }
-        let changes = self.changes.entry(room).or_insert_with(|| rooms.access_changes(room));
+        let changes = self.changes.entry(room).or_insert_with(|| state.access_changes(room));
         changes.iter().filter(|(log, _)| Some(**log) != implied).map(|(_, key)| *key).collect()
     }
 
@@ -543,7 +548,7 @@ mod tests {
     fn access_change_cache_is_bounded() {
         let (mut node, _) = node();
         let mut withheld = Withheld::default();
-        let mut rooms = Rooms::default();
+        let mut state = ReplicatedState::default();
         let room = RoomId::new(u128::MAX);
         let value =
             postcard::to_allocvec(&crate::chat::features::room::policy::Door::Invited).unwrap();
@@ -551,10 +556,10 @@ mod tests {
         let merge = Merge::Last;
         let by = AccountId::new(1);
         let closed = Register::Feature { key, merge, value, by };
-        rooms.write_for_tests(RegisterKey::Feature(registers::ROOM, room, 1), closed);
+        state.write_for_tests(RegisterKey::Feature(registers::ROOM, room, 1), closed);
         withheld.changes =
             (0..).take(ROOMS_MAX).map(|n| (RoomId::new(n), BTreeMap::new())).collect();
-        withheld.newest_changes(&rooms, &mut node, Some(room));
+        withheld.newest_changes(&state, &mut node, Some(room));
         withheld.assert_invariants();
         assert!(withheld.changes.contains_key(&room));
     }

@@ -13,12 +13,12 @@ use crate::chat::accounts::NAME;
 use crate::chat::features::members::activity::{RoomEntered, UserChange, UserChanged};
 use crate::chat::features::members::lookup::{Privileges, User};
 use crate::chat::registers::{ACCOUNT, ASSIGNMENT, IMPORTED_ROOM, ROOM};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::imported_direct::{is_dormant, is_group_direct};
-use crate::chat::rooms::modes::privileges;
-use crate::chat::rooms::rules::FOUNDER;
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::imported_direct::{is_dormant, is_group_direct};
+use crate::chat::state::modes::privileges;
+use crate::chat::state::rules::FOUNDER;
 use crate::chat::{Chat, registers};
 use crate::store::Entry;
 use crate::store::deleted_accounts::deleted_by;
@@ -68,15 +68,15 @@ impl GatewayContext<'_> {
     /// Captures what [`Self::after_event`] needs, if the event matters to gateway sessions.
     pub(crate) fn before_event(&self, entry: &Entry) -> Option<Before> {
         let event = &entry.event;
-        let rooms = &self.chat.rooms;
+        let state = &self.chat.state;
         let names = |new: Option<&str>| {
-            Before::Names(self.names_before(event.actor, new), rooms.has_registered(event.actor))
+            Before::Names(self.names_before(event.actor, new), state.has_registered(event.actor))
         };
         let (register, value) = match event.kind {
             Join::KIND | Leave::KIND => {
-                return Some(Before::Membership(rooms.is_member(event.room, event.actor)));
+                return Some(Before::Membership(state.is_member(event.room, event.actor)));
             }
-            Msg::KIND => return is_group_direct(rooms, event.room).then_some(Before::GroupDirect),
+            Msg::KIND => return is_group_direct(state, event.room).then_some(Before::GroupDirect),
             RoomCreate::KIND => return Some(Before::Creation),
             Nick::KIND | Change::KIND => write_of(entry.log, event)?,
             _ => return None,
@@ -87,14 +87,14 @@ impl GatewayContext<'_> {
                 names(registers::registered_name(*by).decode(value).filter(|_| about == NAME))
             }
             (RegisterKey::Feature(ROOM | IMPORTED_ROOM, _, about), _) => {
-                Before::Setting(about, rooms.name(event.room).map(str::to_owned))
+                Before::Setting(about, state.name(event.room).map(str::to_owned))
             }
             (RegisterKey::Feature(ASSIGNMENT, ..), _) => Before::Assignment,
             _ => {
                 let deleted =
-                    deleted_by(&register).filter(|account| !rooms.is_account_deleted(*account))?;
+                    deleted_by(&register).filter(|account| !state.is_account_deleted(*account))?;
                 let user = User {
-                    nick: rooms.display_name(deleted),
+                    nick: state.display_name(deleted),
                     online: false,
                     ..user(self.chat, deleted)
                 };
@@ -111,7 +111,7 @@ impl GatewayContext<'_> {
         let is_own = entry.log == self.node.own_log();
         match before {
             Before::Membership(was_in) => {
-                match (was_in, self.chat.rooms.is_member(room, account)) {
+                match (was_in, self.chat.state.is_member(room, account)) {
                     (false, true) => {
                         self.announce_join(room, account);
                         if is_own {
@@ -125,12 +125,12 @@ impl GatewayContext<'_> {
                 }
             }
             Before::Names(names, had_registered) => {
-                if !self.chat.rooms.is_visitor(account) {
+                if !self.chat.state.is_visitor(account) {
                     self.chat.gateways.homes.forget(account);
                 }
                 self.announce_renames(names);
                 self.update_online(account);
-                if !had_registered && self.chat.rooms.has_registered(account) {
+                if !had_registered && self.chat.state.has_registered(account) {
                     self.announce(account, UserChange::Registered);
                 }
             }
@@ -143,7 +143,7 @@ impl GatewayContext<'_> {
             Before::Creation => {
                 self.chat.gateways.users.public_rooms = None;
                 // Joins can be applied before their room.
-                let members = self.chat.rooms.members(room);
+                let members = self.chat.state.members(room);
                 let sessions: Vec<_> =
                     members.flat_map(|member| own_sessions(self.chat, member)).collect();
                 sessions.into_iter().for_each(|id| self.enter_missing_rooms(id));
@@ -153,7 +153,7 @@ impl GatewayContext<'_> {
             }
             Before::Setting(about, name) => {
                 self.chat.gateways.users.public_rooms = None;
-                if self.chat.rooms.name(room) != name.as_deref() {
+                if self.chat.state.name(room) != name.as_deref() {
                     for id in sessions_in(self.chat, room).into_iter().collect::<Vec<_>>() {
                         self.describe_room(id, room);
                     }
@@ -163,7 +163,7 @@ impl GatewayContext<'_> {
                 }
             }
             Before::GroupDirect => {
-                if is_own && is_dormant(&self.chat.rooms, room) {
+                if is_own && is_dormant(&self.chat.state, room) {
                     // If this fails, the next message tries again.
                     let by = Author::without_session(AccountId::new(0));
                     _ = self.chat.write_change(
@@ -177,7 +177,7 @@ impl GatewayContext<'_> {
                 let open: BTreeSet<_> = sessions_in(self.chat, room).into_iter().collect();
                 let all = self
                     .chat
-                    .rooms
+                    .state
                     .members(room)
                     .flat_map(|member| own_sessions(self.chat, member));
                 for id in all.filter(|id| !open.contains(id)).collect::<Vec<_>>() {
@@ -198,21 +198,21 @@ impl GatewayContext<'_> {
         account: AccountId,
         claimed: impl IntoIterator<Item = &'a str>,
     ) -> Names {
-        let rooms = &self.chat.rooms;
-        let reserved = rooms.visitor(account).and_then(|visitor| visitor.reserved.as_ref());
+        let state = &self.chat.state;
+        let reserved = state.visitor(account).and_then(|visitor| visitor.reserved.as_ref());
         let reserved = reserved.map(|claim| claim.nick.as_str());
-        let own = [rooms.wanted_nick(account), rooms.registered_name(account), reserved];
+        let own = [state.wanted_nick(account), state.registered_name(account), reserved];
         let names = own.into_iter().flatten().chain(claimed);
         let users: BTreeSet<AccountId> =
-            names.flat_map(|name| rooms.first_claimants(name)).chain([account]).collect();
-        users.into_iter().filter_map(|user| Some((user, rooms.nick(user)?))).collect()
+            names.flat_map(|name| state.first_claimants(name)).chain([account]).collect();
+        users.into_iter().filter_map(|user| Some((user, state.nick(user)?))).collect()
     }
 
     /// Announces the names that have changed, so that no two users ever seem to have the same one.
     pub(super) fn announce_renames(&mut self, names: Names) {
-        let rooms = &self.chat.rooms;
+        let state = &self.chat.state;
         let renamed = names.into_iter().filter_map(|(account, before)| {
-            let after = rooms.nick(account).filter(|after| *after != before)?;
+            let after = state.nick(account).filter(|after| *after != before)?;
             // Those who get a suffix come first, and those who lose one last.
             Some(((!after.contains('~'), before.contains('~')), account, before, after))
         });
@@ -249,12 +249,12 @@ impl GatewayContext<'_> {
         nicks: impl IntoIterator<Item = &'a str>,
     ) -> Recipients {
         let chat = &*self.chat;
-        let shared = chat.rooms.memberships(account).flat_map(|room| sessions_in(chat, room));
+        let shared = chat.state.memberships(account).flat_map(|room| sessions_in(chat, room));
         let neighbors: BTreeSet<SessionId> = shared.chain(own_sessions(chat, account)).collect();
         let watching = nicks.into_iter().map(fold).flat_map(|name| {
             chat.gateways.watchers.range((name.clone(), SessionId(0))..=(name, SessionId(u64::MAX)))
         });
-        let sees = |id: &SessionId| !chat.rooms.hides_user(chat.sessions.account(*id), account);
+        let sees = |id: &SessionId| !chat.state.hides_user(chat.sessions.account(*id), account);
         let watchers =
             watching.map(|(_, id)| *id).filter(|id| !neighbors.contains(id) && sees(id)).collect();
         Recipients { neighbors, watchers }
@@ -274,7 +274,7 @@ impl GatewayContext<'_> {
     pub(crate) fn announce_join(&mut self, room: RoomId, account: AccountId) {
         let own: Vec<_> = own_sessions(self.chat, account).collect();
         let others = sessions_in(self.chat, room).filter(|id| !own.contains(id)).collect();
-        let change = UserChange::Joined(room, privileges(&self.chat.rooms, room, account));
+        let change = UserChange::Joined(room, privileges(&self.chat.state, room, account));
         self.announce_to(others, account, change);
         own.into_iter().for_each(|id| self.enter_room(id, room));
     }
@@ -301,7 +301,7 @@ impl GatewayContext<'_> {
 
     fn enter_missing_rooms(&mut self, id: SessionId) {
         let Some(session) = self.chat.sessions.all.get(&id) else { return };
-        let rooms = channels_of(&self.chat.rooms, session.account);
+        let rooms = channels_of(&self.chat.state, session.account);
         for room in rooms.filter(|room| !session.rooms.contains_key(room)).collect::<Vec<_>>() {
             self.enter_room(id, room);
         }
@@ -309,19 +309,19 @@ impl GatewayContext<'_> {
 
     /// Opens one of its user's rooms in a session, and sends its topic and members.
     pub(crate) fn enter_room(&mut self, id: SessionId, room: RoomId) {
-        if self.chat.rooms.name(room).is_some() && self.chat.stream_room(self.clock_ms(), id, room)
+        if self.chat.state.name(room).is_some() && self.chat.stream_room(self.clock_ms(), id, room)
         {
             self.describe_room(id, room);
         }
     }
 
     fn describe_room(&mut self, id: SessionId, room: RoomId) {
-        let Some(name) = self.chat.rooms.name(room).map(str::to_owned) else { return };
+        let Some(name) = self.chat.state.name(room).map(str::to_owned) else { return };
         let chat = &*self.chat;
-        let rooms = &self.chat.rooms;
-        let member = |account| (user(chat, account), privileges(rooms, room, account));
-        let members: Vec<_> = rooms.members(room).map(member).collect();
-        let hidden = RoomRules::of(rooms, room).listing == Listing::Hidden;
+        let state = &self.chat.state;
+        let member = |account| (user(chat, account), privileges(state, room, account));
+        let members: Vec<_> = state.members(room).map(member).collect();
+        let hidden = RoomRules::of(state, room).listing == Listing::Hidden;
         let topic = chat.topic_details(room);
         for (members, more) in split_into_chunks(members) {
             let name = name.clone();
@@ -333,8 +333,11 @@ impl GatewayContext<'_> {
 }
 
 /// The rooms that a user's gateway sessions open at once. An imported direct conversation waits for a new message.
-pub(crate) fn channels_of(rooms: &Rooms, account: AccountId) -> impl Iterator<Item = RoomId> + '_ {
-    rooms.memberships(account).filter(|room| !is_dormant(rooms, *room))
+pub(crate) fn channels_of(
+    state: &ReplicatedState,
+    account: AccountId,
+) -> impl Iterator<Item = RoomId> + '_ {
+    state.memberships(account).filter(|room| !is_dormant(state, *room))
 }
 
 /// The gateway sessions that have a room open.

@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use super::GatewayContext;
 use crate::bugs::bug;
-use crate::chat::rooms::visitors::Visitor;
 use crate::chat::servers::ephemeral;
+use crate::chat::state::visitors::Visitor;
 use crate::types::id::{AccountId, EventId, LinkId, Origin, RoomId, ServerName};
 use crate::types::time::Time;
 use crate::types::to_bytes;
@@ -138,7 +138,7 @@ impl GatewayContext<'_> {
         let chat = &self.chat;
         let nobody = AccountId::new(0);
         let visitors = chat.gateways.homes.local().filter_map(|account| {
-            let visitor = chat.rooms.visitor(account)?.clone();
+            let visitor = chat.state.visitor(account)?.clone();
             Some(Notice::Visitor(visitor, String::new()).encode(account, &[]))
         });
         let profiles = chat.gateways.users.events_for_new_link(&chat.presence);

@@ -74,7 +74,7 @@ pub(crate) fn begin(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) -
 
 /// The settings that a gateway applies for its client.
 pub(crate) fn blocked_users(chat: &Chat, account: AccountId) -> Settings {
-    let mut settings = settings_of(&chat.rooms, account);
+    let mut settings = settings_of(&chat.state, account);
     settings.settings.retain(|setting| matches!(setting, Setting::Ignored(_)));
     settings
 }
@@ -95,7 +95,7 @@ pub(crate) fn send_final_cursor(chat: &mut Chat, node: &mut Node, id: SessionId)
 }
 
 fn load_cursor(chat: &Chat, node: &Node, key: PositionKey) -> Option<Vector> {
-    let Position { mut events, floor, .. } = chat.positions.get(&chat.rooms, key)?;
+    let Position { mut events, floor, .. } = chat.positions.get(&chat.state, key)?;
     for (log, upto) in node.broadcast.durable().iter() {
         if log.origin < floor && events.upto(log) == 0 {
             events.raise(log, upto);
@@ -120,7 +120,7 @@ pub(crate) fn save_cursor(
     }
     let running = node.links.values().map(|peer| Log::of(peer.origin)).chain([node.own_log()]);
     let (events, floor) = compact(&cursor, &durable, &running.collect());
-    let after = chat.positions.get(&chat.rooms, key).map_or(0, |known| known.time_ms + 1);
+    let after = chat.positions.get(&chat.state, key).map_or(0, |known| known.time_ms + 1);
     let time_ms = node.clock.client_time_ms(now).max(after);
     positions::save(chat, node, now, key, Position { time_ms, events, floor })
 }

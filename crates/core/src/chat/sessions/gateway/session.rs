@@ -99,7 +99,7 @@ impl GatewayContext<'_> {
         if self.session(id).is_some() {
             self.chat.gateways.sessions.insert(id);
             let account = self.chat.sessions.account(id);
-            for room in channels_of(&self.chat.rooms, account).collect::<Vec<_>>() {
+            for room in channels_of(&self.chat.state, account).collect::<Vec<_>>() {
                 self.enter_room(id, room);
             }
         }
@@ -177,9 +177,9 @@ impl RequestContext<'_> {
             }
             self.require_gateway()?.has_quit = true;
             // All of the user's rooms see the reason.
-            let rooms = self.rooms();
+            let state = self.state();
             let is_silenced =
-                rooms.memberships(account).any(|room| access::is_silenced(rooms, room, account));
+                state.memberships(account).any(|room| access::is_silenced(state, room, account));
             self.gateway().quit_visitor(account, if is_silenced { "" } else { reason });
             self.chat.withdraw_presence(id, None);
             if self.gateway().await_peers(id) == Progress::Waiting {

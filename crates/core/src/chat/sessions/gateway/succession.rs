@@ -15,7 +15,7 @@ impl GatewayContext<'_> {
         if self.chat.gateways.transferring.contains(&room) || !self.node.has_quorum() {
             return;
         }
-        let Some(successor) = self.chat.rooms.successor(room) else { return };
+        let Some(successor) = self.chat.state.successor(room) else { return };
         let by = Author::without_session(successor);
         let register = registers::founder(room);
         // After a failure, the next join tries again.

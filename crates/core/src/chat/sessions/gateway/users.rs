@@ -97,14 +97,14 @@ impl Users {
 
 /// What everyone can know about a user.
 pub(crate) fn user(chat: &Chat, account: AccountId) -> User {
-    let rooms = &chat.rooms;
+    let state = &chat.state;
     let users = &chat.gateways.users;
     let online = users.online.get(&account).copied();
-    let former = rooms.former_visitor_nick(account).map(str::to_owned);
+    let former = state.former_visitor_nick(account).map(str::to_owned);
     User {
         account,
-        nick: rooms.nick(account).or(former).unwrap_or_else(|| rooms.display_name(account)),
-        login: rooms.registered_name(account).map(str::to_owned),
+        nick: state.nick(account).or(former).unwrap_or_else(|| state.display_name(account)),
+        login: state.registered_name(account).map(str::to_owned),
         profile: users
             .profiles
             .get(account)
@@ -131,7 +131,7 @@ impl GatewayContext<'_> {
         let held = self.chat.gateways.users.profiles.get(event.account);
         if let Ok((since_ms, profile)) = postcard::from_bytes::<(u64, Profile)>(&event.what)
             && held.is_none_or(|(held_ms, held)| (held_ms, held) < (since_ms, &profile))
-            && !self.chat.rooms.is_account_deleted(event.account)
+            && !self.chat.state.is_account_deleted(event.account)
         {
             self.apply_profile(event.account, since_ms, profile);
         }
@@ -159,10 +159,10 @@ impl GatewayContext<'_> {
 
     /// Announces a user who has come online or gone offline. Nobody is online without a name.
     pub(super) fn update_online(&mut self, account: AccountId) {
-        let rooms = &self.chat.rooms;
+        let state = &self.chat.state;
         let now_ms = self.clock_ms();
-        let is_present = rooms.is_visitor(account) || self.chat.presence.is_attached(account);
-        if !is_present || rooms.wanted_nick(account).is_none() {
+        let is_present = state.is_visitor(account) || self.chat.presence.is_attached(account);
+        if !is_present || state.wanted_nick(account).is_none() {
             return self.take_offline(account, UserChange::Offline);
         }
         let users = &mut self.chat.gateways.users;
@@ -195,9 +195,9 @@ impl GatewayContext<'_> {
 
     pub(crate) fn count_users(&mut self) -> UserCounts {
         self.announce_presence();
-        let rooms = &self.chat.rooms;
+        let state = &self.chat.state;
         let users = &mut self.chat.gateways.users;
-        let count = || rooms.rooms().filter(|(room, _)| access::is_public(rooms, *room)).count();
+        let count = || state.rooms().filter(|(room, _)| access::is_public(state, *room)).count();
         UserCounts {
             online: users.online.len(),
             invisible: users.invisible.len(),

@@ -14,11 +14,11 @@ use crate::chat::access::{self, Permission};
 use crate::chat::features::Refusal;
 use crate::chat::features::admin::suspend;
 use crate::chat::features::members::activity::UserChange;
-use crate::chat::rooms::members;
-use crate::chat::rooms::visitors::{NameClaim, Visit, Visitor, VisitorTrace};
 use crate::chat::sessions::auth::nick_claims::nick_taken;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, busy, refusal};
+use crate::chat::state::members;
+use crate::chat::state::visitors::{NameClaim, Visit, Visitor, VisitorTrace};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::id::{AccountId, EventId, Origin, RoomId, SessionId};
@@ -124,17 +124,17 @@ impl GatewayContext<'_> {
         self.chat.sessions.rates.guests.take(self.now.time, 1).map_err(too_fast)?;
         let host = self.node.config.token_key.sign(HOST_CONTEXT, &to_bytes(&admission.from));
         let account = AccountId::of_visitor(self.now.wall_ms, host, self.node.rng.bits128());
-        if let Some(reason) = suspend::inherited(&self.chat.rooms, self.clock_ms(), account, nick) {
+        if let Some(reason) = suspend::inherited(&self.chat.state, self.clock_ms(), account, nick) {
             return Err(refusal(SESSION, ErrorReason::Forbidden, reason));
         }
         if let Some(lost) = lost {
-            let rooms = &self.chat.rooms;
+            let state = &self.chat.state;
             let is_restored = |room: &RoomId| {
                 address.is_some()
-                    && access::is_public(rooms, *room)
-                    && !members::is_quiet(rooms, *room, lost)
+                    && access::is_public(state, *room)
+                    && !members::is_quiet(state, *room, lost)
             };
-            let restored = rooms.memberships(lost).filter(is_restored).collect();
+            let restored = state.memberships(lost).filter(is_restored).collect();
             if let Some(session) = self.session(id) {
                 session.rooms_to_rejoin = restored;
             }
@@ -147,7 +147,7 @@ impl GatewayContext<'_> {
     pub(super) fn rejoin_rooms(&mut self, id: SessionId) -> Result<(), Refusal> {
         let rooms = self.session(id).map(|session| std::mem::take(&mut session.rooms_to_rejoin));
         for room in rooms.unwrap_or_default() {
-            let Some(name) = self.chat.rooms.name(room) else { continue };
+            let Some(name) = self.chat.state.name(room) else { continue };
             if self.chat.authorize(self.node, self.now, id, room, name, Permission::Join).is_ok() {
                 self.join_as_visitor(id, room)?;
             }
@@ -157,7 +157,7 @@ impl GatewayContext<'_> {
 
     /// The holder of a name, if that is a visitor whose server is unreachable.
     fn lost_holder(&self, nick: &str) -> Option<AccountId> {
-        let holder = self.chat.rooms.account(nick)?;
+        let holder = self.chat.state.account(nick)?;
         let Home::Lost(server) = self.chat.gateways.homes.of.get(&holder)? else { return None };
         self.node.links.values().all(|peer| peer.origin != *server).then_some(holder)
     }
@@ -167,7 +167,7 @@ impl GatewayContext<'_> {
         let account = self.chat.sessions.account(id);
         self.chat.gateways.homes.of.insert(account, Home::Local(id));
         self.chat.gateways.homes.has_had_local = true;
-        let before = self.chat.rooms.visitor(account).cloned().unwrap_or_default();
+        let before = self.chat.state.visitor(account).cloned().unwrap_or_default();
         let connected = self.node.clock.stamp(self.now, before.connected);
         let visitor = Visitor { connected, reserved: None, ..before };
         self.publish(id, visitor, Vec::new(), "");
@@ -177,7 +177,7 @@ impl GatewayContext<'_> {
     /// under that name.
     pub(crate) fn name_visitor(&mut self, id: SessionId, nick: &str) -> Result<Progress, Refusal> {
         let account = self.chat.sessions.account(id);
-        let Some(mut visitor) = self.chat.rooms.visitor(account).cloned() else {
+        let Some(mut visitor) = self.chat.state.visitor(account).cloned() else {
             return Ok(Progress::Done);
         };
         let is_free = self.chat.require_free_nick(self.node, account, nick);
@@ -206,7 +206,7 @@ impl GatewayContext<'_> {
 
     /// Makes a local visitor a member of a room, which may still be being created.
     pub(crate) fn join_as_visitor(&mut self, id: SessionId, room: RoomId) -> Result<(), Refusal> {
-        if self.chat.rooms.name(room).is_none() {
+        if self.chat.state.name(room).is_none() {
             let last = self.end_of_log();
             if let Some(session) = self.chat.sessions.all.get_mut(&id) {
                 session.causal.barrier = last.seq;
@@ -237,8 +237,8 @@ impl GatewayContext<'_> {
         reason: &str,
     ) -> Result<(), Refusal> {
         let account = self.chat.sessions.account(id);
-        let rooms = &self.chat.rooms;
-        let last = rooms.membership(room, account).map_or_else(Hlc::default, |(key, _)| key.hlc);
+        let state = &self.chat.state;
+        let last = state.membership(room, account).map_or_else(Hlc::default, |(key, _)| key.hlc);
         let member = RegisterKey::Member(room, account);
         let seen = self.chat.min_timestamp(self.node, self.now, last, member)?;
         let visit = Visit { room, at: self.node.clock.stamp(self.now, seen), is_join };
@@ -248,8 +248,8 @@ impl GatewayContext<'_> {
                 format!("a visitor can be in at most {ROOMS_OPEN_MAX} rooms").into(),
             )
         };
-        let visitor = rooms.with_visit(account, visit).ok_or_else(full)?;
-        let after = rooms.join_dependencies(room, account).into_iter().map(Key::event).collect();
+        let visitor = state.with_visit(account, visit).ok_or_else(full)?;
+        let after = state.join_dependencies(room, account).into_iter().map(Key::event).collect();
         self.publish(id, visitor, after, reason);
         Ok(())
     }
@@ -265,7 +265,7 @@ impl GatewayContext<'_> {
 
     /// Ends a local user, if they are a visitor. Their events must have been delivered here.
     pub(super) fn quit_visitor(&mut self, account: AccountId, reason: &str) {
-        if self.chat.rooms.is_visitor(account) {
+        if self.chat.state.is_visitor(account) {
             self.broadcast(account, &[self.end_of_log()], &Notice::Gone(reason.to_owned()));
             self.remove_visitor(account, reason).into_iter().for_each(|room| self.pass_on(room));
         }
@@ -296,14 +296,14 @@ impl GatewayContext<'_> {
         visitor: Visitor,
         reason: &str,
     ) {
-        let rooms = &self.chat.rooms;
+        let state = &self.chat.state;
         let homes = &self.chat.gateways.homes;
         // A server that runs 0.2.0 gives a visitor their ID back, even if their first connection
         // survives behind a partition.
         let held =
-            rooms.visitor(account).map(|visitor| visitor.connected).zip(self.server_of(account));
+            state.visitor(account).map(|visitor| visitor.connected).zip(self.server_of(account));
         let is_superseded = held > Some((visitor.connected, sender));
-        let is_account = rooms.nick_request(account).is_some() || rooms.is_account_deleted(account);
+        let is_account = state.nick_request(account).is_some() || state.is_account_deleted(account);
         let is_surplus = held.is_none() && homes.of.len() >= VISITORS_MAX;
         if is_superseded || is_account || is_surplus || homes.stopped == Some(sender) {
             return;
@@ -369,16 +369,16 @@ impl GatewayContext<'_> {
 
     /// Applies a visitor's new state, and tells the sessions what has changed.
     fn replace_visitor(&mut self, account: AccountId, visitor: Visitor, reason: &str) {
-        let rooms = &self.chat.rooms;
+        let state = &self.chat.state;
         let names = self.names_before(account, visitor.claims().map(|claim| claim.nick.as_str()));
         let visited = visitor.visits.iter().map(|visit| visit.room);
         let mut were_in: BTreeMap<RoomId, bool> = visited.map(|room| (room, false)).collect();
-        were_in.extend(rooms.memberships(account).map(|room| (room, true)));
-        self.chat.rooms.set_visitor(account, Some(visitor));
+        were_in.extend(state.memberships(account).map(|room| (room, true)));
+        self.chat.state.set_visitor(account, Some(visitor));
         self.announce_renames(names);
         self.update_online(account);
         for (room, was_in) in were_in {
-            match (was_in, self.chat.rooms.is_member(room, account)) {
+            match (was_in, self.chat.state.is_member(room, account)) {
                 (false, true) => self.announce_join(room, account),
                 (true, false) => self.announce_leave(room, account, reason),
                 _ => continue,
@@ -390,11 +390,11 @@ impl GatewayContext<'_> {
     /// Removes a visitor, and returns the rooms that they have been in.
     fn remove_visitor(&mut self, account: AccountId, reason: &str) -> Vec<RoomId> {
         self.chat.gateways.homes.forget(account);
-        let Some(visitor) = self.chat.rooms.visitor(account) else { return Vec::new() };
+        let Some(visitor) = self.chat.state.visitor(account) else { return Vec::new() };
         let rooms: Vec<_> = visitor.visits.iter().map(|visit| visit.room).collect();
         let names = self.names_before(account, None);
         self.take_offline(account, UserChange::Quit(reason.to_owned()));
-        self.chat.rooms.set_visitor(account, None);
+        self.chat.state.set_visitor(account, None);
         self.chat.gateways.users.forget_profile(account);
         self.announce_renames(names);
         rooms.iter().for_each(|room| self.chat.sessions.subscriptions.room_changed(*room));
@@ -406,25 +406,25 @@ impl GatewayContext<'_> {
 impl RequestContext<'_> {
     /// What to store with a user's restriction, if they are a visitor.
     pub(crate) fn visitor_trace(&self, account: AccountId) -> Option<VisitorTrace> {
-        let nick = self.rooms().visitor(account)?.name.as_ref()?.nick.clone();
+        let nick = self.state().visitor(account)?.name.as_ref()?.nick.clone();
         Some(VisitorTrace { nick, has_own_address: self.chat.addresses.of(account).is_some() })
     }
 
     /// Stores the requester's rooms if they are a visitor, before their name makes them an account.
     pub(crate) fn persist_visitor(&mut self) -> Result<(), Refusal> {
         let account = self.account();
-        if !self.rooms().is_visitor(account) {
+        if !self.state().is_visitor(account) {
             return Ok(());
         }
         Chat::check_writable(self.node, self.request)?;
-        if self.rooms().accounts() >= self.node.config.limits.accounts {
+        if self.state().accounts() >= self.node.config.limits.accounts {
             let reason = text!(
                 "limit-accounts",
                 "this cluster has reached its account limit; log in with an existing account"
             );
             return Err((ErrorReason::Full, reason));
         }
-        for room in self.rooms().memberships(account).into_iter().collect::<Vec<_>>() {
+        for room in self.state().memberships(account).into_iter().collect::<Vec<_>>() {
             if !self.chat.sessions.uncommitted.kicking.contains_key(&(room, account)) {
                 self.write_join(room, account)?;
             }

@@ -23,7 +23,7 @@ use crate::wire::session::ErrorReason;
 impl Chat {
     /// Whether any message has been edited, deleted, reacted to or replied to.
     pub(crate) fn uses_annotations(&self) -> bool {
-        self.rooms.has(registers::annotations_used())
+        self.state.has(registers::annotations_used())
     }
 
     /// Prepares to write an annotation, a reply or a file. None is a register, so the first one writes
@@ -44,7 +44,7 @@ impl Chat {
 
     /// The same for a plan, a vote or a link preview, which need version 0.4.0.
     pub(crate) fn begin_using_plans(&mut self, node: &mut Node, now: Now) -> Result<(), Refusal> {
-        if self.rooms.has(registers::plans_used()) {
+        if self.state.has(registers::plans_used()) {
             return Ok(());
         }
         self.write_change(
@@ -78,10 +78,10 @@ impl Chat {
             .rates
             .room(now.time, room, node.config.limits.room_rate)
             .force_take(now.time, 1);
-        let peer = self.rooms.direct_with(room, account);
+        let peer = self.state.direct_with(room, account);
         // Its effect is also shown with earlier events, so it names this log's changes too.
         let in_room = peer.is_none().then_some(room);
-        let mut access = self.withheld.newest_changes_except(&self.rooms, node, in_room, None);
+        let mut access = self.withheld.newest_changes_except(&self.state, node, in_room, None);
         if bug!(EditUnguarded) {
             access.clear();
         }
@@ -104,9 +104,9 @@ impl RequestContext<'_> {
         room: RoomId,
         permission: Permission,
     ) -> Result<(), Refusal> {
-        match self.rooms().direct_with(room, self.account()) {
+        match self.state().direct_with(room, self.account()) {
             Some(_) if matches!(permission, Permission::Read | Permission::Download) => Ok(()),
-            Some(other) => self.rooms().check_direct(self.account(), other),
+            Some(other) => self.state().check_direct(self.account(), other),
             None => self.authorize(room, permission),
         }
     }
@@ -178,7 +178,7 @@ impl RequestContext<'_> {
         if let (AnnotationKind::Edit { text, .. }, MessageLookup::Found(before)) = (&kind, &*lookup)
         {
             trailer.mentioned =
-                mentioned_users(text, &chat.rooms, account, &before.details().mentioned);
+                mentioned_users(text, &chat.state, account, &before.details().mentioned);
             // An edit never makes another kind of a message.
             let mark = before
                 .message_kind()

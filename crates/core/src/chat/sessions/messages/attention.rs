@@ -9,16 +9,14 @@ use super::format;
 use super::mentions::{at_mentions, mentioned_groups, mentioned_users, mentions};
 use super::send::{content_hash, manner_of};
 use crate::bugs::bug;
-use crate::chat::Chat;
-use crate::chat::access::Permission;
-use crate::chat::access::{Scope, check_active};
+use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::Refusal;
 use crate::chat::gate::Writable;
 use crate::chat::notifications::activity;
-use crate::chat::registers;
 use crate::chat::registers::ACTIVITY_USED;
-use crate::chat::rooms::account_kinds::Ability;
-use crate::chat::rooms::imported_direct::is_group_direct;
+use crate::chat::state::account_kinds::Ability;
+use crate::chat::state::imported_direct::is_group_direct;
+use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::text;
 use crate::types::attention::{Attention, GroupMention, RoomMention};
@@ -71,11 +69,11 @@ impl Draft<'_> {
                 let text = extras.file.as_ref().map_or(text.as_str(), |file| file.caption(text));
                 if extras.is_urgent {
                     recipients =
-                        at_mentions(text, |name| chat.rooms.account(name).filter(is_mentionable));
+                        at_mentions(text, |name| chat.state.account(name).filter(is_mentionable));
                 }
-                if is_group_direct(&chat.rooms, room) && !self.is_from_bot() {
+                if is_group_direct(&chat.state, room) && !self.is_from_bot() {
                     let cut_off = |name: &str| {
-                        chat.rooms.account(name).filter(|user| chat.rooms.is_cut_off(room, *user))
+                        chat.state.account(name).filter(|user| chat.state.is_cut_off(room, *user))
                     };
                     if let Some(user) = at_mentions(text, cut_off).first() {
                         let reason = text!(
@@ -86,12 +84,12 @@ impl Draft<'_> {
                         return Err((ErrorReason::Forbidden, reason));
                     }
                 }
-                let mut others = mentions(text, &chat.rooms, is_mentionable);
+                let mut others = mentions(text, &chat.state, is_mentionable);
                 others.retain(|account| !recipients.contains(account));
                 mentioned.extend(recipients.iter().copied().chain(others).take(MENTIONS_MAX));
                 groups = self.expand_groups(chat, now_ms, text, &mut mentioned, &mut recipients)?;
                 room_mention = RoomMention::find(text, |name| {
-                    chat.rooms.account(name).is_some_and(|user| chat.is_participant(room, user))
+                    chat.state.account(name).is_some_and(|user| chat.is_participant(room, user))
                 })
                 .filter(|_| self.can_mention_room(chat, now_ms));
             }
@@ -168,14 +166,14 @@ impl Draft<'_> {
         let mut groups = Vec::new();
         let named = recipients.clone();
         let limit = mentioned.len() + GROUP_MENTIONS_MAX;
-        for name in mentioned_groups(text, &chat.rooms, self.author) {
-            let mut members = chat.rooms.user_group_members(name);
+        for name in mentioned_groups(text, &chat.state, self.author) {
+            let mut members = chat.state.user_group_members(name);
             members.retain(|member| {
                 *member != self.author && chat.is_participant(self.to.room(), *member)
             });
             if self.extras.is_urgent {
                 members.retain(|member| {
-                    chat.rooms.account_kind(*member).can(Ability::BePaged)
+                    chat.state.account_kind(*member).can(Ability::BePaged)
                         && is_reachable(chat, now_ms, *member)
                 });
             }
@@ -227,7 +225,7 @@ impl Draft<'_> {
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
         let mut trailing_fields = TrailingFields {
             mentions,
-            access: chat.withheld.newest_changes(&chat.rooms, node, in_room),
+            access: chat.withheld.newest_changes(&chat.state, node, in_room),
             manner: manner_of(body),
         };
         if bug!(WebhookAccessUnnamed) {
@@ -251,7 +249,7 @@ impl Draft<'_> {
     }
 
     fn can_mention_room(self, chat: &Chat, now_ms: u64) -> bool {
-        chat.rooms.get(registers::room_mentions_restricted(self.to.room())) != Some(true)
+        chat.state.get(registers::room_mentions_restricted(self.to.room())) != Some(true)
             || chat.check_access(now_ms, self.author, self.to.room(), Permission::SetRoom).is_ok()
     }
 
@@ -298,7 +296,7 @@ impl Draft<'_> {
             }
             details.mentioned = mentioned_users(
                 details.caption(text),
-                &chat.rooms,
+                &chat.state,
                 self.author,
                 &MentionedUsers::UNRECORDED,
             );
@@ -339,7 +337,7 @@ impl Draft<'_> {
 }
 
 fn is_reachable(chat: &Chat, now_ms: u64, user: AccountId) -> bool {
-    (check_active(&chat.rooms, now_ms, user, Scope::Login).is_ok()
-        && !chat.rooms.can_only_post(user))
+    (check_active(&chat.state, now_ms, user, Scope::Login).is_ok()
+        && !chat.state.can_only_post(user))
         || bug!(InactiveUserPaged)
 }

@@ -16,7 +16,7 @@ use crate::wire::session::ErrorReason;
 pub(crate) fn begin_format_7(chat: &mut Chat, node: &mut Node, now: Now) -> bool {
     let marker = registers::extensions_used();
     let nobody = Author::without_session(AccountId::new(0));
-    chat.rooms.has(marker) || chat.write_change(node, now, nobody, marker, &()).is_ok()
+    chat.state.has(marker) || chat.write_change(node, now, nobody, marker, &()).is_ok()
 }
 
 /// Like [`begin_format_7`], for paging, which has no older form.

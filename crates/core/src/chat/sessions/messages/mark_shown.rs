@@ -16,12 +16,12 @@ use crate::types::vector::Vector;
 impl RequestContext<'_> {
     /// Marks these entries as displayed by the requester's client. Returns those that a person has seen.
     pub(crate) fn mark(&mut self, shown: &[(RoomId, Key)]) -> Result<Vec<(RoomId, Key)>, Refusal> {
-        if self.rooms().is_visitor(self.account()) {
+        if self.state().is_visitor(self.account()) {
             return Ok(Vec::new()); // a stored marker would outlast them
         }
         let shown = self.chat.sessions.untranslate(self.id, shown);
         let account = self.account();
-        let mine: BTreeSet<RoomId> = self.rooms().directs(account).collect();
+        let mine: BTreeSet<RoomId> = self.state().directs(account).collect();
         let rooms: BTreeSet<RoomId> =
             shown.iter().map(|(room, _)| *room).filter(|room| mine.contains(room)).collect();
         let session = self.chat.sessions.all.get(&self.id);
@@ -57,9 +57,9 @@ impl Chat {
     /// unattended session, also what unattended clients have received.
     pub(crate) fn seen_by(&self, id: SessionId, room: RoomId) -> Vector {
         let Some(session) = self.sessions.all.get(&id) else { return Vector::new() };
-        let mut seen = self.rooms.legacy_read_marks(room, session.account);
+        let mut seen = self.state.legacy_read_marks(room, session.account);
         if session.client.unattended {
-            seen.join(&self.rooms.legacy_read_marks(room.unattended(), session.account));
+            seen.join(&self.state.legacy_read_marks(room.unattended(), session.account));
         }
         seen
     }

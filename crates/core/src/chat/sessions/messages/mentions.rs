@@ -5,7 +5,7 @@
 //! names can change hands later.
 
 use crate::chat::features::account::notifications::preferences_of;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::types::event::MENTIONS_MAX;
 use crate::types::id::AccountId;
 use crate::types::mentioned::MentionedUsers;
@@ -26,16 +26,16 @@ const WORD_LOOKUPS_MAX: usize = 5000;
 /// The eligible users that a text mentions, up to [`MENTIONS_MAX`]. Explicit mentions come first.
 pub(crate) fn mentions(
     text: &str,
-    rooms: &Rooms,
+    state: &ReplicatedState,
     is_eligible: impl Fn(&AccountId) -> bool,
 ) -> Vec<AccountId> {
-    let who = |name: &str| rooms.account(name).filter(&is_eligible);
+    let who = |name: &str| state.account(name).filter(&is_eligible);
     let without_at =
-        |name: &str| who(name).filter(|account| !preferences_of(rooms, *account).requires_at);
+        |name: &str| who(name).filter(|account| !preferences_of(state, *account).requires_at);
     let mut found = explicit_mentions(text, who, without_at);
     // `/me` does not mention a user called "me".
     let (_, text) = Manner::of(text);
-    let names = candidates(text, |name| who(name).is_some(), |start| rooms.has_nick_prefix(start));
+    let names = candidates(text, |name| who(name).is_some(), |start| state.has_nick_prefix(start));
     if names.is_empty() {
         return found;
     }
@@ -111,12 +111,12 @@ pub(crate) fn at_mentions(text: &str, who: impl Fn(&str) -> Option<AccountId>) -
 /// Whom a text names with `@`. A name that its previous version had keeps its meaning.
 pub(crate) fn mentioned_users(
     text: &str,
-    rooms: &Rooms,
+    state: &ReplicatedState,
     author: AccountId,
     before: &MentionedUsers,
 ) -> MentionedUsers {
     let found = named_after_at(text, |name| {
-        before.account(name).or_else(|| rooms.account_for(author, name))
+        before.account(name).or_else(|| state.account_for(author, name))
     });
     if !text.contains('@') || found.len() > MENTIONS_MAX {
         return MentionedUsers::UNRECORDED;
@@ -127,7 +127,11 @@ pub(crate) fn mentioned_users(
 }
 
 /// Rewrites each `@name` outside code that has changed hands since it was recorded, so that it means the same user.
-pub(crate) fn with_current_nicks(text: &str, recorded: &MentionedUsers, rooms: &Rooms) -> String {
+pub(crate) fn with_current_nicks(
+    text: &str,
+    recorded: &MentionedUsers,
+    state: &ReplicatedState,
+) -> String {
     let mut result = String::new();
     let mut rest = text;
     let mut is_in_code = false;
@@ -140,8 +144,8 @@ pub(crate) fn with_current_nicks(text: &str, recorded: &MentionedUsers, rooms: &
             .into_iter()
             .find_map(|name| Some((name, recorded.account(name)?)));
         if let Some((name, account)) = named.filter(|_| is_mention)
-            && rooms.account(name) != Some(account)
-            && let Some(nick) = rooms.nick(account)
+            && state.account(name) != Some(account)
+            && let Some(nick) = state.nick(account)
         {
             result.push_str(&nick);
             rest = &after[name.len()..];
@@ -153,15 +157,15 @@ pub(crate) fn with_current_nicks(text: &str, recorded: &MentionedUsers, rooms: &
 /// The user groups that a text mentions outside code and links.
 pub(crate) fn mentioned_groups<'a>(
     text: &str,
-    rooms: &'a Rooms,
+    state: &'a ReplicatedState,
     author: AccountId,
 ) -> Vec<&'a str> {
     // A longer name of a user wins.
     let meaning =
-        |name: &str| rooms.mentioned_group(name).map(Some).or(rooms.account(name).map(|_| None));
+        |name: &str| state.mentioned_group(name).map(Some).or(state.account(name).map(|_| None));
     let groups: Vec<_> =
         named_after_at(text, meaning).into_iter().filter_map(|(_, group)| group).collect();
-    if groups.is_empty() || rooms.is_external(author) {
+    if groups.is_empty() || state.is_external(author) {
         return Vec::new();
     }
     let names = spans(text, &MentionMatcher::new("", [], groups.iter().copied()));

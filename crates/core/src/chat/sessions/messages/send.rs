@@ -16,9 +16,7 @@ use super::recent::{KnownMessage, MidLookup};
 use crate::bugs::bug;
 use crate::chat::features::Refusal;
 use crate::chat::features::room::policy::{Door, RoomRules};
-use crate::chat::features::timeline::files;
-use crate::chat::features::timeline::previews;
-use crate::chat::rooms::Naming;
+use crate::chat::features::timeline::{files, previews};
 use crate::chat::sessions::delivery::message_updates::update_item;
 use crate::chat::sessions::request::change_acks;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
@@ -26,6 +24,7 @@ use crate::chat::sessions::request::inbox::RequestState;
 use crate::chat::sessions::request::rate_limit::{NEW_CONVERSATION, ROOM_MENTION};
 use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
 use crate::chat::sessions::restrictions;
+use crate::chat::state::Naming;
 use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::store::is_before_cutoff;
@@ -131,7 +130,7 @@ impl Chat {
         if let Err(rejection) = self.check_retained(request, room, send.mid) {
             // A user who must not know of the room does not learn its retention cutoff.
             if let Some(name) = send.to.room_name()
-                && RoomRules::of(&self.rooms, room).door == Door::Invited
+                && RoomRules::of(&self.state, room).door == Door::Invited
             {
                 self.authorize_send(node, now, id, request, room, name)?;
             }
@@ -204,7 +203,7 @@ impl Chat {
         room: RoomId,
         mid: Mid,
     ) -> Result<(), RequestRejection> {
-        if !is_before_cutoff(mid, self.rooms.cutoff_ms(room)) || bug!(FloorOnStamp) {
+        if !is_before_cutoff(mid, self.state.cutoff_ms(room)) || bug!(FloorOnStamp) {
             return Ok(()); // a current timestamp is after every retention cutoff
         }
         let reason =
@@ -231,7 +230,7 @@ impl Chat {
                 return Ok((room, Body::Msg(Msg { nick, text })));
             }
             Target::Account(to) => *to,
-            Target::Nick(to) => self.rooms.account_for(account, to).ok_or_else(|| {
+            Target::Nick(to) => self.state.account_for(account, to).ok_or_else(|| {
                 refusal(
                     request,
                     ErrorReason::NoSuchPerson,
@@ -240,8 +239,8 @@ impl Chat {
             })?,
         };
         // A message that was accepted before its recipient was deleted can still be retried.
-        let is_unknown = self.rooms.wanted_nick(to).is_none() && !self.rooms.is_account_deleted(to);
-        if is_unknown || self.rooms.hides_user(account, to) {
+        let is_unknown = self.state.wanted_nick(to).is_none() && !self.state.is_account_deleted(to);
+        if is_unknown || self.state.hides_user(account, to) {
             return Err(refusal(
                 request,
                 ErrorReason::NoSuchPerson,
@@ -283,7 +282,7 @@ impl Chat {
             let (by_id, name) = id_and_name(room_ref);
             if by_id.is_none() {
                 let account = self.sessions.account(id);
-                access::check_unambiguous(&self.rooms, account, name, room).map_err(refused)?;
+                access::check_unambiguous(&self.state, account, name, room).map_err(refused)?;
             }
             // A removed user cannot post anything new. A retry of an earlier message still
             // succeeds.
@@ -320,7 +319,7 @@ impl Chat {
                 refusal(request, ErrorReason::Full, reason)
             })?;
         }
-        let begins = matches!(body, Body::Direct(_)) && !self.rooms.has_direct(room);
+        let begins = matches!(body, Body::Direct(_)) && !self.state.has_direct(room);
         if begins {
             self.check_conversation_limit(node, id, room).map_err(refused)?;
             self.sessions.charge_extra(now, id, NEW_CONVERSATION);
@@ -346,7 +345,7 @@ impl Chat {
             self.sessions.charge_extra(now, id, ROOM_MENTION);
         }
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
-        let access = self.withheld.newest_changes(&self.rooms, node, in_room);
+        let access = self.withheld.newest_changes(&self.state, node, in_room);
         let manner = if extras.is_literal { Manner::Said } else { manner_of(body) };
         let trailing_fields = TrailingFields { mentions, access, manner };
         let bytes = draft.encode(self, node, now, &trailing_fields, attention).map_err(refused)?;
@@ -385,7 +384,7 @@ impl Chat {
         let limits = &node.config.limits;
         let full = |reason: Text| Err((ErrorReason::Full, reason));
         let max = limits.conversations;
-        if self.rooms.conversations() >= max {
+        if self.state.conversations() >= max {
             return full(text!(
                 "limit-conversations",
                 "the cluster has reached the limit of {max} conversations; the server operator can raise the limit",
@@ -511,7 +510,7 @@ impl Chat {
     fn answer_sent(&mut self, node: &mut Node, waiter: &AckWaiter, level: Level, replicas: u16) {
         let AckWaiter { session, request, mid, room, key, .. } = *waiter;
         let account = self.sessions.all.get(&session).map(|session| session.account);
-        let to = account.and_then(|account| self.rooms.direct_with(room, account));
+        let to = account.and_then(|account| self.state.direct_with(room, account));
         let sent = Sent { request, mid, room, key, level, replicas, to };
         self.deliver_proof(node, session, Item::Sent(sent));
     }

@@ -128,7 +128,7 @@ impl RequestContext<'_> {
         )?;
         // A derived ID is minutes old, so retention may have passed it. A duplicate is better than
         // a lost alert.
-        let mid = mid.filter(|mid| !is_before_cutoff(*mid, chat.rooms.cutoff_ms(room)));
+        let mid = mid.filter(|mid| !is_before_cutoff(*mid, chat.state.cutoff_ms(room)));
         let mid = mid.unwrap_or_else(|| Mid::at(clock_ms, node.rng.bits128()));
 
         let body = Body::Msg(Msg { nick: webhook.nick(), text: post.text.clone() });

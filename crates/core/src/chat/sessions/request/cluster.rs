@@ -102,7 +102,7 @@ impl RequestContext<'_> {
     /// linked servers, and this server has everything that they had by then. Any earlier write is
     /// therefore known here.
     pub(crate) fn is_settled(&self, register: &RegisterKey) -> bool {
-        let Some(event) = self.rooms().written_by(register).map(Key::event) else { return false };
+        let Some(event) = self.state().written_by(register).map(Key::event) else { return false };
         let of: Vector = [(event.log, event.seq)].into_iter().collect();
         let broadcast = &self.node.broadcast;
         // A disk that was rolled back does not count here either.

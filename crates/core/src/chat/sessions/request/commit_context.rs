@@ -8,16 +8,15 @@ use std::sync::Arc;
 use serde::de::DeserializeOwned;
 
 use crate::bugs::bug;
-use crate::chat::features;
 use crate::chat::features::account::approval::Approvals;
 use crate::chat::features::admin::cluster_settings;
 use crate::chat::features::profiles::watchers::PeopleWatchers;
 use crate::chat::features::{FeatureUpdate, fixed_texts};
 use crate::chat::registers::Audience;
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::gateway::{GatewayContext, replay};
 use crate::chat::sessions::rooms::dependents::Reach;
-use crate::chat::{Chat, registers};
+use crate::chat::state::ReplicatedState;
+use crate::chat::{Chat, features, registers};
 use crate::node::Node;
 use crate::store::Entry;
 use crate::types::event::{Change, Event};
@@ -66,8 +65,8 @@ impl CommitContext<'_, ()> {
 
 impl<What> CommitContext<'_, What> {
     /// The stored state of rooms and users, including this change.
-    pub(crate) const fn rooms(&self) -> &Rooms {
-        &self.chat.rooms
+    pub(crate) const fn state(&self) -> &ReplicatedState {
+        &self.chat.state
     }
 
     /// The cluster's clock, in Unix milliseconds.
@@ -94,7 +93,7 @@ impl<What> CommitContext<'_, What> {
 
     /// Marks all of an account's rooms as changed for it.
     pub(crate) fn changed_everywhere(&mut self, account: AccountId) {
-        let rooms: Vec<RoomId> = self.chat.rooms.memberships(account).collect();
+        let rooms: Vec<RoomId> = self.chat.state.memberships(account).collect();
         rooms.into_iter().for_each(|room| self.chat.changed_for(self.now, account, room));
     }
 
@@ -133,11 +132,11 @@ impl<What> CommitContext<'_, What> {
     pub(crate) fn send_to_followers(
         &mut self,
         update: &impl FeatureUpdate,
-        is_for: impl Fn(&Rooms, AccountId) -> bool,
+        is_for: impl Fn(&ReplicatedState, AccountId) -> bool,
     ) {
-        let Chat { sessions, rooms, .. } = &*self.chat;
+        let Chat { sessions, state, .. } = &*self.chat;
         let followers: Vec<_> =
-            sessions.following().filter(|id| is_for(rooms, sessions.account(*id))).collect();
+            sessions.following().filter(|id| is_for(state, sessions.account(*id))).collect();
         if !followers.is_empty() {
             self.chat.send_update(self.node, followers, update);
         }
@@ -165,7 +164,7 @@ impl<What> CommitContext<'_, What> {
 
     /// Tells gateway sessions that a user is in the room, if a later join has overridden their kick.
     pub(crate) fn announce_if_member(&mut self, account: AccountId) {
-        if self.rooms().is_member(self.event.room, account) {
+        if self.state().is_member(self.event.room, account) {
             GatewayContext::new(self.chat, self.node, self.now)
                 .announce_join(self.event.room, account);
         }
@@ -225,7 +224,7 @@ impl<What> CommitContext<'_, What> {
 
     /// Has the topic, the key and the section of the event's room erased, if that is deleted.
     pub(crate) fn erase_if_room_is_deleted(&mut self) {
-        if self.rooms().is_deleted(self.event.room) {
+        if self.state().is_deleted(self.event.room) {
             self.erase_superseded();
             self.chat.clear_soon(self.now, self.event.room);
         }
@@ -295,12 +294,12 @@ impl CommitContext<'_> {
 
     /// Considers the author for pushes from now on.
     pub(crate) fn add_push_subscriber(&mut self) {
-        self.chat.pushes.on_subscribed(&self.chat.rooms, self.event.actor);
+        self.chat.pushes.on_subscribed(&self.chat.state, self.event.actor);
     }
 
     /// Applies the author's changed settings to their pushes.
     pub(crate) fn changed_push_settings(&mut self) {
-        self.chat.pushes.interests.update(&self.chat.rooms, self.event.actor);
+        self.chat.pushes.interests.update(&self.chat.state, self.event.actor);
     }
 
     /// Tells the author's gateway sessions whom they have blocked.

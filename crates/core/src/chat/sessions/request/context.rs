@@ -8,21 +8,19 @@ use serde::Serialize;
 
 use super::disk_reads::ReadPurpose;
 use super::uncommitted::UncommittedKick;
-use crate::chat::access::Scope;
-use crate::chat::access::{self, BanRemaining, Denied, Permission, Removal};
-use crate::chat::features::admin::audit::AuditFilter;
-use crate::chat::features::admin::audit::describe_event;
+use crate::chat::access::{self, BanRemaining, Denied, Permission, Removal, Scope};
+use crate::chat::features::admin::audit::{AuditFilter, describe_event};
 use crate::chat::features::{Open, Refusal};
 use crate::chat::gate::Readable;
 use crate::chat::history::retention::write_cutoff;
 use crate::chat::presence::Presence;
 use crate::chat::registers::TypedKey;
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::bans::AddressBan;
 use crate::chat::sessions::PAGE_BYTES_MAX;
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
 use crate::chat::sessions::delivery::pending::PendingResponse;
 use crate::chat::sessions::request::write::{Author, RegisterWrite};
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::bans::AddressBan;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
@@ -76,8 +74,8 @@ pub(crate) enum MessageLookup {
 
 impl RequestContext<'_> {
     /// The state of rooms and users on this server's disk.
-    pub(crate) const fn rooms(&self) -> &Rooms {
-        &self.chat.rooms
+    pub(crate) const fn state(&self) -> &ReplicatedState {
+        &self.chat.state
     }
 
     /// The presence of users.
@@ -105,7 +103,7 @@ impl RequestContext<'_> {
         let nobody = || {
             (ErrorReason::NoSuchPerson, text!("no-such-user", "no user is named {nick:?}", nick))
         };
-        self.rooms()
+        self.state()
             .account_for(self.account(), nick.strip_prefix('@').unwrap_or(nick))
             .ok_or_else(nobody)
     }
@@ -126,7 +124,7 @@ impl RequestContext<'_> {
         let is_by_name = name == room_ref;
         let unknown =
             || if is_by_name { access::no_such_room(name) } else { access::no_such_room_id() };
-        self.rooms().name(room).ok_or_else(unknown)?;
+        self.state().name(room).ok_or_else(unknown)?;
         self.check_access(room, Permission::Find).map_err(|denied| match denied {
             Denied::Unknown => unknown(),
             denied => denied.to_refusal(name, Permission::Find),
@@ -136,7 +134,7 @@ impl RequestContext<'_> {
 
     /// The name of a room that exists.
     pub(crate) fn name_of(&self, room: RoomId) -> Result<String, Refusal> {
-        self.rooms().name(room).map(str::to_string).ok_or_else(access::no_such_room_id)
+        self.state().name(room).map(str::to_string).ok_or_else(access::no_such_room_id)
     }
 
     /// Whether a user is a member of a room or has it open.
@@ -161,9 +159,9 @@ impl RequestContext<'_> {
 
     /// Checks the requester's permission in a room given by ID.
     pub(crate) fn authorize(&self, room: RoomId, permission: Permission) -> Result<(), Refusal> {
-        self.rooms().name(room).ok_or_else(access::no_such_room_id)?;
+        self.state().name(room).ok_or_else(access::no_such_room_id)?;
         self.check_access(room, permission)
-            .map_err(|denied| denied.to_refusal_by_id(self.rooms(), room, permission))
+            .map_err(|denied| denied.to_refusal_by_id(self.state(), room, permission))
     }
 
     /// Resolves a room reference and checks the requester's permission in it.
@@ -181,16 +179,16 @@ impl RequestContext<'_> {
     fn check_access(&self, room: RoomId, permission: Permission) -> Result<(), Denied> {
         let account = self.account();
         self.chat.check_access(self.clock_ms(), account, room, permission)?;
-        let is_allowed = access::role_suffices(self.rooms(), room, account, permission)
+        let is_allowed = access::role_suffices(self.state(), room, account, permission)
             || self.actor().scope.is_full();
         if is_allowed { Ok(()) } else { Err(Denied::LimitedLogin) }
     }
 
     /// Whether a user is currently banned from a room, by account or by a mask.
     pub(crate) fn is_banned(&self, room: RoomId, account: AccountId) -> bool {
-        let removal = access::removal_of(self.rooms(), self.clock_ms(), account, room);
+        let removal = access::removal_of(self.state(), self.clock_ms(), account, room);
         removal.is_some_and(|removal| removal.ban.is_some())
-            || access::is_banned_by_mask(self.rooms(), room, account)
+            || access::is_banned_by_mask(self.state(), room, account)
     }
 
     /// The address part of a new ban: see [`crate::chat::addresses`].
@@ -215,7 +213,7 @@ impl RequestContext<'_> {
     /// For a retried change: whether it, or a later one, wrote this register. A crashed server may
     /// have replicated only part of the change.
     pub(crate) fn has_written(&self, register: &RegisterKey) -> bool {
-        self.rooms().winner(register) >= self.applied_change()
+        self.state().winner(register) >= self.applied_change()
     }
 
     /// Writes a register. Later responses to the requester wait until it is on this server's disk.
@@ -232,7 +230,7 @@ impl RequestContext<'_> {
         let record = describe_event(self.account(), room, body.0, &body.1);
         if let Some(record) = record.and_then(|record| self.audit_filter.pass(record)) {
             let seen = self.chat.sessions.seen(self.id);
-            record.write(&self.chat.rooms, self.node, self.now, self.mid, seen);
+            record.write(&self.chat.state, self.node, self.now, self.mid, seen);
         }
         self.chat.write(self.node, self.now, self.id, write, body)
     }
@@ -310,7 +308,7 @@ impl RequestContext<'_> {
     pub(crate) fn add_member(&mut self, room: RoomId, account: AccountId) -> Result<(), Refusal> {
         // The requester may have registered at a server whose writes have not arrived.
         let is_registered = account == self.account() && self.actor().scope != Scope::Visitor;
-        if is_registered || !self.rooms().is_visitor(account) {
+        if is_registered || !self.state().is_visitor(account) {
             return self.write_join(room, account);
         }
         let by =
@@ -346,7 +344,7 @@ impl RequestContext<'_> {
     fn has_joined_since_request(&mut self, name: &str) -> bool {
         let Ok(room) = self.room_of(name) else { return false };
         let member = RegisterKey::Member(room, self.account());
-        self.applied_change().is_some_and(|begun| self.rooms().winner(&member) > Some(begun))
+        self.applied_change().is_some_and(|begun| self.state().winner(&member) > Some(begun))
     }
 
     /// The key of this request's change, if it was already applied in whole or in part.

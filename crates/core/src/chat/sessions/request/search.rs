@@ -46,9 +46,9 @@ pub(crate) struct PendingSearch {
 /// The user with this full or first name, unless it is a nickname.
 fn shown_as(context: &RequestContext<'_>, name: &str) -> Result<Option<AccountId>, Refusal> {
     const NAMED_MAX: usize = 5;
-    let rooms = context.rooms();
-    let mut users = rooms.with_name(name);
-    users.retain(|user| !rooms.hides_user(context.account(), *user));
+    let state = context.state();
+    let mut users = state.with_name(name);
+    users.retain(|user| !state.hides_user(context.account(), *user));
     match users[..] {
         _ if context.account_named(name).is_ok() => Ok(None),
         [] => Ok(None),
@@ -93,7 +93,7 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
         // These are looked up below, in the rooms that are searched.
         Some(name) if name.ends_with(webhooks::NAME_SUFFIX) => {}
         Some(name) if let Some(user) = shown_as(context, name)? => {
-            authors.extend(context.rooms().identities_of(user).chain([user]))
+            authors.extend(context.state().identities_of(user).chain([user]))
         }
         Some(name) => match authors::find(context, name)? {
             None => return Ok(()),
@@ -104,7 +104,7 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
     authors.extend(
         authors
             .iter()
-            .flat_map(|author| context.rooms().identities_of(*author))
+            .flat_map(|author| context.state().identities_of(*author))
             .collect::<Vec<_>>(),
     );
     let account = context.account();
@@ -116,7 +116,7 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
         }
         Some(Target::Account(other)) => [RoomId::direct(account, *other)].into(),
         None => {
-            if !context.pay_list(context.rooms().count()) {
+            if !context.pay_list(context.state().count()) {
                 return Ok(());
             }
             visible_conversations(context.chat, account)
@@ -132,7 +132,7 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
             return Ok(());
         }
         authors =
-            webhooks::authors_named(context.rooms(), &fold(nick.trim_start_matches('@')), &rooms);
+            webhooks::authors_named(context.state(), &fold(nick.trim_start_matches('@')), &rooms);
         // An account without messages, because no authors would mean all.
         authors.push(AccountId::of_webhook(0));
     }
@@ -167,13 +167,13 @@ fn first_key_at(ms: u64) -> Key {
 /// A user's direct conversations, and the rooms that the directory shows them. Anyone may read an
 /// unlisted public room, but a search must not reveal it.
 fn visible_conversations(chat: &Chat, account: AccountId) -> BTreeSet<RoomId> {
-    let rooms = chat.rooms.rooms().map(|(room, _)| room);
+    let rooms = chat.state.rooms().map(|(room, _)| room);
     let is_visible = |room: &RoomId| {
-        directory_visibility(&chat.rooms, account, *room) == DirectoryVisibility::All
+        directory_visibility(&chat.state, account, *room) == DirectoryVisibility::All
     };
     rooms
         .filter(|room| is_visible(room) || bug!(SearchInAllRooms))
-        .chain(chat.rooms.directs(account))
+        .chain(chat.state.directs(account))
         .collect()
 }
 
@@ -225,13 +225,13 @@ impl PendingSearch {
     /// The hit for a message, unless it was deleted, expired or stopped matching during the read.
     fn hit(&self, chat: &Chat, entry: Line) -> Option<SearchHit> {
         let event = &entry.event;
-        if chat.rooms.is_account_erased(event.actor)
-            || !is_retained(event, chat.rooms.cutoff_ms(event.room))
+        if chat.state.is_account_erased(event.actor)
+            || !is_retained(event, chat.state.cutoff_ms(event.room))
         {
             return None;
         }
         let matches = self.query.pattern.find(event.searchable_text()?)?;
-        let room_name = chat.rooms.name(event.room).map(str::to_owned);
+        let room_name = chat.state.name(event.room).map(str::to_owned);
         Some(SearchHit::new(entry, room_name, matches))
     }
 }

@@ -46,7 +46,7 @@ impl RequestContext<'_> {
         let welcomed_ms = session.map_or(0, |session| session.causal.welcomed_ms);
         // 0 means an old client, or an ID without a time.
         let requested_ms = self.mid.map_or(0, Mid::unix_ms);
-        let changed_ms = self.rooms().winner(register).map_or(0, |key| key.hlc.ms());
+        let changed_ms = self.state().winner(register).map_or(0, |key| key.hlc.ms());
         let late_from = welcomed_ms.saturating_sub(RETRY_WINDOW_MS).max(1);
         (late_from..welcomed_ms.min(changed_ms)).contains(&requested_ms)
             && self.is_written_by_another(register)
@@ -58,7 +58,7 @@ impl RequestContext<'_> {
     /// Whether a register's last write is known to be by another user.
     fn is_written_by_another(&self, register: &RegisterKey) -> bool {
         let me = self.account();
-        match (register, self.rooms().register(register)) {
+        match (register, self.state().register(register)) {
             // Users join and leave by themselves, but are kicked by others.
             (RegisterKey::Member(_, account), Some(Register::Member { state, .. })) => {
                 matches!(state, Membership::Kicked { .. }) == (*account == me)

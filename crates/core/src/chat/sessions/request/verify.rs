@@ -188,7 +188,7 @@ impl Chat {
             return;
         }
         let within = node.broadcast.durable().clone();
-        let rooms: Arc<[RoomId]> = self.rooms.sums().map(|(room, _)| room).collect();
+        let rooms: Arc<[RoomId]> = self.state.sums().map(|(room, _)| room).collect();
         let Some(at) = scrub::start(&within, &rooms) else {
             let verified = Verified { request, events: 0, done: true, damage: None };
             self.deliver_answer(node, vec![id], Item::Verified(verified));
@@ -290,9 +290,9 @@ impl Chat {
     fn redact_damage(&self, reason: &str) -> String {
         let mut words = reason.split(' ').filter_map(|word| word.parse::<RoomId>().ok());
         let is_public = |room| {
-            self.rooms.name(room).is_some()
-                && access::is_public(&self.rooms, room)
-                && !self.rooms.has_external_members()
+            self.state.name(room).is_some()
+                && access::is_public(&self.state, room)
+                && !self.state.has_external_members()
         };
         if reason.starts_with("room ") && !words.next().is_some_and(is_public) {
             return "data in a non-public room is corrupt".into();

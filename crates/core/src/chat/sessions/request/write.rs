@@ -130,12 +130,12 @@ impl Chat {
         Self::check_writable(node, RequestId(0))?;
         let register = RegisterKey::Feature(change.feature, room, change.about);
         let change = Change { nick: self.nick_of(account), ..change };
-        let mut record = describe_change(&self.rooms, account, room, &change);
+        let mut record = describe_change(&self.state, account, room, &change);
         if let Some(filter) = filter {
             record = record.and_then(|record| filter.pass(record));
         }
         if let Some(record) = record {
-            record.write(&self.rooms, node, now, mid, seen);
+            record.write(&self.state, node, now, mid, seen);
         }
         let identity = Identity { room, account, mid: name };
         let body = EncodedBody(Change::KIND, change.encode());
@@ -163,7 +163,7 @@ impl Chat {
             return node.append_kind(now, seen, about, (kind, bytes));
         }
         let key = node.append_kind(now, seen, about, (kind, bytes.clone()))?;
-        let winner = self.rooms.winner(&register).unwrap_or(key);
+        let winner = self.state.winner(&register).unwrap_or(key);
         node.append_override(now, winner.hlc, identity, EncodedBody(kind, bytes));
         Ok(key)
     }
@@ -177,7 +177,7 @@ impl Chat {
         seen: Hlc,
         register: RegisterKey,
     ) -> Result<Hlc, Refusal> {
-        let Some(winner) = self.rooms.winner(&register) else { return Ok(seen) };
+        let Some(winner) = self.state.winner(&register) else { return Ok(seen) };
         if !node.clock.is_within_skew(now, winner.hlc) {
             let reason = text!(
                 "value-from-future",

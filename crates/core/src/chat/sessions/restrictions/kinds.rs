@@ -6,7 +6,7 @@ use crate::chat::features::admin::suspend::Term;
 use crate::chat::features::durability::Dependents;
 use crate::chat::registers;
 use crate::chat::registers::revocation::Revocation;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::store::register::{Membership, Register, RegisterKey};
 use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};
@@ -26,8 +26,12 @@ pub(super) struct RestrictionKind {
 
 impl RestrictionKind {
     /// Classifies a write that has been applied to `rooms`.
-    pub(super) fn of(rooms: &Rooms, register: &RegisterKey, value: &Register) -> Option<Self> {
-        let dependents = dependents(rooms, register, value);
+    pub(super) fn of(
+        state: &ReplicatedState,
+        register: &RegisterKey,
+        value: &Register,
+    ) -> Option<Self> {
+        let dependents = dependents(state, register, value);
         match direction(register, value) {
             Direction::Restricts => {
                 Some(Self { dependents, can_be_resent: true, is_personal: false })
@@ -81,14 +85,14 @@ fn direction(register: &RegisterKey, value: &Register) -> Direction {
     if restricts { Direction::Restricts } else { Direction::Harmless }
 }
 
-fn dependents(rooms: &Rooms, register: &RegisterKey, value: &Register) -> Dependents {
+fn dependents(state: &ReplicatedState, register: &RegisterKey, value: &Register) -> Dependents {
     let (RegisterKey::Member(room, _) | RegisterKey::Feature(_, room, _)) = register else {
         return Dependents::None;
     };
     match Revocation::of(register, value) {
         Some(Revocation::Tokens(_)) => Dependents::All,
         Some(Revocation::RoomAccess(_)) if *room == RoomId::cluster() => Dependents::All,
-        Some(Revocation::RoomAccess(_)) if is_restricted(rooms, *room) => Dependents::Room(*room),
+        Some(Revocation::RoomAccess(_)) if is_restricted(state, *room) => Dependents::Room(*room),
         Some(Revocation::RoomAccess(_)) | None => Dependents::None,
     }
 }

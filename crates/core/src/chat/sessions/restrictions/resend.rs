@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::{Refusal, RequestContext};
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::request::change_acks;
+use crate::chat::state::ReplicatedState;
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey, write_of};
 use crate::types::event::Event;
@@ -72,7 +72,7 @@ impl RequestContext<'_> {
         let known = is_held
             .then_some(original)
             .or(copied.map(|other| other.local))
-            .or_else(|| deciding_write(self.rooms(), &register, &value, original));
+            .or_else(|| deciding_write(self.state(), &register, &value, original));
         let local = match known {
             Some(key) => key,
             None => self.copy(&contents)?,
@@ -102,14 +102,14 @@ impl RequestContext<'_> {
 
 /// The write that makes a restriction unnecessary here: a copy of it, or a decision that beats it.
 fn deciding_write(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     register: &RegisterKey,
     value: &Register,
     original: Key,
 ) -> Option<Key> {
-    let winner = rooms.winner(register)?;
+    let winner = state.winner(register)?;
     let is_copy = winner.hlc == original.hlc;
-    let is_beaten = !rooms.would_change(register, value) && !bug!(RestrictionRestamped);
+    let is_beaten = !state.would_change(register, value) && !bug!(RestrictionRestamped);
     (is_copy || is_beaten).then_some(winner)
 }
 

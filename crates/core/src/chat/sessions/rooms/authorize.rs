@@ -33,7 +33,7 @@ impl Chat {
 
     pub(crate) const fn access(&self) -> LiveAccess<'_> {
         LiveAccess {
-            rooms: &self.rooms,
+            state: &self.state,
             uncommitted: &self.sessions.uncommitted,
             addresses: &self.addresses,
         }
@@ -47,8 +47,8 @@ impl Chat {
         room: RoomId,
         name: String,
     ) -> ConversationKind {
-        let join_policy = RoomRules::of(&self.rooms, room).door;
-        let rank = access::rank(&self.rooms, room, account, join_policy);
+        let join_policy = RoomRules::of(&self.state, room).door;
+        let rank = access::rank(&self.state, room, account, join_policy);
         let silence = match self.check_access(now_ms, account, room, Permission::Say) {
             Ok(()) => String::new(),
             Err(denied) => denied.to_refusal(&name, Permission::Say).1.into(),
@@ -103,9 +103,9 @@ impl Chat {
     ) -> Result<(), Refusal> {
         // A direct conversation has no name and no rules. To an external member it would look like a hidden room.
         if room != RoomId::new(0)
-            && self.rooms.name(room).is_none()
-            && !self.rooms.is_deleted(room)
-            && self.rooms.is_external(self.sessions.account(id))
+            && self.state.name(room).is_none()
+            && !self.state.is_deleted(room)
+            && self.state.is_external(self.sessions.account(id))
         {
             return Ok(());
         }
@@ -115,7 +115,7 @@ impl Chat {
             room,
             Permission::Read,
         );
-        authorized.map_err(|denied| denied.to_refusal_by_id(&self.rooms, room, Permission::Read))
+        authorized.map_err(|denied| denied.to_refusal_by_id(&self.state, room, Permission::Read))
     }
 
     /// Why a room that a client claims to have open is closed, or `None` if it can stay open.
@@ -138,13 +138,13 @@ impl Chat {
 
     /// Whether a user is a member of a room or has it open on any server.
     pub(crate) fn is_participant(&self, room: RoomId, account: AccountId) -> bool {
-        (self.rooms.is_member(room, account) || self.presence.is_in(room, account))
-            && !self.rooms.is_cut_off(room, account)
+        (self.state.is_member(room, account) || self.presence.is_in(room, account))
+            && !self.state.is_cut_off(room, account)
     }
 
     /// The sessions that receive the messages of a room or a direct conversation.
     pub(crate) fn sessions_in(&self, room: RoomId) -> BTreeSet<SessionId> {
-        match self.rooms.register(&RegisterKey::Direct(room)) {
+        match self.state.register(&RegisterKey::Direct(room)) {
             Some(Register::Direct { low, high }) => {
                 [*low, *high].into_iter().flat_map(|who| self.sessions.taking_direct(who)).collect()
             }
@@ -167,7 +167,7 @@ impl Chat {
         reason: &ClosedWhy,
     ) {
         let now_ms = node.clock.client_time_ms(now);
-        let apps: Vec<_> = accounts.iter().flat_map(|user| self.rooms.apps_of(*user)).collect();
+        let apps: Vec<_> = accounts.iter().flat_map(|user| self.state.apps_of(*user)).collect();
         for account in accounts.into_iter().chain(apps) {
             let authorized = self.check_access(now_ms, account, room, Permission::Watch);
             if authorized.is_err() && !bug!(StrangersStay) {

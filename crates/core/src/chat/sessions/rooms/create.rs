@@ -4,10 +4,10 @@ use crate::bugs::bug;
 use crate::chat::features::Refusal;
 use crate::chat::features::capacity::{RECENT_MS, too_many_changes};
 use crate::chat::features::room::conversation::check_not_of_conversation;
-use crate::chat::rooms::Naming;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::rate_limit::NEW_ROOM;
 use crate::chat::sessions::request::write::RegisterWrite;
+use crate::chat::state::Naming;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
@@ -28,7 +28,7 @@ const TOMBSTONES_FACTOR: usize = 10;
 impl Chat {
     /// Whether no room with this ID exists or is being created.
     fn is_free(&self, room: RoomId) -> bool {
-        self.rooms.name(room).is_none() && !self.sessions.uncommitted.creating.contains(&room)
+        self.state.name(room).is_none() && !self.sessions.uncommitted.creating.contains(&room)
     }
 
     /// Checks that the room exists or that this session can create it.
@@ -45,13 +45,13 @@ impl Chat {
         if !self.is_free(room) || room.is_conversation() {
             return Ok(());
         }
-        self.rooms.check_unreserved(self.sessions.account(id), name, naming)?;
+        self.state.check_unreserved(self.sessions.account(id), name, naming)?;
         check_not_of_conversation(&node.config.token_key, name)?;
         self.check_name(node, now, name)?;
         let limits = &node.config.limits;
-        let existing = self.rooms.existing_count() + self.sessions.uncommitted.creating.len();
+        let existing = self.state.existing_count() + self.sessions.uncommitted.creating.len();
         if existing >= limits.rooms
-            || self.rooms.count() >= limits.rooms.saturating_mul(TOMBSTONES_FACTOR)
+            || self.state.count() >= limits.rooms.saturating_mul(TOMBSTONES_FACTOR)
         {
             let max = limits.rooms;
             let reason = text!(
@@ -65,8 +65,8 @@ impl Chat {
         let now_ms = node.clock.client_time_ms(now);
         let mut founded = 0;
         let mut deleted = 0;
-        for room in self.rooms.created_by(self.sessions.account(id)) {
-            match self.rooms.written_ms(registers::room_deletion(room)) {
+        for room in self.state.created_by(self.sessions.account(id)) {
+            match self.state.written_ms(registers::room_deletion(room)) {
                 0 => founded += 1,
                 _ if bug!(DeletedRoomsCount) => founded += 1,
                 deleted_ms => deleted += usize::from(now_ms.saturating_sub(deleted_ms) < RECENT_MS),
@@ -164,7 +164,7 @@ impl RequestContext<'_> {
 
     /// For a retry: whether the original request created the room, whatever its current name.
     pub(crate) fn has_created(&self, name: &str) -> bool {
-        self.applied_change().is_some_and(|event| self.rooms().was_created_by(name, event))
+        self.applied_change().is_some_and(|event| self.state().was_created_by(name, event))
     }
 
     /// A group ID that nobody else can derive. A retry yields the same one on any server.

@@ -2,12 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::chat::Chat;
 use crate::chat::access::reports::{is_returned, receives};
 use crate::chat::features::moderation::reports::ReportsChanged;
-use crate::chat::registers as kinds;
-use crate::chat::rooms::external::needs_shared_room;
-use crate::chat::rooms::imported_direct::is_group_direct;
+use crate::chat::state::external::needs_shared_room;
+use crate::chat::state::imported_direct::is_group_direct;
+use crate::chat::{Chat, registers as kinds};
 use crate::node::Node;
 use crate::types::event::{Change, Event, Join, Kick, Leave, Rank, Role};
 use crate::types::id::{AccountId, RoomId};
@@ -49,16 +48,16 @@ impl Chat {
 
     /// An external member has a group conversation only while they share a room with everyone in it.
     fn update_external_conversations(&mut self, node: &mut Node, now: Now, reach: Reach) {
-        let externals = self.rooms.subjects(kinds::EXTERNAL, RoomId::cluster()).map(AccountId::new);
+        let externals = self.state.subjects(kinds::EXTERNAL, RoomId::cluster()).map(AccountId::new);
         let affected: Vec<_> = externals
             .filter(|account| match reach {
-                Reach::Room(room) => !self.rooms.hides_room(*account, room),
+                Reach::Room(room) => !self.state.hides_room(*account, room),
                 Reach::Chat => true,
             })
             .collect();
         for account in affected {
             let conversations =
-                self.rooms.memberships(account).filter(|room| is_group_direct(&self.rooms, *room));
+                self.state.memberships(account).filter(|room| is_group_direct(&self.state, *room));
             for room in conversations.into_iter().collect::<Vec<_>>() {
                 let reason =
                     ClosedWhy::Kicked { by: String::new(), reason: needs_shared_room().into() };
@@ -74,23 +73,23 @@ impl Chat {
     fn update_reports(&mut self, node: &mut Node, now: Now, reach: Reach) {
         let now_ms = node.clock.client_time_ms(now);
         let mut sessions = BTreeSet::new();
-        for report in self.rooms.open_reports() {
+        for report in self.state.open_reports() {
             let room = report.route.room;
             if reach != Reach::Chat && reach != Reach::Room(room) {
                 continue;
             }
-            let moderators = self.rooms.members(room).filter(|user| {
-                self.rooms.rank(room, *user) > Rank::Member
-                    && receives(&self.rooms, now_ms, *user, false, report.route)
+            let moderators = self.state.members(room).filter(|user| {
+                self.state.rank(room, *user) > Rank::Member
+                    && receives(&self.state, now_ms, *user, false, report.route)
             });
             sessions.extend(moderators.flat_map(|user| self.sessions.followers_of(user)));
             if reach == Reach::Chat {
-                let administrators = self.rooms.administrators().filter(|user| {
+                let administrators = self.state.administrators().filter(|user| {
                     receives(
-                        &self.rooms,
+                        &self.state,
                         now_ms,
                         *user,
-                        self.rooms.can_administer(*user),
+                        self.state.can_administer(*user),
                         report.route,
                     )
                 });
@@ -101,10 +100,10 @@ impl Chat {
                 continue;
             }
             let sees_change = match reach {
-                Reach::Room(_) => self.rooms.is_member(room, report.reporter),
-                Reach::Chat => !self.rooms.is_external(report.reporter),
+                Reach::Room(_) => self.state.is_member(room, report.reporter),
+                Reach::Chat => !self.state.is_external(report.reporter),
             };
-            if sees_change || is_returned(&self.rooms, now_ms, &report) {
+            if sees_change || is_returned(&self.state, now_ms, &report) {
                 sessions.extend(followers);
             }
         }

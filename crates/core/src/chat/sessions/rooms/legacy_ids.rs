@@ -129,11 +129,11 @@ impl Sessions {
 impl Chat {
     /// Whether a first-release client that uses this name for a room needs no translation.
     fn needs_no_alias(&self, room: RoomId, name: &str) -> bool {
-        if self.rooms.all_have_original_names() && name.is_ascii() {
+        if self.state.all_have_original_names() && name.is_ascii() {
             return true;
         }
         let has_name = |name: &str| RoomId::public(name) == room;
-        has_name(name) && self.rooms.name(room).is_none_or(has_name)
+        has_name(name) && self.state.name(room).is_none_or(has_name)
     }
 
     /// Records that a session uses this name for a room. An open room keeps the name under which it
@@ -174,7 +174,7 @@ impl Chat {
         let legacy_id = RoomId::public(name);
         let Some(session) = self.sessions.all.get(&id) else { return };
         if session.client.addressing == RoomAddressing::Ids
-            || (self.rooms.all_have_original_names() && name.is_ascii())
+            || (self.state.all_have_original_names() && name.is_ascii())
         {
             return;
         }

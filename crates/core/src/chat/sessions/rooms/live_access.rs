@@ -2,14 +2,14 @@
 
 use crate::bugs::bug;
 use crate::chat::access::{self, Denied, Permission};
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::auth::address_bans::Addresses;
 use crate::chat::sessions::request::uncommitted::Uncommitted;
+use crate::chat::state::ReplicatedState;
 use crate::types::id::{AccountId, RoomId};
 
 #[derive(Clone, Copy)]
 pub(crate) struct LiveAccess<'a> {
-    pub(crate) rooms: &'a Rooms,
+    pub(crate) state: &'a ReplicatedState,
     pub(crate) uncommitted: &'a Uncommitted,
     pub(crate) addresses: &'a Addresses,
 }
@@ -26,7 +26,7 @@ impl LiveAccess<'_> {
     ) -> Result<(), Denied> {
         let uncommitted =
             self.uncommitted.kicking.get(&(room, account)).map(|kick| kick.removal.clone());
-        access::check_permission(self.rooms, now_ms, account, room, uncommitted, permission)?;
+        access::check_permission(self.state, now_ms, account, room, uncommitted, permission)?;
         let is_participating = matches!(
             permission,
             Permission::Join
@@ -43,8 +43,8 @@ impl LiveAccess<'_> {
 
     /// Whether a user can read a room or a direct conversation now.
     pub(crate) fn may_read(&self, now_ms: u64, account: AccountId, room: RoomId) -> bool {
-        self.rooms.direct_with(room, account).is_some()
-            || (self.rooms.name(room).is_some()
+        self.state.direct_with(room, account).is_some()
+            || (self.state.name(room).is_some()
                 && (self.check(now_ms, account, room, Permission::Read).is_ok()
                     || bug!(SearchInAllRooms)))
     }

@@ -3,8 +3,8 @@
 use chatty_protocol::features::room::modes::TopicDetails;
 
 use crate::chat::Chat;
-use crate::chat::rooms::modes;
 use crate::chat::sessions::gateway::activity::sessions_in;
+use crate::chat::state::modes;
 use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId, SessionId};
 
@@ -25,14 +25,14 @@ impl Chat {
         room: RoomId,
         filter: impl Fn(AccountId) -> bool,
     ) -> Vec<SessionId> {
-        let is_included = |account| self.rooms.is_member(room, account) && filter(account);
+        let is_included = |account| self.state.is_member(room, account) && filter(account);
         sessions_in(self, room).filter(|id| is_included(self.sessions.account(*id))).collect()
     }
 
     /// A room's topic, with its author if it was set since this server started.
     pub(crate) fn topic_details(&self, room: RoomId) -> Option<TopicDetails> {
         let author = self.sessions.recent.changes.by(&RegisterKey::Topic(room));
-        let by = author.and_then(|author| self.rooms.nick(author));
-        Some(TopicDetails { by, ..modes::topic_details(&self.rooms, room)? })
+        let by = author.and_then(|author| self.state.nick(author));
+        Some(TopicDetails { by, ..modes::topic_details(&self.state, room)? })
     }
 }

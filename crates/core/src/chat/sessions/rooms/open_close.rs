@@ -5,9 +5,6 @@ use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::{Close, Open, Refusal};
 use crate::chat::gate::Joinable;
-use crate::chat::rooms::Naming;
-use crate::chat::rooms::imported_direct::is_group_direct;
-use crate::chat::rooms::rules::is_archived;
 use crate::chat::sessions::OpenRoom;
 use crate::chat::sessions::delivery::pages::newest_entries;
 use crate::chat::sessions::gateway::GatewayContext;
@@ -16,6 +13,9 @@ use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::disk_reads::{PendingOpen, ReadPurpose};
 use crate::chat::sessions::request::refuse::refusal;
 use crate::chat::sessions::request::write::RegisterWrite;
+use crate::chat::state::Naming;
+use crate::chat::state::imported_direct::is_group_direct;
+use crate::chat::state::rules::is_archived;
 use crate::node::Node;
 use crate::store::register::{Membership, RegisterKey};
 use crate::store::{Query, is_retained};
@@ -70,11 +70,11 @@ impl Chat {
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let is_gateway = session.gateway.is_some();
         let is_exempt = |room: RoomId| {
-            is_gateway && (is_group_direct(&self.rooms, room) || is_archived(&self.rooms, room))
+            is_gateway && (is_group_direct(&self.state, room) || is_archived(&self.state, room))
         };
         let is_new = !session.rooms.contains_key(&room);
         // A gateway hears of a room when its user becomes a member, which they already are here.
-        let needs_announcing = is_new && is_gateway && is_group_direct(&self.rooms, room);
+        let needs_announcing = is_new && is_gateway && is_group_direct(&self.state, room);
         let counted = session.rooms.keys().filter(|open| !is_exempt(**open)).count();
         if is_new && !is_exempt(room) && counted >= ROOMS_OPEN_MAX {
             let reason = text!(
@@ -100,7 +100,7 @@ impl Chat {
             GatewayContext::new(self, node, now).enter_room(id, room);
         }
         if let Some(permit) = joinable {
-            if !self.rooms.is_member(room, account) {
+            if !self.state.is_member(room, account) {
                 Self::check_writable(node, open.request)?;
                 self.join(node, now, id, permit, name, mid)?;
             }
@@ -156,7 +156,7 @@ impl Chat {
         // The join carries the change ID and marks completion, because the server may crash
         // between the two writes.
         self.create_room(node, now, id, room, name, None)?;
-        if self.rooms.is_visitor(account) {
+        if self.state.is_visitor(account) {
             GatewayContext::new(self, node, now).join_as_visitor(id, room)?;
         } else {
             let register = RegisterKey::Member(room, account);
@@ -183,13 +183,13 @@ impl Chat {
         let recent = self.sessions.recent.entries.from(position);
         let in_room = recent.map(|recent| recent.filter(|cached| cached.entry.event.room == room));
         let entries = in_room.and_then(|recent| with_recent(rows, more, recent, limit));
-        let Some(mut entries) = entries.filter(|_| !self.rooms.is_deleted(room)) else {
+        let Some(mut entries) = entries.filter(|_| !self.state.is_deleted(room)) else {
             // The cache overflowed during the read, or the room was deleted: start again.
             let open = Open { mode: Mode::Watch, ..open };
             self.sessions.requeue_front(id, open.into());
             return;
         };
-        let cutoff = self.rooms.cutoff_ms(room);
+        let cutoff = self.state.cutoff_ms(room);
         entries.retain(|entry| !entry.event.is_update() && is_retained(&entry.event, cutoff));
         // The user may have been removed during the read.
         let (_, name) = id_and_name(&open.room);
@@ -237,7 +237,7 @@ impl Chat {
         let account = self.sessions.account(id);
         // A user who is being kicked cannot turn that into a voluntary leave.
         let is_kicked = self.sessions.uncommitted.kicking.contains_key(&(room, account));
-        if is_kicked || !self.rooms.is_member(room, account) {
+        if is_kicked || !self.state.is_member(room, account) {
             return Ok(false);
         }
         if room.is_conversation() {
@@ -246,7 +246,7 @@ impl Chat {
             return Ok(true);
         }
         super::resign::before_leave(self, node, now, id, room)?;
-        if self.rooms.is_visitor(account) {
+        if self.state.is_visitor(account) {
             GatewayContext::new(self, node, now).leave_as_visitor(id, room, reason)?;
         } else {
             let body = Leave { nick: self.nick_of(account) }.with_reason(reason);
@@ -268,7 +268,7 @@ impl Chat {
         let account = self.sessions.account(id);
         let open = self.sessions.all.get(&id).is_some_and(|s| s.rooms.contains_key(&room));
         // This may be a retry after a failover.
-        let left = matches!(self.rooms.membership(room, account), Some((_, Membership::Left)));
+        let left = matches!(self.state.membership(room, account), Some((_, Membership::Left)));
         let leaves =
             close.mode == CloseMode::Leave && self.end_membership(node, now, id, room, mid, "")?;
         if !leaves && !open && !left {

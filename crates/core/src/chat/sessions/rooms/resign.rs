@@ -25,9 +25,9 @@ pub(super) fn before_leave(
     room: RoomId,
 ) -> Result<(), Refusal> {
     let leaver = chat.sessions.account(id);
-    let rank = chat.rooms.rank(room, leaver);
+    let rank = chat.state.rank(room, leaver);
     if rank == Rank::Member
-        || RoomRules::of(&chat.rooms, room).door == Door::Open
+        || RoomRules::of(&chat.state, room).door == Door::Open
         || bug!(RoleOutlastsLeave)
     {
         return Ok(());
@@ -41,7 +41,7 @@ pub(super) fn before_leave(
     let now_ms = node.clock.client_time_ms(now);
     if rank == Rank::Founder
         && let Some(heir) =
-            chat.rooms.next_founder(room, |member| is_removed(&chat.rooms, now_ms, member))
+            chat.state.next_founder(room, |member| is_removed(&chat.state, now_ms, member))
     {
         set_role(chat, node, heir, Rank::Founder)?;
         chat.write_change(
@@ -55,7 +55,7 @@ pub(super) fn before_leave(
         // A leave has one entry in the audit log, which for a founder is the transfer.
         Chat::check_writable(node, RequestId(0))?;
         let record = Draft::new(AuditAction::ModeratorRemoved, leaver).target(leaver).room(room);
-        record.write(&chat.rooms, node, now, None, chat.sessions.seen(id));
+        record.write(&chat.state, node, now, None, chat.sessions.seen(id));
     }
     set_role(chat, node, leaver, Rank::Member)
 }

@@ -8,9 +8,9 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Denied, DirectoryVisibility, Permission};
 use crate::chat::features::Refusal;
-use crate::chat::rooms::{NameResolution, Naming};
 use crate::chat::sessions::messages::recent::MidLookup;
 use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::state::{NameResolution, Naming};
 use crate::node::Node;
 use crate::store::Query;
 use crate::text;
@@ -40,7 +40,7 @@ impl Chat {
             Some(_) => NO_ROOM,
             None => {
                 let room = self.room_of(node, id, name)?;
-                access::check_unambiguous(&self.rooms, self.sessions.account(id), name, room)?;
+                access::check_unambiguous(&self.state, self.sessions.account(id), name, room)?;
                 room
             }
         };
@@ -80,7 +80,7 @@ impl Chat {
     /// Whether an ID belongs to a room and not, for example, to a direct conversation. An unknown
     /// ID counts as a room not replicated here yet if the name would yield it.
     fn is_room(&self, node: &Node, id: SessionId, room: RoomId, name: &str) -> bool {
-        (self.rooms.name(room).is_some() && !self.rooms.hides_room(self.sessions.account(id), room))
+        (self.state.name(room).is_some() && !self.state.hides_room(self.sessions.account(id), room))
             || self.id_for_name(node, id, name).is_ok_and(|found| found == room)
     }
 
@@ -99,18 +99,18 @@ impl Chat {
     fn id_for_name(&self, node: &Node, id: SessionId, name: &str) -> Result<RoomId, Refusal> {
         let account = self.sessions.account(id);
         if let Some(room) =
-            self.rooms.find(name).filter(|room| !self.rooms.hides_room(account, *room))
+            self.state.find(name).filter(|room| !self.state.hides_room(account, *room))
         {
             return Ok(room);
         }
         validate_room(name).map_err(|error| (ErrorReason::Invalid, error))?;
         // The ID that the name would get tells how many rooms have had it.
-        if self.rooms.is_external(account) {
+        if self.state.is_external(account) {
             return Ok(NO_ROOM);
         }
         // First-release servers know only one spelling, and must derive the same room from it.
         let all_know = node.check_changes_supported().is_ok();
-        Ok(if all_know { self.rooms.next_id_for(name) } else { RoomId::public(name) })
+        Ok(if all_know { self.state.next_id_for(name) } else { RoomId::public(name) })
     }
 
     /// The room that a session meant at the time it wrote this message.
@@ -130,8 +130,8 @@ impl Chat {
                 if self.was_accepted(Identity { room, account, mid }) {
                     return Ok(room); // an accepted message stays accepted
                 }
-                let was_in = self.rooms.membership(room, account).is_some();
-                if was_in && self.rooms.is_deleted(room) {
+                let was_in = self.state.membership(room, account).is_some();
+                if was_in && self.state.is_deleted(room) {
                     let reason = text!(
                         "target-room-deleted",
                         "the room this was meant for has been deleted"
@@ -163,11 +163,11 @@ impl Chat {
         found: RoomId,
         name: &str,
     ) -> Option<RoomId> {
-        if !self.rooms.shares_a_name(found) || bug!(NameTakesLines) {
+        if !self.state.shares_a_name(found) || bug!(NameTakesLines) {
             return Some(found);
         }
         let Some(session) = self.sessions.all.get(&id) else { return Some(found) };
-        let rooms = self.rooms.rooms_named(name);
+        let rooms = self.state.rooms_named(name);
         let is_known = |(room, _): &&(RoomId, u64)| {
             self.was_accepted(Identity { room: *room, account: session.account, mid })
         };
@@ -180,7 +180,7 @@ impl Chat {
         if ms.saturating_add(skew) >= session.causal.welcomed_ms && node.are_timestamps_ahead() {
             ms = node.clock.last().ms();
         }
-        let meant_at = |ms| self.rooms.resolve_historic_for(session.account, name, ms);
+        let meant_at = |ms| self.state.resolve_historic_for(session.account, name, ms);
         let meant = meant_at(ms);
         if meant == NameResolution::Deleted && !bug!(DeadNameReturns) {
             return None;
@@ -209,9 +209,9 @@ impl Chat {
     /// of them.
     pub(crate) fn message_query(&self, message: Identity, to: &Target) -> Query {
         let rooms = match to {
-            Target::Room(room_ref) if self.rooms.shares_a_name(message.room) => {
+            Target::Room(room_ref) if self.state.shares_a_name(message.room) => {
                 let (by_id, name) = id_and_name(room_ref);
-                if by_id.is_some() { Vec::new() } else { self.rooms.rooms_named(name) }
+                if by_id.is_some() { Vec::new() } else { self.state.rooms_named(name) }
             }
             _ => Vec::new(),
         };
@@ -234,18 +234,18 @@ impl Chat {
         // A client that has that room open under another name already knows that this name has
         // moved.
         let is_named_otherwise = |room: RoomId| {
-            let is_it = |other: &Opened| self.rooms.find(&other.room) == Some(room);
+            let is_it = |other: &Opened| self.state.find(&other.room) == Some(room);
             all.iter().any(|other| is_it(other) && fold(&other.room) != fold(name))
         };
         let account = self.sessions.account(id);
         if let Ok(found) = self.id_for_name(node, id, name)
-            && self.rooms.shares_a_name(found)
+            && self.state.shares_a_name(found)
             && let NameResolution::Room(room) =
-                self.rooms.resolve_historic_for(account, name, since.ms())
+                self.state.resolve_historic_for(account, name, since.ms())
             && !is_named_otherwise(room)
         {
             // Alternatively, the room was renamed to a name that another room had at that time.
-            if self.rooms.is_member(room, account) || !self.rooms.is_member(found, account) {
+            if self.state.is_member(room, account) || !self.state.is_member(found, account) {
                 self.record_alias(id, room, name);
                 return Ok(room);
             }
@@ -257,7 +257,7 @@ impl Chat {
     /// deleted.
     pub(crate) fn check_name(&self, node: &Node, now: Now, name: &str) -> Result<(), Refusal> {
         check_direction(name).map_err(|error| (ErrorReason::Invalid, error))?;
-        let free_at = self.rooms.freed_ms(name).saturating_add(node.config.timing.max_skew_ms);
+        let free_at = self.state.freed_ms(name).saturating_add(node.config.timing.max_skew_ms);
         let now = node.clock.client_time_ms(now);
         if free_at < now {
             return Ok(());
@@ -276,14 +276,14 @@ impl Chat {
 impl RequestContext<'_> {
     /// Whether the user may give a room that name: it is not reserved, and passes [`Chat::check_name`].
     pub(crate) fn check_name(&self, name: &str) -> Result<(), Refusal> {
-        self.rooms().check_unreserved(self.account(), name, Naming::Explicit)?;
+        self.state().check_unreserved(self.account(), name, Naming::Explicit)?;
         self.chat.check_name(self.node, self.now, name)
     }
 
     /// Responds with one room, giving only its name if the requester cannot read it.
     pub(crate) fn answer_with_room(&mut self, room: RoomId) {
         let may_read = self.authorize(room, Permission::Read).is_ok()
-            && !self.rooms().can_only_post(self.account());
+            && !self.state().can_only_post(self.account());
         let seen = if may_read { DirectoryVisibility::All } else { DirectoryVisibility::Name };
         let info = self.room_info(room, seen, 0);
         let request = self.request;

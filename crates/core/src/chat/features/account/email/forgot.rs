@@ -14,7 +14,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::email::letters::Letter;
 use crate::chat::notifications::email::limits::Limit;
 use crate::chat::registers::EMAIL;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::types::id::AccountId;
 use crate::types::secret::Secret;
 use crate::types::to_bytes;
@@ -25,21 +25,21 @@ const SECRET_CONTEXT: &str = "chatty 1 emailed password reset links";
 
 /// The secret of the link that was requested in this Unix minute, as long as it works.
 pub(crate) fn reset_secret(
-    rooms: &Rooms,
+    replicated: &ReplicatedState,
     key: &TokenKey,
     now_ms: u64,
     target: &ResetTarget,
     minute: u32,
 ) -> Option<Secret> {
     let account = target.account;
-    let is_valid = is_enabled(rooms)
+    let is_valid = is_enabled(replicated)
         && now_ms < u64::from(minute) * MINUTE_MS + VALID_MS
-        && rooms.password(account).is_some()
-        && rooms.owner != Some(account)
-        && !rooms.is_provider_managed(account)
-        && !is_removed(rooms, now_ms, account);
-    let address = confirmed_address(rooms, account)?;
-    let state = (account, &target.name, minute, rooms.generation(account)?.id, address);
+        && replicated.password(account).is_some()
+        && replicated.owner != Some(account)
+        && !replicated.is_provider_managed(account)
+        && !is_removed(replicated, now_ms, account);
+    let address = confirmed_address(replicated, account)?;
+    let state = (account, &target.name, minute, replicated.generation(account)?.id, address);
     let proof = key.sign(SECRET_CONTEXT, &to_bytes(&state)).to_be_bytes();
     is_valid.then(|| target.secret(&[&minute.to_be_bytes(), &proof[..12]].concat()))
 }
@@ -50,13 +50,13 @@ pub(crate) fn minute_of(secret: &Secret) -> Option<u32> {
     Some(u32::from_be_bytes([a, b, c, d]))
 }
 
-fn accounts_matching(rooms: &Rooms, name: &str) -> BTreeSet<AccountId> {
+fn accounts_matching(state: &ReplicatedState, name: &str) -> BTreeSet<AccountId> {
     let has_address = |account: &AccountId| {
-        confirmed_address(rooms, *account)
+        confirmed_address(state, *account)
             .is_some_and(|confirmed| confirmed.address.eq_ignore_ascii_case(name))
     };
-    let by_address = rooms.features_everywhere(EMAIL).map(|(.., by)| by).filter(has_address);
-    by_address.chain(rooms.login_candidates(name)).collect()
+    let by_address = state.features_everywhere(EMAIL).map(|(.., by)| by).filter(has_address);
+    by_address.chain(state.login_candidates(name)).collect()
 }
 
 impl FeatureHandler for ForgotPassword {
@@ -74,7 +74,7 @@ impl FeatureHandler for ForgotPassword {
         require_email(context)?;
         context.pay_emails(&[Limit::Forgotten(context.client_address())], 1)?;
         let minute = u32::try_from(context.clock_ms() / MINUTE_MS).unwrap_or(u32::MAX);
-        for account in accounts_matching(context.rooms(), self.name.trim()) {
+        for account in accounts_matching(context.state(), self.name.trim()) {
             // A refusal would reveal the account.
             if context.pay_emails(&[Limit::Resets(account)], 1).is_ok() {
                 context.queue_email(Letter::Reset { account, minute });

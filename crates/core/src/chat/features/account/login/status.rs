@@ -10,41 +10,44 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::node::setting_table::{
     REQUIRE_SECOND_FACTOR, SSO_ADMIN_GROUP, SSO_DAYS, SSO_ISSUER, SSO_NAME,
 };
 use crate::types::id::AccountId;
 use crate::wire::session::Item;
 
-fn login_status(rooms: &Rooms, account: AccountId) -> LoginStatus {
-    let name = rooms.registered_name(account).map(str::to_owned);
-    let provider = rooms
+fn login_status(state: &ReplicatedState, account: AccountId) -> LoginStatus {
+    let name = state.registered_name(account).map(str::to_owned);
+    let provider = state
         .cluster_setting(SSO_ISSUER)
-        .map(|_| rooms.cluster_setting(SSO_NAME).unwrap_or_else(|| SSO_NAME.default.to_owned()));
-    let has_password = rooms.password(account).is_some();
+        .map(|_| state.cluster_setting(SSO_NAME).unwrap_or_else(|| SSO_NAME.default.to_owned()));
+    let has_password = state.password(account).is_some();
     LoginStatusFields {
-        name: name.or_else(|| rooms.nick(account)).unwrap_or_default(),
+        name: name.or_else(|| state.nick(account)).unwrap_or_default(),
         has_password,
-        has_second_factor: has_password && rooms.has_second_factor(account),
-        recovery_codes_left: second_factor::recovery_codes_left(rooms, account),
-        requires_second_factor: rooms.requires_second_factor(),
+        has_second_factor: has_password && state.has_second_factor(account),
+        recovery_codes_left: second_factor::recovery_codes_left(state, account),
+        requires_second_factor: state.requires_second_factor(),
         is_linked: provider.is_some()
-            && rooms.is_linked(account)
-            && !has_former_issuer(rooms, account),
+            && state.is_linked(account)
+            && !has_former_issuer(state, account),
         provider,
-        renew_by_ms: expiry::renew_by_ms(rooms, account),
-        confirmation_ms: expiry::validity_ms(rooms),
+        renew_by_ms: expiry::renew_by_ms(state, account),
+        confirmation_ms: expiry::validity_ms(state),
     }
     .build()
 }
 
 /// The status, if more than a password has ever applied to the account.
-pub(crate) fn login_status_if_in_use(rooms: &Rooms, account: AccountId) -> Option<LoginStatus> {
-    let is_in_use = rooms.was_ever_set(SSO_ISSUER)
-        || rooms.was_ever_set(REQUIRE_SECOND_FACTOR)
-        || rooms.has(registers::second_factor(account));
-    is_in_use.then(|| login_status(rooms, account))
+pub(crate) fn login_status_if_in_use(
+    state: &ReplicatedState,
+    account: AccountId,
+) -> Option<LoginStatus> {
+    let is_in_use = state.was_ever_set(SSO_ISSUER)
+        || state.was_ever_set(REQUIRE_SECOND_FACTOR)
+        || state.has(registers::second_factor(account));
+    is_in_use.then(|| login_status(state, account))
 }
 
 impl FeatureHandler for GetLoginStatus {
@@ -55,7 +58,7 @@ impl FeatureHandler for GetLoginStatus {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let status = login_status(context.rooms(), context.account());
+        let status = login_status(context.state(), context.account());
         context.answer(status.to_item());
         context.done();
         Ok(())

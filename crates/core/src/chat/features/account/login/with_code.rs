@@ -12,7 +12,7 @@ use crate::chat::features::account::second_factor::{Attempt, RETRY_MS};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
-use crate::chat::rooms::logins::{CredentialChanges, StoredFactor};
+use crate::chat::state::logins::{CredentialChanges, StoredFactor};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, Mid};
@@ -64,16 +64,16 @@ fn apply_login_change(
     attempt: Attempt,
 ) -> Result<CredentialChanges, Refusal> {
     let account = attempt.account;
-    let rooms = context.rooms();
-    let current = rooms.credential_changes(account);
+    let state = context.state();
+    let current = state.credential_changes(account);
     if login.change.is_some() {
-        Inactivity::Suspended.check(rooms, context.clock_ms(), account)?;
+        Inactivity::Suspended.check(state, context.clock_ms(), account)?;
     }
     if let Some(LoginChange::LinkProvider { proof }) = &login.change {
         let proof = Proof::open(context, proof)?;
         proof.check_unrevoked(context, account)?;
         let found = accounts::resolve(context, proof.identity.subject);
-        if found.is_linked_to(rooms, account) {
+        if found.is_linked_to(state, account) {
             return Ok(current);
         }
         accounts::check_linkable(context, &found, account)?;
@@ -91,18 +91,18 @@ fn apply_login_change(
         Some(LoginChange::Enrol { setup, code }) => {
             Some(attempt.confirm_setup(context, setup, code, &login.code)?)
         }
-        Some(LoginChange::RemoveFactor) if rooms.requires_second_factor() => {
+        Some(LoginChange::RemoveFactor) if state.requires_second_factor() => {
             let reason = text!(
                 "second-factor-must-stay",
                 "this chat requires a second factor; you can replace yours, but not turn it off"
             );
             return Err((ErrorReason::Forbidden, reason));
         }
-        Some(LoginChange::RemoveFactor) if rooms.has_second_factor(account) => {
+        Some(LoginChange::RemoveFactor) if state.has_second_factor(account) => {
             attempt.check_code(context, &login.code)?;
             None
         }
-        _ if rooms.lacks_required_factor(account) => return Err(factor_required()),
+        _ if state.lacks_required_factor(account) => return Err(factor_required()),
         _ => return attempt.check_code(context, &login.code).map(|()| current),
     };
     let register = registers::second_factor(account);
@@ -114,12 +114,12 @@ fn require_password_in_use(
     context: &RequestContext<'_>,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    if context.rooms().is_provider_managed(account) {
+    if context.state().is_provider_managed(account) {
         return Err(provider::password_refused());
     }
     let reason = text!(
         "password-replaced-by-provider",
         "single sign-on replaced this password; ask the owner for a reset link"
     );
-    context.rooms().password(account).map(drop).ok_or((ErrorReason::Forbidden, reason))
+    context.state().password(account).map(drop).ok_or((ErrorReason::Forbidden, reason))
 }

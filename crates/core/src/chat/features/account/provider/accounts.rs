@@ -13,11 +13,11 @@ use crate::chat::features::profiles::imported_field;
 use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::registers;
 use crate::chat::registers::{BANS, QUIET, Trailing};
-use crate::chat::rooms::bans::StoredBan;
-use crate::chat::rooms::logins::{Confirmation, Generation, Lapse, Subject};
-use crate::chat::rooms::profiles::ProfileField;
-use crate::chat::rooms::typed::Written;
-use crate::chat::rooms::{Rooms, members};
+use crate::chat::state::bans::StoredBan;
+use crate::chat::state::logins::{Confirmation, Generation, Lapse, Subject};
+use crate::chat::state::profiles::ProfileField;
+use crate::chat::state::typed::Written;
+use crate::chat::state::{ReplicatedState, members};
 use crate::node::setting_table::SSO_ADMIN_GROUP;
 use crate::store::register::RegisterKey;
 use crate::text;
@@ -40,15 +40,15 @@ pub(crate) struct Resolution {
 }
 
 impl Resolution {
-    pub(crate) fn of(rooms: &Rooms, subject: Subject) -> Self {
+    pub(crate) fn of(state: &ReplicatedState, subject: Subject) -> Self {
         let mut position = 0_u64;
         let mut predecessors = Vec::new();
         loop {
             let derived = AccountId::of_provider(hash(&(subject.id, position)));
-            let account = rooms.author(registers::linked_account(derived)).unwrap_or(derived);
+            let account = state.author(registers::linked_account(derived)).unwrap_or(derived);
             predecessors.push(derived);
-            if !rooms.is_account_deleted(account)
-                && rooms.link(account).is_none_or(|linked| linked == Some(subject))
+            if !state.is_account_deleted(account)
+                && state.link(account).is_none_or(|linked| linked == Some(subject))
             {
                 return Self { subject, derived, account, predecessors };
             }
@@ -57,8 +57,8 @@ impl Resolution {
         }
     }
 
-    pub(crate) fn is_linked_to(&self, rooms: &Rooms, account: AccountId) -> bool {
-        self.account == account && rooms.link(account).is_some()
+    pub(crate) fn is_linked_to(&self, state: &ReplicatedState, account: AccountId) -> bool {
+        self.account == account && state.link(account).is_some()
     }
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn resolve(context: &RequestContext<'_>, mut subject: Subject) -> Res
     if bug!(ProviderAccountPerServer) {
         subject.id ^= context.node.config.me.origin.bits();
     }
-    Resolution::of(context.rooms(), subject)
+    Resolution::of(context.state(), subject)
 }
 
 pub(crate) fn check_linkable(
@@ -74,8 +74,8 @@ pub(crate) fn check_linkable(
     found: &Resolution,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
-    let is_replaceable = found.account == found.derived && rooms.owner != Some(found.account);
+    let state = context.state();
+    let is_replaceable = found.account == found.derived && state.owner != Some(found.account);
     if found.account != account && !is_replaceable {
         let reason = text!(
             "provider-identity-linked",
@@ -86,15 +86,15 @@ pub(crate) fn check_linkable(
     }
     let is_other =
         |subject: Subject| subject.issuer == found.subject.issuer && subject != found.subject;
-    if rooms.link(account).flatten().is_some_and(is_other) {
+    if state.link(account).flatten().is_some_and(is_other) {
         let reason = text!(
             "provider-account-linked",
             "that account is linked to someone else; the owner can unlink it"
         );
         return Err((ErrorReason::Conflict, reason));
     }
-    if rooms.wanted_nick(account).is_none()
-        && rooms.accounts() >= context.node.config.limits.accounts
+    if state.wanted_nick(account).is_none()
+        && state.accounts() >= context.node.config.limits.accounts
     {
         let reason = text!(
             "limit-accounts",
@@ -116,7 +116,7 @@ pub(crate) fn link(
     if account != found.derived {
         context.write_own_of(account, registers::linked_account(found.derived), &())?;
         id = Mid::new(hash(proof));
-        if context.rooms().link(found.derived).is_some() {
+        if context.state().link(found.derived).is_some() {
             // No login leads to it any more, so the provider could not end its sessions.
             context.write_own_of(
                 found.derived,
@@ -128,7 +128,7 @@ pub(crate) fn link(
     let address = proof.email.0.as_deref().unwrap_or_default();
     if account == found.derived
         && !proof.identity.is_admin
-        && context.rooms().is_address_of_guest(address)
+        && context.state().is_address_of_guest(address)
     {
         keep_guest_external(context, account)?;
     }
@@ -136,8 +136,8 @@ pub(crate) fn link(
     context.give_name(account, nick_candidates(&proof.identity))?;
     confirm(context, found, account, proof)?;
     let register = registers::provider_link(account);
-    let rooms = context.rooms();
-    let keeps_password = rooms.owner == Some(account) && rooms.password(account).is_some();
+    let state = context.state();
+    let keeps_password = state.owner == Some(account) && state.password(account).is_some();
     context.change_credential(account, register, id, &(id, Some(found.subject), keeps_password))
 }
 
@@ -152,7 +152,7 @@ pub(super) fn confirm(
     for earlier in found.predecessors.iter().filter(|predecessor| **predecessor != account) {
         inherit_restrictions(context, *earlier, account)?;
     }
-    let previous_name = context.rooms().confirmation(account).full_name;
+    let previous_name = context.state().confirmation(account).full_name;
     let full_name = imported_field(ProfileField::Name, &identity.full_name).unwrap_or_default();
     let zone = imported_field(ProfileField::TimeZone, &identity.time_zone).unwrap_or_default();
     // What the user has chosen here stays.
@@ -160,14 +160,14 @@ pub(super) fn confirm(
         (ProfileField::Name, &full_name, previous_name),
         (ProfileField::TimeZone, &zone, String::new()),
     ] {
-        let current: String = context.rooms().profile_field(account, field);
+        let current: String = context.state().profile_field(account, field);
         if current == replaceable && current != *value && !value.is_empty() {
             context.write_own_of(account, registers::profile_text(account, field), value)?;
         }
     }
     adopt_verified(context, account, email.0.as_deref().unwrap_or_default());
     let admin_group =
-        context.rooms().cluster_setting(SSO_ADMIN_GROUP).filter(|_| identity.is_admin);
+        context.state().cluster_setting(SSO_ADMIN_GROUP).filter(|_| identity.is_admin);
     let confirmation = Confirmation { at_ms: *issued_ms, admin_group, full_name };
     context.write_own_of(account, registers::confirmation(account), &confirmation)
 }
@@ -179,11 +179,11 @@ fn inherit_restrictions(
     account: AccountId,
 ) -> Result<(), Refusal> {
     let now_ms = context.clock_ms();
-    let rooms = context.rooms();
+    let state = context.state();
     let register = registers::suspension(earlier);
-    if suspension(rooms, now_ms, earlier).is_some()
-        && rooms.written_ms(registers::suspension(account)) < rooms.written_ms(register)
-        && let Some(Written { value: (term, reason, _), by, .. }) = rooms.written(register)
+    if suspension(state, now_ms, earlier).is_some()
+        && state.written_ms(registers::suspension(account)) < state.written_ms(register)
+        && let Some(Written { value: (term, reason, _), by, .. }) = state.written(register)
     {
         let reason = reason.to_owned();
         context.write_own_of(
@@ -192,9 +192,9 @@ fn inherit_restrictions(
             &(term, reason.as_str(), Trailing::ABSENT),
         )?;
     }
-    for (room, by) in newer_restrictions(context.rooms(), BANS, earlier, account) {
+    for (room, by) in newer_restrictions(context.state(), BANS, earlier, account) {
         if let Some(ban) =
-            StoredBan::of(context.rooms(), room, earlier).filter(|ban| !ban.is_expired(now_ms))
+            StoredBan::of(context.state(), room, earlier).filter(|ban| !ban.is_expired(now_ms))
         {
             context.write_own_of(
                 by,
@@ -203,8 +203,8 @@ fn inherit_restrictions(
             )?;
         }
     }
-    for (room, by) in newer_restrictions(context.rooms(), QUIET, earlier, account) {
-        if members::is_quiet(context.rooms(), room, earlier) {
+    for (room, by) in newer_restrictions(context.state(), QUIET, earlier, account) {
+        if members::is_quiet(context.state(), room, earlier) {
             context.write_own_of(
                 by,
                 registers::read_only(room, account),
@@ -238,15 +238,15 @@ impl RequestContext<'_> {
         account: AccountId,
         candidates: impl Iterator<Item = String>,
     ) -> Result<(), Refusal> {
-        if self.rooms().has_registered(account) {
+        if self.state().has_registered(account) {
             return Ok(());
         }
-        let own = self.rooms().wanted_nick(account).map(str::to_owned);
+        let own = self.state().wanted_nick(account).map(str::to_owned);
         let mut candidates = own.clone().into_iter().chain(candidates);
         let name = candidates
             .find(|candidate| self.chat.require_free_nick(self.node, account, candidate).is_ok());
         let name = name.unwrap_or_default();
-        if own.as_ref() != Some(&name) || self.rooms().is_freed(account) {
+        if own.as_ref() != Some(&name) || self.state().is_freed(account) {
             self.write_nick_of(account, &name)?;
         }
         self.write_own_of(account, registers::registered_name(account), &name.as_str())
@@ -255,18 +255,18 @@ impl RequestContext<'_> {
 
 /// The rooms in which a register of this kind is newer for `earlier` than for `account`, each with its author.
 fn newer_restrictions(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     kind: u16,
     earlier: AccountId,
     account: AccountId,
 ) -> Vec<(RoomId, AccountId)> {
     let written_ms = |room, user: AccountId| {
-        rooms
+        state
             .written_by(&RegisterKey::Feature(kind, room, user.bits()))
             .map_or(0, |key| key.hlc.ms())
     };
     let about_earlier =
-        rooms.features_everywhere(kind).filter(|(_, about, ..)| *about == earlier.bits());
+        state.features_everywhere(kind).filter(|(_, about, ..)| *about == earlier.bits());
     let newer =
         about_earlier.filter(|(room, ..)| written_ms(*room, account) < written_ms(*room, earlier));
     newer.map(|(room, _, _, by)| (room, by)).collect()

@@ -14,15 +14,14 @@ use crate::bugs::bug;
 use crate::chat::features::CommitContext;
 use crate::chat::features::admin::audit::Draft;
 use crate::chat::registers::{PROVIDER_LINK, TypedKey};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::logins::Lapse;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::logins::Lapse;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::node::setting_table::{SSO_CLIENT_ID, SSO_CLIENT_SECRET, SSO_DAYS, SSO_ISSUER};
 use crate::types::audit::AuditAction;
-use crate::types::id::AccountId;
-use crate::types::id::RequestId;
+use crate::types::id::{AccountId, RequestId};
 use crate::types::time::Now;
 use crate::wire::session::ServerState;
 
@@ -34,40 +33,40 @@ const OUTAGE_MS: u64 = HOUR_MS / 2;
 /// The maximum number of writes for each check. The rest wait for the next one.
 const BATCH_MAX: usize = 1000;
 
-pub(crate) fn validity_ms(rooms: &Rooms) -> u64 {
-    let days = rooms.cluster_setting(SSO_DAYS);
+pub(crate) fn validity_ms(state: &ReplicatedState) -> u64 {
+    let days = state.cluster_setting(SSO_DAYS);
     days.as_deref().unwrap_or(SSO_DAYS.default).parse::<u64>().unwrap_or(1) * 24 * HOUR_MS
 }
 
 /// When an account's last login at the provider runs out, if it needs them.
-pub(crate) fn renew_by_ms(rooms: &Rooms, account: AccountId) -> Option<u64> {
-    let due_ms = || rooms.confirmation(account).at_ms.saturating_add(validity_ms(rooms));
-    rooms.is_provider_managed(account).then(due_ms)
+pub(crate) fn renew_by_ms(state: &ReplicatedState, account: AccountId) -> Option<u64> {
+    let due_ms = || state.confirmation(account).at_ms.saturating_add(validity_ms(state));
+    state.is_provider_managed(account).then(due_ms)
 }
 
-fn client_settings(rooms: &Rooms) -> u128 {
+fn client_settings(state: &ReplicatedState) -> u128 {
     hash(
         &[SSO_ISSUER, SSO_CLIENT_ID, SSO_CLIENT_SECRET]
-            .map(|setting| rooms.cluster_setting(setting)),
+            .map(|setting| state.cluster_setting(setting)),
     )
 }
 
 /// Whether the last login, at any server, failed because of the current client settings.
-pub(crate) fn is_client_rejected(rooms: &Rooms) -> bool {
-    rooms.get(registers::provider_rejection()).flatten() == Some(client_settings(rooms))
+pub(crate) fn is_client_rejected(state: &ReplicatedState) -> bool {
+    state.get(registers::provider_rejection()).flatten() == Some(client_settings(state))
 }
 
 /// Records what a real login has shown. Some providers reject a probe's made-up code before they look at the secret.
 pub(crate) fn on_login_tried(chat: &mut Chat, node: &mut Node, now: Now, is_rejected: bool) {
-    if is_rejected != is_client_rejected(&chat.rooms) {
-        let value = is_rejected.then(|| client_settings(&chat.rooms));
+    if is_rejected != is_client_rejected(&chat.state) {
+        let value = is_rejected.then(|| client_settings(&chat.state));
         write(chat, node, now, AccountId::new(0), registers::provider_rejection(), &value);
     }
 }
 
 /// Acts on the result of a request to the provider.
 pub(crate) fn on_checked(chat: &mut Chat, node: &mut Node, now: Now, is_reachable: bool) {
-    let is_reachable = is_reachable && !is_client_rejected(&chat.rooms);
+    let is_reachable = is_reachable && !is_client_rejected(&chat.state);
     let now_ms = node.clock.client_time_ms(now);
     let outage_since_ms = &mut chat.logins.outage_since_ms;
     *outage_since_ms = outage_since_ms.or(Some(now_ms)).filter(|_| !is_reachable);
@@ -76,26 +75,26 @@ pub(crate) fn on_checked(chat: &mut Chat, node: &mut Node, now: Now, is_reachabl
     if node.state() != ServerState::Ready {
         return;
     }
-    let Chat { rooms, sessions, .. } = &*chat;
+    let Chat { state, sessions, .. } = &*chat;
     let connected = sessions.index.all().filter(|(_, id)| is_reachable || !sessions.is_api(*id));
     // This includes accounts whose registers were lost, for example in a restore.
     let mut accounts: BTreeSet<AccountId> = connected.map(|(account, _)| account).collect();
     if is_reachable {
-        accounts.extend(rooms.features_everywhere(PROVIDER_LINK).map(|(.., account)| account));
+        accounts.extend(state.features_everywhere(PROVIDER_LINK).map(|(.., account)| account));
     }
     let is_due = |account: &AccountId| {
-        let Some(due_ms) = renew_by_ms(rooms, *account) else { return false };
-        let extended_ms = rooms.extended_until_ms(*account);
+        let Some(due_ms) = renew_by_ms(state, *account) else { return false };
+        let extended_ms = state.extended_until_ms(*account);
         let needs_extension = if extended_ms > due_ms {
             is_long_outage && extended_ms < now_ms + EXTENSION_MS / 2
         } else {
             due_ms < now_ms + HOUR_MS
         };
         let is_due = if is_reachable { due_ms.max(extended_ms) <= now_ms } else { needs_extension };
-        is_due && !rooms.is_login_expired(*account)
+        is_due && !state.is_login_expired(*account)
     };
     let lapse = Lapse {
-        confirmed_by_ms: now_ms.saturating_sub(validity_ms(rooms)),
+        confirmed_by_ms: now_ms.saturating_sub(validity_ms(state)),
         extended_to_ms: now_ms,
     };
     for account in accounts.into_iter().filter(is_due).take(BATCH_MAX).collect::<Vec<_>>() {
@@ -116,16 +115,16 @@ pub(crate) fn on_checked(chat: &mut Chat, node: &mut Node, now: Now, is_reachabl
 
 /// Pauses the account of a user whom the provider has authenticated, but who is no longer admitted.
 pub(crate) fn on_denied(chat: &mut Chat, node: &mut Node, now: Now, identity: &ProviderIdentity) {
-    let account = Resolution::of(&chat.rooms, identity.subject).account;
-    if chat.rooms.link(account).is_some() && !chat.rooms.is_refused_by_provider(account) {
-        let confirmed_by_ms = chat.rooms.confirmation(account).at_ms;
+    let account = Resolution::of(&chat.state, identity.subject).account;
+    if chat.state.link(account).is_some() && !chat.state.is_refused_by_provider(account) {
+        let confirmed_by_ms = chat.state.confirmation(account).at_ms;
         // The owner, and an account with a password, keep their access.
-        if chat.rooms.is_provider_managed(account)
+        if chat.state.is_provider_managed(account)
             && Chat::check_writable(node, RequestId(0)).is_ok()
             && !bug!(RefusalUnaudited)
         {
             Draft::new(AuditAction::ProviderRefused, account).target(account).write(
-                &chat.rooms,
+                &chat.state,
                 node,
                 now,
                 None,

@@ -32,11 +32,11 @@ impl FeatureHandler for ListResetLinks {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let accounts = context.rooms().subjects(RESET_LINK, RoomId::cluster()).map(AccountId::new);
+        let accounts = context.state().subjects(RESET_LINK, RoomId::cluster()).map(AccountId::new);
         let mut links: Vec<_> = accounts
             .filter_map(|account| {
-                let link = StoredLink::of(context.rooms(), account)?;
-                link.check(context.rooms(), context.clock_ms(), account).ok()?;
+                let link = StoredLink::of(context.state(), account)?;
+                link.check(context.state(), context.clock_ms(), account).ok()?;
                 let by = link.by.map(|owner| context.nick_of(owner));
                 Some(
                     ResetLinkInfoFields {
@@ -67,7 +67,7 @@ impl FeatureHandler for RevokeResetLink {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let link = StoredLink::of(context.rooms(), self.0);
+        let link = StoredLink::of(context.state(), self.0);
         let link = link.ok_or((
             ErrorReason::Unknown,
             text!("no-such-reset-link", "That user has no reset link. Check the list."),

@@ -17,10 +17,10 @@ use crate::chat::features::room::flags;
 use crate::chat::features::room::policy::{door_word, listing_word, writers_words};
 use crate::chat::registers as kinds;
 use crate::chat::registers::values::Invitation;
-use crate::chat::rooms::logins::CONFIRMED;
-use crate::chat::rooms::masks::StoredMask;
-use crate::chat::rooms::ownership::owner;
-use crate::chat::rooms::{Rooms, rules};
+use crate::chat::state::logins::CONFIRMED;
+use crate::chat::state::masks::StoredMask;
+use crate::chat::state::ownership::owner;
+use crate::chat::state::{ReplicatedState, rules};
 use crate::node::setting_table;
 use crate::types::event::{Body, Change, Kick, Merge, Rank, Retention};
 use crate::types::id::{AccountId, DeviceId, RoomId};
@@ -69,22 +69,22 @@ pub(crate) fn describe_event(
 
 /// The record of a feature's change, if it needs one.
 pub(crate) fn describe_change(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     actor: AccountId,
     room: RoomId,
     change: &Change,
 ) -> Option<Draft> {
     if room == RoomId::cluster() {
-        describe_in_cluster(rooms, actor, change)
+        describe_in_cluster(state, actor, change)
     } else {
-        describe_in_room(rooms, actor, room, change)
+        describe_in_room(state, actor, room, change)
             .map(|draft| draft.room(room))
-            .or_else(|| describe_credential(rooms, actor, change))
+            .or_else(|| describe_credential(state, actor, change))
     }
 }
 
 fn describe_in_room(
-    rooms: &Rooms,
+    state: &ReplicatedState,
     actor: AccountId,
     room: RoomId,
     change: &Change,
@@ -128,7 +128,7 @@ fn describe_in_room(
         (kinds::INVITED, _) if subject != actor && !bug!(AdmissionUnaudited) => {
             draft(Action::UserAdmitted).target(subject)
         }
-        (kinds::ADDED, _) if moderates(rooms, room, actor) => {
+        (kinds::ADDED, _) if moderates(state, room, actor) => {
             draft(Action::UserAdded).target(subject)
         }
         (kinds::VOICED, _) => {
@@ -137,7 +137,7 @@ fn describe_in_room(
         }
         (kinds::ROOM, rules::FOUNDER) => {
             let founder = kinds::founder(room).decode(value)?;
-            let is_inherited = founder == actor && rooms.successor(room) == Some(founder);
+            let is_inherited = founder == actor && state.successor(room) == Some(founder);
             (!is_inherited).then(|| draft(Action::RoomTransferred).target(founder))?
         }
         (kinds::ROOM, rules::DELETED) => draft(Action::RoomDeleted),
@@ -168,7 +168,7 @@ fn describe_in_room(
         (kinds::ROOM_MODES, _) => {
             let has_stepped_down = kinds::stepped_down(room).decode(value)?.is_some();
             draft(either(has_stepped_down, Action::ModeratorRemoved, Action::ModeratorAdded))
-                .target(rooms.founder(room)?)
+                .target(state.founder(room)?)
         }
         (kinds::SECTION, _) => draft(Action::RoomSectionChanged),
         _ => {
@@ -177,13 +177,17 @@ fn describe_in_room(
     })
 }
 
-fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Option<Draft> {
+fn describe_in_cluster(
+    state: &ReplicatedState,
+    actor: AccountId,
+    change: &Change,
+) -> Option<Draft> {
     let about = change.about;
     let subject = AccountId::new(change.about);
     let value = change.value.as_slice();
     let draft = |action: Action| Draft::new(action, actor);
     let about_invitation = |action: Action, id: u128| {
-        let StoredInvitation { terms, creator, .. } = StoredInvitation::find(rooms, id)?;
+        let StoredInvitation { terms, creator, .. } = StoredInvitation::find(state, id)?;
         let room = terms.room;
         Some(draft(action).target(creator).room(room).detail(&InvitationId::of(id).to_string()))
     };
@@ -238,7 +242,7 @@ fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
             .room(kinds::webhook(subject).decode(value)?.0),
         kinds::WEBHOOK_REVOKED => draft(Action::WebhookRevoked)
             .target(subject)
-            .room(rooms.get(kinds::webhook(subject))?.0),
+            .room(state.get(kinds::webhook(subject))?.0),
         kinds::CLUSTER_SETTING => {
             let setting = setting_table::ALL
                 .iter()
@@ -260,7 +264,7 @@ fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
         ))
         .room(RoomId::new(about)),
         kinds::ASSIGNMENT => match kinds::assignment(subject).decode(value)? {
-            Some(_) if owner(rooms) != Some(actor) => {
+            Some(_) if owner(state) != Some(actor) => {
                 draft(Action::IdentityClaimed).target(subject)
             }
             Some(holder) => {
@@ -272,7 +276,11 @@ fn describe_in_cluster(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
     })
 }
 
-fn describe_credential(rooms: &Rooms, actor: AccountId, change: &Change) -> Option<Draft> {
+fn describe_credential(
+    state: &ReplicatedState,
+    actor: AccountId,
+    change: &Change,
+) -> Option<Draft> {
     let draft = |action: Action| Draft::new(action, actor);
     Some(match change.feature {
         kinds::ACCOUNT if change.about == PASSWORD => draft(Action::PasswordSet)
@@ -288,7 +296,7 @@ fn describe_credential(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
         kinds::DEVICE => draft(device_action(actor, change)?).occurrence(change.about),
         kinds::SECOND_FACTOR => match kinds::second_factor(actor).decode(&change.value)? {
             (id, Some(_)) => draft(Action::SecondFactorAdded).occurrence(id.bits()),
-            (id, None) if rooms.has_second_factor(actor) => {
+            (id, None) if state.has_second_factor(actor) => {
                 draft(Action::SecondFactorRemoved).occurrence(id.bits())
             }
             _ => return None,
@@ -296,10 +304,10 @@ fn describe_credential(rooms: &Rooms, actor: AccountId, change: &Change) -> Opti
         kinds::PROVIDER_LINK => match kinds::provider_link(actor).decode(&change.value)? {
             (id, Some(_), _) => draft(Action::ProviderLinked).occurrence(id.bits()),
             // The owner's request is written as its user.
-            (_, None, _) => Draft::new(Action::ProviderUnlinked, owner(rooms)?).target(actor),
+            (_, None, _) => Draft::new(Action::ProviderUnlinked, owner(state)?).target(actor),
         },
         kinds::PROVIDER_STATE if change.about == CONFIRMED => {
-            let old = rooms.confirmation(actor);
+            let old = state.confirmation(actor);
             let new = kinds::confirmation(actor).decode(&change.value)?;
             let action = either(
                 new.admin_group.is_some(),

@@ -8,10 +8,10 @@ use chatty_protocol::features::admin::audit::read::{AuditEntryFields, AuditPageF
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::ownership::owner;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::refusal;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::ownership::owner;
 use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::store::Query;
@@ -21,18 +21,18 @@ use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::wire::session::{Item, Plain};
 
-fn audit_entry(rooms: &Rooms, id: String, at_ms: u64, record: AuditRecord) -> AuditEntry {
+fn audit_entry(state: &ReplicatedState, id: String, at_ms: u64, record: AuditRecord) -> AuditEntry {
     let user = |account: AccountId| {
         let visitor = record.visitor_names.iter().find(|(visitor, _)| *visitor == account);
-        let name = visitor.map(|(_, name)| name.clone()).or_else(|| rooms.author_name(account));
-        AuditUser::new(account, name.unwrap_or_else(|| rooms.display_name(account)))
+        let name = visitor.map(|(_, name)| name.clone()).or_else(|| state.author_name(account));
+        AuditUser::new(account, name.unwrap_or_else(|| state.display_name(account)))
     };
     AuditEntryFields {
         id,
         at_ms,
         actor: record.actor.map(user),
         target: record.target.map(user),
-        room: record.public_name.or_else(|| Some(rooms.name(record.room?)?.to_owned())),
+        room: record.public_name.or_else(|| Some(state.name(record.room?)?.to_owned())),
         action: record.action,
         detail: record.detail,
         until_ms: record.until_ms,
@@ -40,16 +40,21 @@ fn audit_entry(rooms: &Rooms, id: String, at_ms: u64, record: AuditRecord) -> Au
     .build()
 }
 
-fn moderates(rooms: &Rooms, now_ms: u64, reader: AccountId, room: RoomId) -> bool {
-    access::authorize(rooms, now_ms, reader, room, Permission::Kick).is_ok()
+fn moderates(state: &ReplicatedState, now_ms: u64, reader: AccountId, room: RoomId) -> bool {
+    access::authorize(state, now_ms, reader, room, Permission::Kick).is_ok()
 }
 
 /// A room that has become private hides its earlier records too, because many are public for only a moment. The owner sees
 /// every room's name anyway, and keeps them, so that nobody can hide their actions this way.
-fn is_visible(rooms: &Rooms, now_ms: u64, reader: AccountId, record: &AuditRecord) -> bool {
+fn is_visible(
+    state: &ReplicatedState,
+    now_ms: u64,
+    reader: AccountId,
+    record: &AuditRecord,
+) -> bool {
     let Some(room) = record.room else { return true };
-    let knows_room = access::is_public(rooms, room) || owner(rooms) == Some(reader);
-    (record.public_name.is_some() && knows_room) || moderates(rooms, now_ms, reader, room)
+    let knows_room = access::is_public(state, room) || owner(state) == Some(reader);
+    (record.public_name.is_some() && knows_room) || moderates(state, now_ms, reader, room)
 }
 
 /// What the owner sees of a record about another user's private room.
@@ -77,16 +82,16 @@ impl FeatureHandler for ReadAuditLog {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let rooms = context.rooms();
+        let state = context.state();
         let now_ms = context.clock_ms();
         let reader = context.account();
         let query = AuditQuery {
             category: self.category,
             user: self.user,
             moderated: (context.chat_rank() < ChatRank::Owner).then(|| {
-                rooms
+                state
                     .memberships(reader)
-                    .filter(|room| moderates(rooms, now_ms, reader, *room))
+                    .filter(|room| moderates(state, now_ms, reader, *room))
                     .collect()
             }),
             before: self.before.unwrap_or(Key::MAX),
@@ -114,21 +119,21 @@ pub(crate) fn finish_read(
     request: ReadAuditLog,
     found: FoundRecords,
 ) {
-    let rooms = &chat.rooms;
+    let state = &chat.state;
     let now_ms = node.clock.client_time_ms(now);
     let reader = chat.sessions.account(session);
-    if let Err((code, reason)) = chat.actor(session).require(rooms, ChatRank::Administrator) {
+    if let Err((code, reason)) = chat.actor(session).require(state, ChatRank::Administrator) {
         return chat.refuse(node, session, refusal(request_id, code, reason));
     }
     let shown = |(key, id, record): (Key, Mid, AuditRecord)| {
-        let record = if is_visible(rooms, now_ms, reader, &record) {
+        let record = if is_visible(state, now_ms, reader, &record) {
             record
         } else {
             // A filter by user must not reveal the target.
             let is_selected = request.user.is_none() || request.user == record.actor;
-            (owner(rooms) == Some(reader) && is_selected).then(|| redacted(record))?
+            (owner(state) == Some(reader) && is_selected).then(|| redacted(record))?
         };
-        Some(audit_entry(rooms, id.to_string(), key.hlc.ms(), record))
+        Some(audit_entry(state, id.to_string(), key.hlc.ms(), record))
     };
     let entries = found.records.into_iter().filter_map(shown).collect();
     let page = AuditPageFields {

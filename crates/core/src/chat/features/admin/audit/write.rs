@@ -8,8 +8,8 @@ use crate::chat::features::RequestContext;
 use crate::chat::gate::Audit;
 use crate::chat::registers;
 use crate::chat::registers::{AUDIT, CLUSTER_SETTING};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::ownership::owner;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::ownership::owner;
 use crate::io::Severity;
 use crate::node::setting_table::AUDIT_DAYS;
 use crate::node::{Node, Unwritable};
@@ -89,14 +89,14 @@ impl Draft {
     /// Appends the record after `seen`. Equal drafts with the same change ID count as one.
     pub(crate) fn write(
         self,
-        rooms: &Rooms,
+        state: &ReplicatedState,
         node: &mut Node,
         now: Now,
         change_id: Option<Mid>,
         seen: Hlc,
     ) {
         // An older server would be locked out.
-        if !self.can_have_reader(rooms) || node.check_feature(AUDIT).is_err() {
+        if !self.can_have_reader(state) || node.check_feature(AUDIT).is_err() {
             return;
         }
         if node.writable().is_err_and(|reason| reason != Unwritable::Behind) {
@@ -106,9 +106,9 @@ impl Draft {
                 format!("the audit log lacks a {code}, because this server can't write"),
             );
         }
-        let marker = started_ms(rooms).is_none().then(|| registers::audit_used().change(&()));
+        let marker = started_ms(state).is_none().then(|| registers::audit_used().change(&()));
         let id = self.id(node, now, change_id);
-        let value = to_bytes(&self.into_record(rooms));
+        let value = to_bytes(&self.into_record(state));
         let record = Change {
             nick: String::new(),
             feature: AUDIT,
@@ -126,10 +126,10 @@ impl Draft {
     }
 
     /// Administrators come from the owner or from a setting. A chat that has neither keeps its older data format.
-    fn can_have_reader(&self, rooms: &Rooms) -> bool {
+    fn can_have_reader(&self, state: &ReplicatedState) -> bool {
         matches!(self.action, AuditAction::OwnershipClaimed | AuditAction::SettingChanged)
-            || owner(rooms).is_some()
-            || rooms.features(CLUSTER_SETTING, RoomId::cluster()).next().is_some()
+            || owner(state).is_some()
+            || state.features(CLUSTER_SETTING, RoomId::cluster()).next().is_some()
     }
 
     fn id(&self, node: &mut Node, now: Now, change_id: Option<Mid>) -> Mid {
@@ -149,14 +149,14 @@ impl Draft {
         Mid::at(seed.unix_ms(), node.config.token_key.sign("chatty 1 audit records", &content))
     }
 
-    fn into_record(self, rooms: &Rooms) -> AuditRecord {
+    fn into_record(self, state: &ReplicatedState) -> AuditRecord {
         let Self { action, actor, target, room, detail, until_ms, .. } = self;
-        let visitors = actor.into_iter().chain(target).filter(|account| rooms.is_visitor(*account));
+        let visitors = actor.into_iter().chain(target).filter(|account| state.is_visitor(*account));
         let visitor_names =
-            visitors.map(|account| (account, rooms.display_name(account))).collect();
+            visitors.map(|account| (account, state.display_name(account))).collect();
         let public_name = room
-            .filter(|room| is_public(rooms, *room))
-            .and_then(|room| rooms.name(room))
+            .filter(|room| is_public(state, *room))
+            .and_then(|room| state.name(room))
             .map(str::to_owned);
         AuditRecord {
             action: action.code().into(),
@@ -172,8 +172,8 @@ impl Draft {
 }
 
 /// When the first record was written.
-fn started_ms(rooms: &Rooms) -> Option<u64> {
-    Some(rooms.written_ms(registers::audit_used())).filter(|ms| *ms > 0)
+fn started_ms(state: &ReplicatedState) -> Option<u64> {
+    Some(state.written_ms(registers::audit_used())).filter(|ms| *ms > 0)
 }
 
 /// For how many days records are kept, unless for ever.
@@ -182,8 +182,8 @@ fn retention_days(node: &Node) -> Option<u64> {
 }
 
 /// The time up to which records have expired, in whole days, if there can be any that old.
-pub(crate) fn due_cutoff_ms(rooms: &Rooms, node: &Node, now: Now) -> Option<u64> {
-    let started_ms = started_ms(rooms)?;
+pub(crate) fn due_cutoff_ms(state: &ReplicatedState, node: &Node, now: Now) -> Option<u64> {
+    let started_ms = started_ms(state)?;
     let age_ms = retention_days(node)? * DAY_MS;
     let cutoff_ms = node.expired_upto_ms(now.time, node.clock.client_time_ms(now), age_ms);
     Some(cutoff_ms - cutoff_ms % DAY_MS).filter(|ms| *ms >= started_ms)
@@ -239,7 +239,7 @@ impl RequestContext<'_> {
         let change_id =
             if let Request::Feature(request) = self.raw_request { Some(request.mid) } else { None };
         if let Some(draft) = self.audit_filter.pass(draft) {
-            draft.write(&self.chat.rooms, self.node, self.now, change_id, seen);
+            draft.write(&self.chat.state, self.node, self.now, change_id, seen);
         }
     }
 }

@@ -9,8 +9,8 @@ use super::{MaskList, ModeChanged, RoomMode, account_mask, banned_account, setti
 use crate::chat::registers::{
     BANS, DELETED_ACCOUNT, ERASED_ACCOUNT, QUIET, ROOM, ROOM_MASKS, ROOM_MODES, VOICED,
 };
-use crate::chat::rooms::modes::Posting;
-use crate::chat::rooms::{Rooms, masks, modes};
+use crate::chat::state::modes::Posting;
+use crate::chat::state::{ReplicatedState, masks, modes};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::types::event::{Change, Event, Kick, Leave, Role, RoomCreate};
@@ -45,7 +45,7 @@ impl<'a> ModesBefore<'a> {
             _ => return None,
         };
         let change = event.change();
-        let snapshot = |room| (room, Snapshot::of(&chat.rooms, now_ms, room, change.as_ref()));
+        let snapshot = |room| (room, Snapshot::of(&chat.state, now_ms, room, change.as_ref()));
         let rooms = rooms.into_iter().filter(|room| chat.is_open(*room)).map(snapshot).collect();
         Some(Self { event, change, now_ms, rooms })
     }
@@ -55,8 +55,8 @@ impl<'a> ModesBefore<'a> {
         let nick = self.change.as_ref().map(|change| change.nick.clone());
         let by = (self.event.actor, nick.unwrap_or_else(|| chat.nick_of(self.event.actor)));
         for (room, before) in self.rooms {
-            let after = Snapshot::of(&chat.rooms, self.now_ms, room, self.change.as_ref());
-            for mode in after.changes_since(&before, &chat.rooms, room) {
+            let after = Snapshot::of(&chat.state, self.now_ms, room, self.change.as_ref());
+            for mode in after.changes_since(&before, &chat.state, room) {
                 let sessions = chat.gateways_of_members(room, |_| true);
                 chat.send_update(node, sessions, &ModeChanged { room, by: by.clone(), mode });
             }
@@ -65,25 +65,25 @@ impl<'a> ModesBefore<'a> {
 }
 
 impl Snapshot {
-    fn of(rooms: &Rooms, now_ms: u64, room: RoomId, change: Option<&Change>) -> Self {
-        let entry = change.and_then(|change| entry(rooms, now_ms, room, change));
+    fn of(state: &ReplicatedState, now_ms: u64, room: RoomId, change: Option<&Change>) -> Self {
+        let entry = change.and_then(|change| entry(state, now_ms, room, change));
         Self {
-            modes: settings(rooms, room).into_iter().chain(entry).collect(),
-            welcomes_outsiders: Posting::of(rooms, room).members_only == Some(false),
-            moderators: modes::moderators(rooms, room),
+            modes: settings(state, room).into_iter().chain(entry).collect(),
+            welcomes_outsiders: Posting::of(state, room).members_only == Some(false),
+            moderators: modes::moderators(state, room),
         }
     }
 
-    fn changes_since(self, before: &Self, rooms: &Rooms, room: RoomId) -> Vec<RoomMode> {
+    fn changes_since(self, before: &Self, state: &ReplicatedState, room: RoomId) -> Vec<RoomMode> {
         let opened = self.welcomes_outsiders && !before.welcomes_outsiders;
         let mut changes = self.modes;
         changes.retain(|mode| {
             !before.modes.contains(mode) || (opened && *mode == RoomMode::MembersOnly(false))
         });
         for account in self.moderators.symmetric_difference(&before.moderators) {
-            if rooms.is_member(room, *account) {
+            if state.is_member(room, *account) {
                 let is_moderator = self.moderators.contains(account);
-                changes.push(RoomMode::Moderator(rooms.display_name(*account), is_moderator));
+                changes.push(RoomMode::Moderator(state.display_name(*account), is_moderator));
             }
         }
         changes
@@ -91,20 +91,20 @@ impl Snapshot {
 }
 
 /// The current state of the list entry that a change is about.
-fn entry(rooms: &Rooms, now_ms: u64, room: RoomId, change: &Change) -> Option<RoomMode> {
+fn entry(state: &ReplicatedState, now_ms: u64, room: RoomId, change: &Change) -> Option<RoomMode> {
     let account = AccountId::new(change.about);
     let (list, mask) = match change.feature {
-        VOICED if rooms.is_member(room, account) => {
-            let is_voiced = modes::is_voiced(rooms, room, account);
-            return Some(RoomMode::Voice(rooms.display_name(account), is_voiced));
+        VOICED if state.is_member(room, account) => {
+            let is_voiced = modes::is_voiced(state, room, account);
+            return Some(RoomMode::Voice(state.display_name(account), is_voiced));
         }
-        BANS => (MaskList::Bans, account_mask(rooms, account)?),
+        BANS => (MaskList::Bans, account_mask(state, account)?),
         ROOM_MASKS => registers::room_mask(room, change.about)
             .decode(&change.value)
             .map(|stored| (stored.list, stored.mask))?,
         _ => return None,
     };
-    let is_listed = masks::contains(rooms, room, list, &mask)
-        || banned_account(rooms, now_ms, room, list, &mask).is_some();
+    let is_listed = masks::contains(state, room, list, &mask)
+        || banned_account(state, now_ms, room, list, &mask).is_some();
     Some(RoomMode::Mask(list, mask, is_listed))
 }

@@ -17,10 +17,10 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::{ROOM_MASKS, ROOM_MODES, Trailing};
-use crate::chat::rooms::account_kinds::Ability;
-use crate::chat::rooms::masks::StoredMask;
-use crate::chat::rooms::modes::Posting;
-use crate::chat::rooms::{masks, modes};
+use crate::chat::state::account_kinds::Ability;
+use crate::chat::state::masks::StoredMask;
+use crate::chat::state::modes::Posting;
+use crate::chat::state::{masks, modes};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
@@ -78,7 +78,7 @@ impl FeatureHandler for SetRoomMode {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.room(&self.room)?;
         // Letting outsiders post is recorded even though it is the default.
-        let is_set = settings(context.rooms(), room).contains(&self.mode)
+        let is_set = settings(context.state(), room).contains(&self.mode)
             && self.mode != RoomMode::MembersOnly(false);
         if !is_set || !context.is_caught_up() {
             write_mode(self, context, room)?;
@@ -117,14 +117,14 @@ fn write_mode(
     ) {
         policy::require_lasting_role(context, room)?;
     }
-    let posting = Posting::of(context.rooms(), room);
+    let posting = Posting::of(context.state(), room);
     match &request.mode {
         RoomMode::Private(on) => {
             let join_policy = if *on { Door::Invited } else { Door::Open };
             context.describe_as(policy::door_word(join_policy).into());
             // The default listing follows the join policy, so the current one is stored first.
-            let listing = RoomRules::of(context.rooms(), room).listing;
-            if !context.rooms().has(registers::listing(room)) {
+            let listing = RoomRules::of(context.state(), room).listing;
+            if !context.state().has(registers::listing(room)) {
                 policy::set(context, registers::listing(room), Some(listing))?;
             }
             if *on {
@@ -186,7 +186,7 @@ fn set_posting(
     room: RoomId,
     posting: Posting,
 ) -> Result<(), Refusal> {
-    if posting == Posting::of(context.rooms(), room) && context.is_caught_up() {
+    if posting == Posting::of(context.state(), room) && context.is_caught_up() {
         return Ok(());
     }
     // Older servers know this register, but would enforce only the strictest restriction.
@@ -200,7 +200,7 @@ fn member_named(
     nick: &str,
 ) -> Result<AccountId, Refusal> {
     let account = context.account_named(nick)?;
-    if !context.rooms().is_member(room, account) {
+    if !context.state().is_member(room, account) {
         let nick = context.nick_of(account);
         let name = context.name_of(room)?;
         return Err((
@@ -217,8 +217,8 @@ fn set_moderator(
     account: AccountId,
     on: bool,
 ) -> Result<(), Refusal> {
-    let is_set = modes::privileges(context.rooms(), room, account).moderator == on;
-    if context.rooms().founder(room) != Some(account) {
+    let is_set = modes::privileges(context.state(), room, account).moderator == on;
+    if context.state().founder(room) != Some(account) {
         if is_set && context.is_caught_up() {
             return Ok(());
         }
@@ -255,7 +255,7 @@ fn set_voice(
     } else {
         context.require_authority_over(account, Some(room))?;
     }
-    if modes::is_voiced(context.rooms(), room, account) == on && context.is_caught_up() {
+    if modes::is_voiced(context.state(), room, account) == on && context.is_caught_up() {
         return Ok(());
     }
     let full = text!(
@@ -283,12 +283,12 @@ fn add_mask(
         );
         return Err((ErrorReason::Invalid, reason));
     }
-    let rooms = context.rooms();
-    if masks::contains(rooms, room, list, &mask) {
+    let state = context.state();
+    if masks::contains(state, room, list, &mask) {
         if context.is_caught_up() {
             return Ok(());
         }
-    } else if masks::listed(rooms, room).filter(|(_, mask)| mask.list == list).count() >= MASKS_MAX
+    } else if masks::listed(state, room).filter(|(_, mask)| mask.list == list).count() >= MASKS_MAX
     {
         let reason = text!(
             "limit-mask-list",
@@ -308,13 +308,13 @@ fn remove_mask(
     mask: &str,
 ) -> Result<(), Refusal> {
     let mask = complete(mask);
-    let banned = banned_account(context.rooms(), context.clock_ms(), room, list, &mask);
+    let banned = banned_account(context.state(), context.clock_ms(), room, list, &mask);
     if let Some(account) = banned {
         lift_ban(context, room, account)?;
     }
     // The requester may have seen the mask on another server.
     let may_be_listed = banned.is_none() && !context.is_caught_up();
-    if may_be_listed || masks::contains(context.rooms(), room, list, &mask) {
+    if may_be_listed || masks::contains(context.state(), room, list, &mask) {
         store_mask(context, room, list, mask, false)?;
     }
     Ok(())

@@ -157,7 +157,7 @@ impl<'a, 'b> Posting<'a, 'b> {
         let RequestContext { chat, node, now, id, .. } = &mut *self.context;
         let room = self.webhook.room;
         let mut mid = ids.at(ids.current_ms);
-        if is_before_cutoff(mid, chat.rooms.cutoff_ms(room)) || bug!(AlertIdIsFresh) {
+        if is_before_cutoff(mid, chat.state.cutoff_ms(room)) || bug!(AlertIdIsFresh) {
             mid = ids.at(self.paging.fired_ms);
         }
         let content = AlertContent { report: report.clone(), ..self.paging.clone() };
@@ -273,10 +273,10 @@ impl FeatureHandler for PostAlerts {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let rooms = context.rooms();
+        let state = context.state();
         let key = context.token_key();
-        let webhook = StoredWebhook::authenticate(rooms, key, context.clock_ms(), &self.secret)?;
-        let Some(group) = rooms.get(registers::paged_group(webhook.account)).map(str::to_owned)
+        let webhook = StoredWebhook::authenticate(state, key, context.clock_ms(), &self.secret)?;
+        let Some(group) = state.get(registers::paged_group(webhook.account)).map(str::to_owned)
         else {
             return Err((ErrorReason::Invalid, "this webhook pages nobody".into()));
         };

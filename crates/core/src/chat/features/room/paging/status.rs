@@ -1,15 +1,14 @@
 //! Who would be paged now, and what keeps a paging webhook from working.
 
 use super::{GetPaging, OnCall, PagingProblem, PagingStatus, PagingWebhookFields};
-use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::account::ntfy;
 use crate::chat::features::room::webhooks::{StoredWebhook, pay_scan};
 use crate::chat::features::{FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::notifications::push::on_call::OnCallTeam;
-use crate::chat::registers;
-use crate::chat::rooms::rules::is_archived;
+use crate::chat::state::rules::is_archived;
+use crate::chat::{Chat, registers};
 use crate::wire::session::Item;
 
 /// An alert that is open for longer than this is a problem.
@@ -33,16 +32,16 @@ fn problem(
     webhook: &StoredWebhook,
     group: &str,
 ) -> Option<PagingProblem> {
-    let rooms = &chat.rooms;
-    if webhook.was_revoked(rooms) {
+    let state = &chat.state;
+    if webhook.was_revoked(state) {
         Some(PagingProblem::Revoked)
-    } else if rooms.predates_keys(registers::webhook(webhook.account)) {
+    } else if state.predates_keys(registers::webhook(webhook.account)) {
         Some(PagingProblem::OldKeys)
-    } else if rooms.is_deleted(webhook.room) || is_archived(rooms, webhook.room) {
+    } else if state.is_deleted(webhook.room) || is_archived(state, webhook.room) {
         Some(PagingProblem::RoomGone)
-    } else if webhook.is_paused(rooms, now_ms) {
+    } else if webhook.is_paused(state, now_ms) {
         Some(PagingProblem::Paused)
-    } else if rooms.user_group(group).is_none() {
+    } else if state.user_group(group).is_none() {
         Some(PagingProblem::GroupGone)
     } else {
         let team = OnCallTeam::of(chat, now_ms, webhook.room, webhook.account, group);
@@ -52,7 +51,7 @@ fn problem(
 
 pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
     let mut health = PagingHealth::default();
-    for (webhook, group) in StoredWebhook::paging(&chat.rooms) {
+    for (webhook, group) in StoredWebhook::paging(&chat.state) {
         match problem(chat, now_ms, &webhook, group) {
             Some(PagingProblem::NobodyReachable) => health.reaches_nobody = true,
             Some(_) => health.has_broken_webhook = true,
@@ -93,16 +92,16 @@ impl FeatureHandler for GetPaging {
         status.ntfy = ntfy::status(chat, user).unwrap_or_default();
         // Like the list of groups, other people are not shown to external members.
         let is_full_member = rank >= ChatRank::Member;
-        for (webhook, group) in StoredWebhook::ever_paging(&chat.rooms) {
+        for (webhook, group) in StoredWebhook::ever_paging(&chat.state) {
             let open = chat.pushes.open_alerts.in_room(webhook.room);
             let open = open.filter(|(message, _)| message.account == webhook.account).count();
-            if open == 0 && webhook.was_revoked(&chat.rooms) {
+            if open == 0 && webhook.was_revoked(&chat.state) {
                 continue;
             }
             let team = OnCallTeam::of(chat, now_ms, webhook.room, webhook.account, group);
             let can_read = context.authorize(webhook.room, Permission::Read).is_ok();
             let edits = |group: &str| {
-                chat.rooms.user_group(group).is_some_and(|(_, editors)| editors.contains(&user))
+                chat.state.user_group(group).is_some_and(|(_, editors)| editors.contains(&user))
             };
             let is_editor =
                 edits(group) || team.fallback.as_ref().is_some_and(|to| edits(&to.group));
@@ -125,7 +124,7 @@ impl FeatureHandler for GetPaging {
                 id: webhook.id(),
                 name: if can_read { webhook.name.clone() } else { String::new() },
                 creator: if is_full_member { chat.nick_of(webhook.creator) } else { String::new() },
-                room: chat.rooms.name(webhook.room).filter(|_| can_read).map(str::to_owned),
+                room: chat.state.name(webhook.room).filter(|_| can_read).map(str::to_owned),
                 group: group.to_owned(),
                 fallback: team.fallback,
                 members,
@@ -135,9 +134,9 @@ impl FeatureHandler for GetPaging {
             };
             status.webhooks.push(described.build());
         }
-        let groups = chat.rooms.user_group_names().filter(|_| is_full_member);
+        let groups = chat.state.user_group_names().filter(|_| is_full_member);
         for group in groups.into_iter().flatten() {
-            status.fallbacks.extend(chat.rooms.fallback(group).map(|to| (group.to_owned(), to)));
+            status.fallbacks.extend(chat.state.fallback(group).map(|to| (group.to_owned(), to)));
         }
         context.answer(status.to_item());
         context.done();

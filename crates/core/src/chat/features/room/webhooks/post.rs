@@ -20,11 +20,11 @@ fn post_message(
     context: &mut RequestContext<'_>,
     is_urgent: bool,
 ) -> Result<(), Refusal> {
-    let rooms = context.rooms();
+    let state = context.state();
     let now_ms = context.clock_ms();
-    let webhook = StoredWebhook::authenticate(rooms, context.token_key(), now_ms, &request.secret)?;
+    let webhook = StoredWebhook::authenticate(state, context.token_key(), now_ms, &request.secret)?;
     if request.text.is_empty() {
-        if rooms.has(registers::paged_group(webhook.account)) {
+        if state.has(registers::paged_group(webhook.account)) {
             context.answer(WebhookPages::default().to_item());
         }
         context.done();

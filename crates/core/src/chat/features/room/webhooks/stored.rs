@@ -8,9 +8,9 @@ use crate::chat::access::Scope;
 use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::features::{Refusal, RequestContext};
 use crate::chat::registers::{PAGED_GROUP, WEBHOOK};
-use crate::chat::rooms::Rooms;
-use crate::chat::rooms::rules::is_archived;
-use crate::chat::rooms::typed::Written;
+use crate::chat::state::ReplicatedState;
+use crate::chat::state::rules::is_archived;
+use crate::chat::state::typed::Written;
 use crate::chat::{access, registers};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
@@ -51,34 +51,37 @@ pub(crate) struct StoredWebhook {
 }
 
 impl StoredWebhook {
-    pub(super) fn find(rooms: &Rooms, account: AccountId) -> Option<Self> {
+    pub(super) fn find(state: &ReplicatedState, account: AccountId) -> Option<Self> {
         let Written { value: (room, name), by: creator, .. } =
-            rooms.written(registers::webhook(account))?;
+            state.written(registers::webhook(account))?;
         Some(Self { account, room, name: name.into(), creator })
     }
 
     /// Every webhook that was ever created.
-    pub(super) fn all(rooms: &Rooms) -> impl Iterator<Item = Self> + '_ {
-        rooms
+    pub(super) fn all(state: &ReplicatedState) -> impl Iterator<Item = Self> + '_ {
+        state
             .subjects(WEBHOOK, RoomId::cluster())
-            .filter_map(|id| Self::find(rooms, AccountId::new(id)))
+            .filter_map(|id| Self::find(state, AccountId::new(id)))
     }
 
     /// A room's webhooks that are not revoked.
-    pub(super) fn active_in(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Self> + '_ {
-        Self::all(rooms).filter(move |webhook| webhook.room == room && !webhook.is_revoked(rooms))
+    pub(super) fn active_in(
+        state: &ReplicatedState,
+        room: RoomId,
+    ) -> impl Iterator<Item = Self> + '_ {
+        Self::all(state).filter(move |webhook| webhook.room == room && !webhook.is_revoked(state))
     }
 
     /// The paging webhooks that nobody has revoked, each with its group. This includes those that new keys have ended.
-    pub(crate) fn paging(rooms: &Rooms) -> impl Iterator<Item = (Self, &str)> {
-        Self::ever_paging(rooms).filter(|(webhook, _)| !webhook.was_revoked(rooms))
+    pub(crate) fn paging(state: &ReplicatedState) -> impl Iterator<Item = (Self, &str)> {
+        Self::ever_paging(state).filter(|(webhook, _)| !webhook.was_revoked(state))
     }
 
     /// The same, with those that were revoked.
-    pub(crate) fn ever_paging(rooms: &Rooms) -> impl Iterator<Item = (Self, &str)> {
-        let accounts = rooms.subjects(PAGED_GROUP, RoomId::cluster()).map(AccountId::new);
+    pub(crate) fn ever_paging(state: &ReplicatedState) -> impl Iterator<Item = (Self, &str)> {
+        let accounts = state.subjects(PAGED_GROUP, RoomId::cluster()).map(AccountId::new);
         accounts.filter_map(|account| {
-            Some((Self::find(rooms, account)?, rooms.get(registers::paged_group(account))?))
+            Some((Self::find(state, account)?, state.get(registers::paged_group(account))?))
         })
     }
 
@@ -87,7 +90,7 @@ impl StoredWebhook {
     /// # Errors
     /// `NotReady` if this server has not received it yet, so that the sender retries.
     pub(crate) fn authenticate(
-        rooms: &Rooms,
+        state: &ReplicatedState,
         key: &TokenKey,
         now_ms: u64,
         secret: &Secret,
@@ -99,21 +102,21 @@ impl StoredWebhook {
             .ok_or_else(|| {
                 (ErrorReason::Unknown, "there is no such webhook; check the URL".into())
             })?;
-        let (code, reason) = match Self::find(rooms, account(key, random)) {
-            Some(webhook) if webhook.is_revoked(rooms) && !bug!(RevokedWebhookPosts) => {
+        let (code, reason) = match Self::find(state, account(key, random)) {
+            Some(webhook) if webhook.is_revoked(state) && !bug!(RevokedWebhookPosts) => {
                 (ErrorReason::BadLink, "this webhook was revoked")
             }
-            Some(webhook) if rooms.is_deleted(webhook.room) => {
+            Some(webhook) if state.is_deleted(webhook.room) => {
                 (ErrorReason::NoSuchRoom, "this webhook's room was deleted")
             }
-            Some(webhook) if is_archived(rooms, webhook.room) => {
+            Some(webhook) if is_archived(state, webhook.room) => {
                 (ErrorReason::Forbidden, "this webhook's room is archived")
             }
-            Some(webhook) if webhook.is_paused(rooms, now_ms) && !bug!(PausedWebhookPosts) => (
+            Some(webhook) if webhook.is_paused(state, now_ms) && !bug!(PausedWebhookPosts) => (
                 ErrorReason::Forbidden,
                 "this webhook is paused, because its creator was removed from the room, made read-only or suspended, or is an external member",
             ),
-            Some(webhook) if rooms.name(webhook.room).is_some() => return Ok(webhook),
+            Some(webhook) if state.name(webhook.room).is_some() => return Ok(webhook),
             _ if bug!(MissingWebhookUnknown) => (ErrorReason::Unknown, ""),
             // The tag proves that a server created it, and this one may be cut off without knowing.
             _ => (
@@ -135,36 +138,36 @@ impl StoredWebhook {
         format!("{}{}", self.name, super::NAME_SUFFIX)
     }
 
-    pub(super) fn created_ms(&self, rooms: &Rooms) -> u64 {
-        rooms.written_ms(registers::webhook(self.account))
+    pub(super) fn created_ms(&self, state: &ReplicatedState) -> u64 {
+        state.written_ms(registers::webhook(self.account))
     }
 
-    pub(super) fn is_revoked(&self, rooms: &Rooms) -> bool {
-        self.was_revoked(rooms) || rooms.predates_keys(registers::webhook(self.account))
+    pub(super) fn is_revoked(&self, state: &ReplicatedState) -> bool {
+        self.was_revoked(state) || state.predates_keys(registers::webhook(self.account))
     }
 
     /// Whether someone has ended it on purpose.
-    pub(crate) fn was_revoked(&self, rooms: &Rooms) -> bool {
-        rooms.has(registers::webhook_revocation(self.account))
-            || rooms.is_account_deleted(self.account)
+    pub(crate) fn was_revoked(&self, state: &ReplicatedState) -> bool {
+        state.has(registers::webhook_revocation(self.account))
+            || state.is_account_deleted(self.account)
     }
 
-    pub(crate) fn is_paused(&self, rooms: &Rooms, now_ms: u64) -> bool {
-        access::removal_of(rooms, now_ms, self.creator, self.room).is_some()
-            || access::is_silenced(rooms, self.room, self.creator)
-            || access::check_active(rooms, now_ms, self.creator, Scope::Webhook).is_err()
-            || self.has_lost_identity(rooms)
-            || rooms.is_external(self.creator)
+    pub(crate) fn is_paused(&self, state: &ReplicatedState, now_ms: u64) -> bool {
+        access::removal_of(state, now_ms, self.creator, self.room).is_some()
+            || access::is_silenced(state, self.room, self.creator)
+            || access::check_active(state, now_ms, self.creator, Scope::Webhook).is_err()
+            || self.has_lost_identity(state)
+            || state.is_external(self.creator)
     }
 
     /// Whether its creator was in a private room only through an imported identity, which has been reassigned since.
-    fn has_lost_identity(&self, rooms: &Rooms) -> bool {
-        let created = rooms.written_by(&registers::webhook(self.account).raw());
+    fn has_lost_identity(&self, state: &ReplicatedState) -> bool {
+        let created = state.written_by(&registers::webhook(self.account).raw());
         let is_reassigned =
-            |identity| rooms.written_by(&registers::assignment(identity).raw()) > created;
-        rooms.membership(self.room, self.creator).is_none()
-            && RoomRules::of(rooms, self.room).door == Door::Invited
-            && !rooms.is_account_deleted(self.creator)
-            && rooms.imported_members(self.room).into_iter().any(is_reassigned)
+            |identity| state.written_by(&registers::assignment(identity).raw()) > created;
+        state.membership(self.room, self.creator).is_none()
+            && RoomRules::of(state, self.room).door == Door::Invited
+            && !state.is_account_deleted(self.creator)
+            && state.imported_members(self.room).into_iter().any(is_reassigned)
     }
 }

@@ -24,7 +24,7 @@ const LOGS_SENT_MAX: usize = 64;
 impl Chat {
     /// An account with its current settings.
     pub(super) fn reader(&self, account: AccountId) -> Arc<Reader> {
-        Arc::new(self.tails.reader(account, &settings_of(&self.rooms, account)))
+        Arc::new(self.tails.reader(account, &settings_of(&self.state, account)))
     }
 
     /// Resends the unread counts that an account's new settings affect.
@@ -68,30 +68,30 @@ impl Chat {
         if self.is_cut_short(reader, room) {
             self.tails.read_deeper(room);
         }
-        self.tails.want(room, self.rooms.sum(room).messages)
+        self.tails.want(room, self.state.sum(room).messages)
     }
 
     /// Whether an account is a member of a room, or has direct messages in it.
     pub(super) fn has_conversation(&self, account: AccountId, room: RoomId) -> bool {
-        let is_direct = || self.rooms.direct_with(room, account).is_some();
-        (self.rooms.is_member(room, account) && !self.rooms.is_cut_off(room, account))
-            || (self.rooms.sum(room).messages > 0 && is_direct())
+        let is_direct = || self.state.direct_with(room, account).is_some();
+        (self.state.is_member(room, account) && !self.state.is_cut_off(room, account))
+            || (self.state.sum(room).messages > 0 && is_direct())
     }
 
     /// Whether a room can be described to an account. It cannot while its name is unknown here,
     /// which may last a long time.
     pub(super) fn is_known(&self, account: AccountId, room: RoomId) -> bool {
-        self.rooms.name(room).is_some() || self.rooms.direct_with(room, account).is_some()
+        self.state.name(room).is_some() || self.state.direct_with(room, account).is_some()
     }
 
     /// A user's unread counts in a room, the key up to which everything is read, and what they have
     /// read beyond it.
     fn unread(&self, reader: &Reader, room: RoomId) -> Option<(Unread, Key, Vector)> {
-        let since = match self.rooms.membership(room, reader.account) {
+        let since = match self.state.membership(room, reader.account) {
             Some((key, Membership::Joined)) => key,
             _ => Key::MIN,
         };
-        let seen = self.marks.read_state(&self.rooms, (reader.account, room));
+        let seen = self.marks.read_state(&self.state, (reader.account, room));
         let since = since.max(seen.since());
         let seen = seen.to_vector().without_imports();
         let unread = self.tails.get(room)?.unread(reader, room, since, &seen);
@@ -110,14 +110,14 @@ impl Chat {
         let tail = self.tails.get(room)?;
         let account = reader.account;
         let (unread, since, seen) = self.unread(reader, room)?;
-        let (with, mentions) = match self.rooms.direct_with(room, account) {
+        let (with, mentions) = match self.state.direct_with(room, account) {
             // Every direct message counts as a mention.
             Some(other) => {
                 let nick = self.nick_of(other);
                 (ConversationKind::Person { account: other, nick }, unread.messages)
             }
             None => {
-                let name = self.rooms.name(room)?.to_string();
+                let name = self.state.name(room)?.to_string();
                 // Activity counts mentions by name.
                 let has_activity =
                     self.activity.is_watching(account, id) && activity::has_begun(self);

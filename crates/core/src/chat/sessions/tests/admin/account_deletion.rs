@@ -124,10 +124,10 @@ fn tokens_and_password_fail_everywhere_and_the_name_is_free() {
     let namesake = cluster.registered(2, "ann");
     assert_eq!(cluster.history(&namesake, &Target::Nick("olga".into())), "page ");
     assert_eq!(cluster.history(&olga, &room), "page ann: stays");
-    let rooms = cluster.converged();
-    let former = Target::Nick(rooms.display_name(ann.account));
+    let state = cluster.converged();
+    let former = Target::Nick(state.display_name(ann.account));
     assert_eq!(cluster.history(&olga, &former), "page olga to ann: private");
-    assert_eq!((rooms.account("ann"), rooms.accounts()), (Some(namesake.account), 2));
+    assert_eq!((state.account("ann"), state.accounts()), (Some(namesake.account), 2));
 }
 
 #[test]
@@ -213,10 +213,10 @@ fn personal_data_is_erased_even_if_it_is_written_across_a_partition() {
     texts.iter().for_each(|text| assert!(cluster.is_stored(text), "{text}"));
 
     cluster.heal();
-    let rooms = cluster.converged();
+    let state = cluster.converged();
     assert_eq!(cluster.take(&ann).last().map(show), Some(refused(DELETED_WITH_MESSAGES)));
-    assert_eq!((rooms.account("ann"), rooms.account("zoe")), (None, None));
-    assert_eq!(rooms.members(tea()).collect::<Vec<_>>(), [olga.account]);
+    assert_eq!((state.account("ann"), state.account("zoe")), (None, None));
+    assert_eq!(state.members(tea()).collect::<Vec<_>>(), [olga.account]);
     texts.iter().for_each(|text| assert!(!cluster.is_stored(text), "{text}"));
     assert!(cluster.servers.disks.iter().all(|disk| disk.lost.is_empty()));
 }
@@ -262,8 +262,8 @@ fn private_room_passes_to_its_first_moderator_then_to_its_first_member() {
     assert_eq!(cluster.converged().founder(tea()), Some(cid.account));
     cluster.delete_own(&cid, false);
     cluster.promote(&bob, "dan");
-    let rooms = cluster.converged();
-    let ranks = [&ann, &bob, &cid, &dan].map(|user| rooms.rank(tea(), user.account));
+    let state = cluster.converged();
+    let ranks = [&ann, &bob, &cid, &dan].map(|user| state.rank(tea(), user.account));
     assert_eq!(ranks, [Rank::Member, Rank::Founder, Rank::Member, Rank::Op]);
     assert_eq!(cluster.history(&olga, &Target::Room("tea".into())), "page ");
     cluster.request(&bob, |request, _| {
@@ -308,9 +308,9 @@ fn direct_conversation_ends_with_its_last_message() {
     }
     cluster.send(&olga, &Target::Account(ann.account), "hi");
     cluster.delete_own(&ann, true);
-    let rooms = cluster.converged();
+    let state = cluster.converged();
     let [with_olga, with_bob] = [&olga, &bob].map(|user| RoomId::direct(ann.account, user.account));
-    assert_eq!([with_olga, with_bob].map(|room| rooms.has_direct(room)), [true, false]);
+    assert_eq!([with_olga, with_bob].map(|room| state.has_direct(room)), [true, false]);
     let gone = [&olga, &bob].map(|user| {
         let updates = updates_of::<ConversationsUpdate>(&cluster.take(user));
         updates.into_iter().flat_map(|update| update.gone).collect::<Vec<_>>()

@@ -100,7 +100,7 @@ fn room_that_was_given_to_an_app_passes_to_a_person() {
     let (mut cluster, [_, ada, bob, app]) = with_app();
     add(&mut cluster, &bob, &ada);
     cluster.succeeds(&bob, &LeaveRoom { room: "den".into(), reason: String::new() });
-    let mut rooms = cluster.converged();
+    let mut state = cluster.converged();
     // 0.4.0 wrote this instead.
     let transfer = Register::Feature {
         key: Key::MAX,
@@ -108,9 +108,9 @@ fn room_that_was_given_to_an_app_passes_to_a_person() {
         by: bob.account,
         value: to_bytes(&app.account),
     };
-    rooms.write_for_tests(registers::founder(den()).raw(), transfer);
+    state.write_for_tests(registers::founder(den()).raw(), transfer);
     assert_eq!(
-        [app, ada].map(|user| rooms.rank(den(), user.account)),
+        [app, ada].map(|user| state.rank(den(), user.account)),
         [Rank::Member, Rank::Founder]
     );
 }

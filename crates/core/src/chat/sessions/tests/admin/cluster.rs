@@ -6,9 +6,9 @@ use std::time::Duration;
 use super::owner::pass;
 use crate::chat::features::admin::owner::ClaimOwnership;
 use crate::chat::features::{Feature, FeatureUpdate, History};
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::tests::transcript::show;
 use crate::chat::sessions::tests::world::guest;
+use crate::chat::state::ReplicatedState;
 use crate::io::Input;
 use crate::kit::{self, Disk, Servers};
 use crate::store::Batch;
@@ -161,15 +161,24 @@ impl Cluster {
     }
 
     /// The state that all servers have, also after a restart and after a wipe.
-    pub(super) fn converged(&mut self) -> Rooms {
+    pub(super) fn converged(&mut self) -> ReplicatedState {
         self.pass(3000);
         let mut wiped = Disk::default();
         for entries in self.servers.disks[0].logs.values().rev() {
             wiped.commit(&Batch { entries: entries.clone(), ..Batch::default() });
         }
-        let loaded =
-            self.servers.disks.iter().chain([&wiped]).map(|disk| Rooms::load(&disk.load()));
-        let running = self.servers.replicas.iter().flatten().map(|replica| replica.rooms().clone());
+        let loaded = self
+            .servers
+            .disks
+            .iter()
+            .chain([&wiped])
+            .map(|disk| ReplicatedState::load(&disk.load()));
+        let running = self
+            .servers
+            .replicas
+            .iter()
+            .flatten()
+            .map(|replica| replica.replicated_state().clone());
         let mut all = running.chain(loaded).map(|rooms| rooms.without_empty_conversations());
         let first = all.next().unwrap();
         all.enumerate().for_each(|(nth, other)| assert_eq!(first, other, "{nth}"));

@@ -23,7 +23,7 @@ fn owner_releases_name_of_offline_old_guest() {
     );
     world.input(Input::SessionDown(bob));
     world.pass_ms(60_000);
-    assert_eq!(world.replica.rooms().account("bob"), Some(welcome.account));
+    assert_eq!(world.replica.replicated_state().account("bob"), Some(welcome.account));
     assert_eq!(submit(&mut world, ann, &free), "done");
     assert_eq!(world.guest("bob").1.nick, "bob", "another one has it");
     let again = world.again(&welcome, Vec::new());
@@ -40,7 +40,7 @@ fn retry_does_not_release_reclaimed_name() {
         world.input(Input::SessionDown(bob));
         world.pass_ms(60_000);
         assert_eq!(once(&mut world, ann, 99, &FreeName { account: welcome.account }), "done");
-        assert_eq!(world.replica.rooms().is_freed(welcome.account), is_freed);
+        assert_eq!(world.replica.replicated_state().is_freed(welcome.account), is_freed);
         bob = world.again(&welcome, Vec::new());
     }
 }
@@ -62,7 +62,7 @@ fn retry_after_restart_does_not_release_reclaimed_name() {
     let ann = world.again(&owner, Vec::new());
     world.take(ann);
     assert_eq!(once(&mut world, ann, 99, &free), "done");
-    assert!(!world.replica.rooms().is_freed(guest.account));
+    assert!(!world.replica.replicated_state().is_freed(guest.account));
 }
 
 #[test]

@@ -110,8 +110,8 @@ fn cluster_with_an_older_server_makes_a_room() {
     let (mut cluster, owner) = Cluster::with_version(5);
     let [bob, cid] = ["bob", "cid"].map(|nick| cluster.guest(0, nick));
     cluster.submit(&owner, &OpenGroupConversation::new(references(&[&bob, &cid])));
-    let rooms = cluster.converged();
-    assert!(rooms.rooms().any(|(id, name)| name.contains("bob") && !id.is_conversation()));
+    let state = cluster.converged();
+    assert!(state.rooms().any(|(id, name)| name.contains("bob") && !id.is_conversation()));
 }
 
 #[test]

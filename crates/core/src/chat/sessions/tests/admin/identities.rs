@@ -216,8 +216,8 @@ fn import_on_a_server_that_missed_the_first_one_undoes_nothing() {
     );
     assert_eq!(cluster.import(2, &[&tea]), [Created("tea".into())]);
     cluster.heal();
-    let rooms = cluster.converged();
-    assert_eq!((RoomRules::of(&rooms, id(&tea)).door, rooms.topic(id(&tea))), (Door::Invited, ""));
+    let state = cluster.converged();
+    assert_eq!((RoomRules::of(&state, id(&tea)).door, state.topic(id(&tea))), (Door::Invited, ""));
 }
 
 #[test]
@@ -414,7 +414,7 @@ fn large_import_waits_for_the_disk_and_stops_at_the_limit_of_rooms() {
         matches!(import(&third), Err(ImportError::Refused(reason)) if reason.contains("of 2 rooms"))
     );
     world.run_until_idle();
-    let rooms = world.replica.rooms();
-    assert_eq!((pauses, rooms.identity_count()), (2, 2500));
-    assert_eq!(rooms.imported_members(id(&all)).len(), 2500);
+    let state = world.replica.replicated_state();
+    assert_eq!((pauses, state.identity_count()), (2, 2500));
+    assert_eq!(state.imported_members(id(&all)).len(), 2500);
 }

@@ -187,7 +187,7 @@ fn owner_can_take_over_joined_room() {
     let room = RoomId::public("tea");
     let take = TransferRoom { room, to: UserRef::Account(account) };
     assert_eq!(submit(&mut world, ann, &take), "done");
-    assert_eq!(world.replica.rooms().founder(room), Some(account));
+    assert_eq!(world.replica.replicated_state().founder(room), Some(account));
 }
 
 #[test]
@@ -202,7 +202,7 @@ fn owner_can_delete_abandoned_private_room() {
     let cid = world.guest("cid").0;
     let received = [cid, ann].map(|id| submit(&mut world, id, &DeleteRoom { room }));
     assert_eq!(received, ["Unknown: there is no such room", "done"]);
-    assert_eq!(world.replica.rooms().name(room), None);
+    assert_eq!(world.replica.replicated_state().name(room), None);
 }
 
 #[test]
@@ -277,7 +277,10 @@ fn owner_appoints_member_as_moderator_of_unmoderated_room() {
     let response = submit(&mut world, ann, &appoint(first));
     assert_eq!(response, "Invalid: ann is not a member of tea; only members can become moderators");
     assert_eq!(submit(&mut world, ann, &appoint(welcome.account)), "done");
-    assert_eq!(world.replica.rooms().rank(RoomId::public("tea"), welcome.account), Rank::Op);
+    assert_eq!(
+        world.replica.replicated_state().rank(RoomId::public("tea"), welcome.account),
+        Rank::Op
+    );
 }
 
 #[test]

@@ -319,9 +319,9 @@ fn group_notifies_of_every_message_unless_it_has_a_name() {
         let account = cluster.guest(1, nick).account;
         let people = vec![UserRef::Account(account)];
         cluster.submit(&olga, &CreateGroup { name: name.map(Into::into), people });
-        let rooms = cluster.converged();
-        let room = rooms.memberships(account).next().unwrap();
-        let notified = [olga.account, account].map(|it| notifies_all(&rooms, it, room));
+        let state = cluster.converged();
+        let room = state.memberships(account).next().unwrap();
+        let notified = [olga.account, account].map(|it| notifies_all(&state, it, room));
         assert_eq!(notified, [name.is_none(); 2]);
     }
 }

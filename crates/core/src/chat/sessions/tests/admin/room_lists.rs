@@ -87,9 +87,9 @@ fn deletion_erases_favourites_and_overrides_changes_across_a_partition() {
     cluster.succeeds(&ann, &SetFavourite::new(news, true));
     cluster.succeeds(&bob, &AddMember::new(tea, UserRef::Account(ann.account)));
     cluster.heal();
-    let rooms = cluster.converged();
+    let state = cluster.converged();
     assert_eq!(
-        (favourites_of(&rooms, ann.account), rooms.is_member(tea, ann.account)),
+        (favourites_of(&state, ann.account), state.is_member(tea, ann.account)),
         (None, false)
     );
 }

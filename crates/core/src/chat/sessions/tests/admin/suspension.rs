@@ -46,5 +46,5 @@ fn suspended_user_can_lose_inviter_role() {
     let suspend = Suspend { account, term: Term::ForGood, reason: String::new() };
     assert_eq!(submit(&mut world, ann, &suspend), "done");
     assert_eq!(submit(&mut world, ann, &appoint(Rank::Member)), "done");
-    assert_eq!(world.replica.rooms().rank(RoomId::cluster(), account), Rank::Member);
+    assert_eq!(world.replica.replicated_state().rank(RoomId::cluster(), account), Rank::Member);
 }

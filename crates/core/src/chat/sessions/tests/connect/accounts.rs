@@ -109,7 +109,7 @@ fn registered_guest_logs_in_to_same_account() {
     let phone = log_in(&mut world, 2, "ANN", PASSWORD).unwrap();
     let again = attach_logged_in(&mut world, &phone);
     assert_eq!((again.account, again.nick.as_str()), (welcome.account, "ann"));
-    assert_eq!(world.replica.rooms().memberships(again.account).count(), 1);
+    assert_eq!(world.replica.replicated_state().memberships(again.account).count(), 1);
     assert_eq!(log_in(&mut world, 2, "ann", "wrong horse").unwrap_err(), NO);
     assert_eq!(log_in(&mut world, 2, "nobody", PASSWORD).unwrap_err(), NO);
 }
@@ -283,7 +283,7 @@ fn respelling_cannot_lose_name_to_another_guest() {
     assert_eq!(world.exchange(bob, register("Bob")), [format!("#2 {expected}")]);
     let again = world.attach(Attach { token: of_bob.token, ..guest("Bob") });
     assert_eq!(world.welcome(again).nick, "bob", "nor by attaching with that name");
-    assert_eq!(world.replica.rooms().account("bob"), Some(of_bob.account));
+    assert_eq!(world.replica.replicated_state().account("bob"), Some(of_bob.account));
     assert_eq!(world.exchange(bob, register("bob")), ["token", "#3 done"]);
     assert_eq!(world.exchange(bob, nick("Bob")), ["#4 named Bob"], "the name is permanently bob's");
 }
@@ -322,7 +322,7 @@ fn refused_claim_reverts_and_never_takes_effect() {
     world.persist_all();
     let taken = "#2 Conflict: \"zoe\" is taken; choose another nick";
     assert!(world.transcript(bob).iter().any(|line| line == taken));
-    assert_eq!(world.replica.rooms().wanted_nick(of_bob.account), Some("bob"));
+    assert_eq!(world.replica.replicated_state().wanted_nick(of_bob.account), Some("bob"));
 }
 
 #[test]
@@ -334,14 +334,14 @@ fn guest_name_is_released_after_thirty_days_until_return() {
     }
     let wait = |world: &mut World, days: u64| {
         days_pass(world, days);
-        world.replica.rooms().account("eve")
+        world.replica.replicated_state().account("eve")
     };
     assert_eq!(wait(&mut world, 29), Some(of_eve.account));
     assert_eq!(wait(&mut world, 2), None);
     let again = world.again(&of_eve, Vec::new());
     assert_eq!(world.welcome(again).nick, "eve", "nobody has taken it");
     assert_eq!(wait(&mut world, 31), Some(of_eve.account), "she never left");
-    assert!(world.replica.rooms().account("ann").is_some(), "who has registered stays");
+    assert!(world.replica.replicated_state().account("ann").is_some(), "who has registered stays");
 }
 
 #[test]
@@ -354,7 +354,7 @@ fn expiry_of_earlier_guests_starts_when_changes_are_enabled() {
     world.exchange(ann, register("ann"));
     let named = [1, 29, 2].map(|days| {
         days_pass(&mut world, days);
-        world.replica.rooms().account("eve")
+        world.replica.replicated_state().account("eve")
     });
     assert_eq!(named, [Some(of_eve.account), Some(of_eve.account), None]);
 }
@@ -373,7 +373,7 @@ fn returning_guest_does_not_take_released_name_back() {
     let again = world.again(&of_eve, Vec::new());
     assert!(world.welcome(again).nick.starts_with("eve~"));
     world.input(Input::SessionDown(again));
-    assert_eq!(world.replica.rooms().account("eve"), Some(other.account));
+    assert_eq!(world.replica.replicated_state().account("eve"), Some(other.account));
 }
 
 #[test]
@@ -389,7 +389,7 @@ fn next_name_of_released_guest_also_expires() {
     world.input(Input::SessionDown(again));
     let named = [29, 2].map(|days| {
         days_pass(&mut world, days);
-        world.replica.rooms().account("eva")
+        world.replica.replicated_state().account("eva")
     });
     assert_eq!(named, [Some(of_eve.account), None]);
 }
@@ -507,7 +507,7 @@ fn guest_expiry_starts_at_disconnect() {
     world.input(Input::SessionDown(eve));
     let named = [29, 2].map(|days| {
         days_pass(&mut world, days);
-        world.replica.rooms().account("eve")
+        world.replica.replicated_state().account("eve")
     });
     assert_eq!(named, [Some(of_eve.account), None]);
 }

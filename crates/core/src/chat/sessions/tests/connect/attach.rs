@@ -114,7 +114,7 @@ fn room_with_overlong_suffixed_name_reopens() {
     let mut world =
         world_of(Limits::default(), 1, &LoadedState { registers, ..LoadedState::default() });
     world.disk = Some(Disk::default());
-    let room = world.replica.rooms().name(second).unwrap().to_owned();
+    let room = world.replica.replicated_state().name(second).unwrap().to_owned();
     let (_, welcome) = world.guest("ann");
     let again = world.again(&welcome, vec![Opened { room, since: Hlc::default() }]);
     assert_eq!(world.welcome(again).rooms.len(), 1);

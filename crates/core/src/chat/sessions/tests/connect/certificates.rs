@@ -61,10 +61,10 @@ fn certificates_end_with_the_device_that_they_came_from() {
         assert!(world.replica.certificate_login("ann", certificate).is_some());
     }
 
-    let device = world.replica.chat.rooms.device_named(welcome.account, "phone").unwrap();
+    let device = world.replica.chat.state.device_named(welcome.account, "phone").unwrap();
     world.exchange(ann, |n| numbered_request(n, &RevokeDevice { device }));
 
     assert!(world.transcript(login.0).concat().contains("BadToken"));
     assert_eq!(both.map(|it| world.replica.certificate_login("ann", it)), [None, None]);
-    assert_eq!(world.replica.chat.rooms.devices(welcome.account).len(), 1);
+    assert_eq!(world.replica.chat.state.devices(welcome.account).len(), 1);
 }

@@ -184,7 +184,7 @@ fn a_guest_who_lost_their_device_gets_a_password_and_keeps_the_name() {
     let secret = make_link(&mut world, ann, account);
     assert_eq!(reset(&mut world, 1, &secret, NEW).unwrap().1.account, account);
     assert!(world.transcript(bob).last().unwrap().contains("with a link from ann"));
-    assert!(world.replica.rooms().has_registered(account));
+    assert!(world.replica.replicated_state().has_registered(account));
     assert_eq!(log_in(&mut world, 2, "bob", NEW).unwrap().1.account, account);
 }
 
@@ -299,7 +299,7 @@ fn link_ends_with_the_device_that_made_it() {
     let phone = log_in(&mut world, 1, "ann", PASSWORD).unwrap();
     attach_logged_in(&mut world, &phone);
     let secret = make_link(&mut world, phone.0, bob.1);
-    let device = world.replica.chat.rooms.device_named(ann.1, "phone").unwrap();
+    let device = world.replica.chat.state.device_named(ann.1, "phone").unwrap();
     assert_eq!(submit(&mut world, ann.0, &RevokeDevice { device }), "done");
     assert_refused(&mut world, &secret, "has been logged out");
     let secret = make_link(&mut world, ann.0, bob.1);

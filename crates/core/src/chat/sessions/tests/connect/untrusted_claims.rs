@@ -264,7 +264,7 @@ fn write_supersedes_a_value_from_the_future_without_moving_the_clock() {
     let key = Key { hlc, origin: Origin::new(u128::MAX), seq: 9 };
     let register = crate::store::register::Register::Topic { key, text: "old".into() };
     let row = (crate::store::register::RegisterKey::Topic(room), register);
-    world.replica.chat.rooms.write_for_tests(row.0, row.1);
+    world.replica.chat.state.write_for_tests(row.0, row.1);
     let set = |world: &mut World, text: &str| {
         let request = world.request();
         let room = "lobby".into();
@@ -274,14 +274,14 @@ fn write_supersedes_a_value_from_the_future_without_moving_the_clock() {
     };
     for text in ["first", "second"] {
         assert_eq!(set(&mut world, text), None);
-        assert_eq!(world.replica.chat.rooms.topic(room), text);
+        assert_eq!(world.replica.chat.state.topic(room), text);
     }
     assert!(world.replica.node.clock.last().ms() <= world.now.wall_ms);
     // Now it is only slightly ahead: within reach, and above this server's own timestamps.
     world.now.wall_ms = hlc.ms() - 1000;
     world.now.time = Time::from_micros(3_600_000_000);
     assert_eq!(set(&mut world, "new"), None);
-    assert_eq!(world.replica.chat.rooms.topic(room), "new");
+    assert_eq!(world.replica.chat.state.topic(room), "new");
 }
 
 #[test]
@@ -296,7 +296,7 @@ fn mark_contains_only_what_is_new() {
         Item::Event(shown) => Some(shown.line.key()),
         _ => None,
     });
-    let room = world.replica.chat.rooms.directs(me.account).next().unwrap();
+    let room = world.replica.chat.state.directs(me.account).next().unwrap();
     let key = key.unwrap();
     // The earlier marks would not fit in one event body.
     let seen = (0..5000).map(|n| (Log::of(Origin::new(n)), 1)).collect();
@@ -304,14 +304,14 @@ fn mark_contains_only_what_is_new() {
     world
         .replica
         .chat
-        .rooms
+        .state
         .write_for_tests(crate::store::register::RegisterKey::Mark(room, me.account), register);
     let request = world.request();
     world.submit(ann, Request::from(Mark { request, shown: vec![(room, key); 3] }));
     let received = world.take(ann);
     assert!(matches!(&*received[0], Item::Done(_)), "{received:?}");
     assert!(world.written.last().unwrap().body.len() < 100);
-    assert!(world.replica.chat.rooms.legacy_read_marks(room, me.account).covers(key.event()));
+    assert!(world.replica.chat.state.legacy_read_marks(room, me.account).covers(key.event()));
 }
 
 #[test]
@@ -351,7 +351,7 @@ fn status_does_not_reveal_direct_conversations() {
     world.send_message(users[0].0, room("lobby"), 2, "hello");
     sums.push((RoomId::public("lobby"), RoomChecksum { messages: 1, digest: 99 }));
     for (room, sum) in sums {
-        world.replica.chat.rooms.set_sum(room, sum);
+        world.replica.chat.state.set_sum(room, sum);
     }
     let nobody = world.session();
     let received: Vec<_> =
@@ -374,12 +374,12 @@ fn long_lists_are_chunked_to_fit_frames() {
         world
             .replica
             .chat
-            .rooms
+            .state
             .write_for_tests(crate::store::register::RegisterKey::Room(room), made);
         world
             .replica
             .chat
-            .rooms
+            .state
             .write_for_tests(crate::store::register::RegisterKey::Topic(room), topic);
     }
     let request = world.request();

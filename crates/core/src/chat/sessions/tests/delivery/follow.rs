@@ -405,7 +405,7 @@ fn direct_message_read_on_one_device_is_read_on_other() {
     follow(&mut world, two);
     world.send_message(ann, Target::Nick("bob".into()), 1, "psst");
     assert_eq!(later(&mut world, two), ["@ann 1/1 ann: psst"]);
-    let direct = world.replica.chat.rooms.directs(welcome.account).next().unwrap();
+    let direct = world.replica.chat.state.directs(welcome.account).next().unwrap();
     let request = world.request();
     let shown = vec![(direct, last(&world))];
     world.submit(bob, Request::from(Mark { request, shown }));
@@ -429,15 +429,15 @@ fn expired_messages_are_no_longer_unread() {
 fn conversation_without_retained_messages_is_not_listed() {
     let (mut world, ann, (bob, welcome)) = lobby();
     world.send_message(ann, Target::Nick("bob".into()), 1, "psst");
-    let direct = world.replica.chat.rooms.directs(welcome.account).next().unwrap();
-    world.replica.chat.rooms.set_sum(direct, RoomChecksum::default());
+    let direct = world.replica.chat.state.directs(welcome.account).next().unwrap();
+    world.replica.chat.state.set_sum(direct, RoomChecksum::default());
     assert_eq!(follow(&mut world, bob), ["lobby 0/0 ", "~done"]);
 }
 
 /// Records that an account joined a room on another server.
 fn joined_elsewhere(world: &mut World, account: AccountId, room: RoomId) {
     let joined = Register::Member { key: Key::MIN, state: Membership::Joined };
-    world.replica.chat.rooms.write_for_tests(RegisterKey::Member(room, account), joined);
+    world.replica.chat.state.write_for_tests(RegisterKey::Member(room, account), joined);
 }
 
 #[test]
@@ -456,7 +456,7 @@ fn nameless_room_is_not_announced_for_later() {
     let (mut world, _, (bob, welcome)) = lobby();
     let tea = RoomId::public("tea");
     joined_elsewhere(&mut world, welcome.account, tea);
-    world.replica.chat.rooms.set_sum(tea, RoomChecksum { messages: 1, digest: 1 });
+    world.replica.chat.state.set_sum(tea, RoomChecksum { messages: 1, digest: 1 });
     world.disk = None;
     assert_eq!(follow(&mut world, bob), NOTHING);
     world.pass_ms(2000);
@@ -472,7 +472,7 @@ fn many_rooms_are_sent_in_chunks_and_batches() {
         let room = RoomId::public(&name);
         let key = Key { seq: n, ..Key::MIN };
         let founded = Register::Room { key, founder, name };
-        world.replica.chat.rooms.write_for_tests(RegisterKey::Room(room), founded);
+        world.replica.chat.state.write_for_tests(RegisterKey::Room(room), founded);
         joined_elsewhere(&mut world, welcome.account, room);
     }
     // A batch has just been sent.

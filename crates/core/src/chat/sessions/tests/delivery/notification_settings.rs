@@ -29,7 +29,7 @@ fn ignored_users_messages_are_not_unread_on_any_device() {
     world.send_message(ann, Target::Nick("bob".into()), 2, "psst");
     let all = ["@ann 1/1 ann: psst", "lobby 1/1 ann: @bob: tea?"];
     assert_eq!(later(&mut world, two), all);
-    let ignored = Setting::Ignored(world.replica.rooms().account("ann").unwrap());
+    let ignored = Setting::Ignored(world.replica.replicated_state().account("ann").unwrap());
     set(&mut world, bob, ignored.clone(), Switch::On);
     let none = ["@ann 0/0 ann: psst", "lobby 0/0 ann: @bob: tea?", "no news", "no news"];
     assert_eq!(recounted(&mut world, two), none);
@@ -54,7 +54,7 @@ fn message_stays_unread_behind_many_ignored_ones() {
 #[test]
 fn ignore_list_applies_after_reattach() {
     let (mut world, ann, (bob, welcome)) = lobby();
-    let ignored = Setting::Ignored(world.replica.rooms().account("ann").unwrap());
+    let ignored = Setting::Ignored(world.replica.replicated_state().account("ann").unwrap());
     set(&mut world, bob, ignored, Switch::On);
     world.send_message(ann, room("lobby"), 1, "@bob: tea?");
     let two = world.again(&welcome, Vec::new());

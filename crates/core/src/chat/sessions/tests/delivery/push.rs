@@ -16,8 +16,8 @@ use crate::chat::features::account::settings::{ChangeSetting, Setting, Switch};
 use crate::chat::features::{Feature, FeatureUpdate as _, account_updates};
 use crate::chat::notifications::push::{ACCOUNT_TASKS_MAX, FIRST_DELAY, IN_FLIGHT_MAX};
 use crate::chat::registers::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::tests::world::*;
+use crate::chat::state::ReplicatedState;
 use crate::config::Limits;
 use crate::types::call::announcement;
 use crate::types::id::{AccountId, RoomId, SessionId};
@@ -59,7 +59,7 @@ fn refusal(world: &mut World, session: SessionId, feature: &impl Feature) -> Str
 }
 
 fn endpoints(world: &World, account: AccountId) -> BTreeSet<String> {
-    subscriptions(&world.replica.chat.rooms, account).map(|(_, it)| it.endpoint).collect()
+    subscriptions(&world.replica.chat.state, account).map(|(_, it)| it.endpoint).collect()
 }
 
 #[test]
@@ -117,9 +117,9 @@ fn notify_all_rooms_are_listed_and_erased_with_the_account_like_subscriptions() 
     }
     request(&mut world, ann, &subscribe(1));
     let stored = |world: &World| {
-        let rooms = Rooms::load(&world.disk.as_ref().unwrap().load());
+        let state = ReplicatedState::load(&world.disk.as_ref().unwrap().load());
         [PUSH_SUBSCRIPTION, NOTIFY_ALL]
-            .map(|kind| rooms.features(kind, RoomId::own(account)).count())
+            .map(|kind| state.features(kind, RoomId::own(account)).count())
     };
     assert_eq!(stored(&world), [1, 1]);
     request(&mut world, ann, &DeleteAccount::new(account, false));

@@ -11,9 +11,9 @@ use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::room::naming::RenameRoom;
 use crate::chat::features::room::policy::{Door, SetRoom};
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::rooms::bans::StoredBan;
 use crate::chat::sessions::tests::connect::accounts::register;
 use crate::chat::sessions::tests::world::*;
+use crate::chat::state::bans::StoredBan;
 use crate::config::Limits;
 use crate::io::Input;
 use crate::kit;
@@ -100,7 +100,7 @@ impl Team {
     }
 
     fn is_bob_banned(&self) -> bool {
-        StoredBan::of(&self.world.replica.chat.rooms, tea(), self.bob()).is_some()
+        StoredBan::of(&self.world.replica.chat.state, tea(), self.bob()).is_some()
     }
 }
 
@@ -296,7 +296,7 @@ fn block_travels_with_its_user_and_its_lift_does_not() {
     assert_eq!(lift, []);
 
     second.resend_all(0, &block);
-    assert!(ignores(&second.world.replica.chat.rooms, second.welcomes[0].account, bob));
+    assert!(ignores(&second.world.replica.chat.state, second.welcomes[0].account, bob));
 }
 
 #[test]

@@ -405,7 +405,7 @@ fn subscriber_is_notified_of_pin() {
     assert_eq!(pinned(&submit(&mut world, bob, &WatchMembers { room: lobby() })), [0]);
     world.send_message(ann, room(LOBBY), 1, "tea is at four");
     let mid = Mid::at(world.now.wall_ms, 1);
-    let author = world.replica.rooms().account("ann").unwrap();
+    let author = world.replica.replicated_state().account("ann").unwrap();
     // Bob's arrival has been sent by then, so only the pin triggers the next update.
     world.pass_ms(1000);
     submit(&mut world, ann, &Pin { room: lobby(), author, line: mid, place: Place::Up });

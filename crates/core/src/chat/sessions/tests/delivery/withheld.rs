@@ -143,7 +143,7 @@ fn join_on_server_unaware_of_privacy_is_applied_and_announced() {
     let joins = RemoteWriter::new(2).writes((join.kind(), join.encode()));
     world.input(Input::Frame(LinkId(2), joins));
     assert_eq!(world.transcript(ann), ["eve joins"]);
-    assert!(world.replica.rooms().is_member(tea(), AccountId::new(5)));
+    assert!(world.replica.replicated_state().is_member(tea(), AccountId::new(5)));
 }
 
 #[test]

@@ -182,9 +182,9 @@ fn deleting_a_pinned_message_unpins_it() {
     let author = message.account;
     let mid = message.mid;
     lobby.submit(lobby.ann, &Pin { room, author, line: mid, place: Place::Up });
-    assert_eq!(pin_count(&lobby.world.replica.chat.rooms, room).lines, 1);
+    assert_eq!(pin_count(&lobby.world.replica.chat.state, room).lines, 1);
     lobby.submit(lobby.bob, &DeleteMessage::new(message));
-    assert_eq!(pin_count(&lobby.world.replica.chat.rooms, room).lines, 0);
+    assert_eq!(pin_count(&lobby.world.replica.chat.state, room).lines, 0);
 }
 
 #[test]
@@ -300,7 +300,7 @@ fn erased_account_loses_its_messages_reactions_and_replies() {
     assert_eq!(lobby.history(), ["stays"]);
     lobby.world.pass_ms(2000);
     assert_eq!(["hunter", "🙈", "stays"].map(|text| lobby.is_on_disk(text)), [false, false, true]);
-    assert_eq!(lobby.world.replica.chat.rooms.sum(root.room).messages, 1);
+    assert_eq!(lobby.world.replica.chat.state.sum(root.room).messages, 1);
 }
 
 #[test]

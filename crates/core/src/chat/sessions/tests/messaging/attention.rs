@@ -16,10 +16,10 @@ use crate::chat::features::timeline::urgent::{GetMissingSites, MissingSites, Sen
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Feature, FeatureUpdate, room_updates};
 use crate::chat::registers::ACTIVITY_USED;
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::request::rate_limit::URGENT_BURST;
 use crate::chat::sessions::tests::admin::owner::{once, submit};
 use crate::chat::sessions::tests::world::*;
+use crate::chat::state::ReplicatedState;
 use crate::config::Limits;
 use crate::io::{Input, Peer};
 use crate::kit;
@@ -145,7 +145,7 @@ impl Team {
     }
 
     fn has_marker(&self) -> bool {
-        self.world.replica.chat.rooms.feature(ACTIVITY_USED, RoomId::cluster(), 0).is_some()
+        self.world.replica.chat.state.feature(ACTIVITY_USED, RoomId::cluster(), 0).is_some()
     }
 }
 
@@ -173,7 +173,7 @@ fn file_names_direct_messages_and_users_names_mention_no_room() {
     let mut team = Team::new();
     // Releases up to 0.4.0 let a user take this name.
     let name = Register::Nick { key: Key::MAX, nick: "all".into() };
-    team.world.replica.chat.rooms.write_for_tests(RegisterKey::Nick(team.cat.account), name);
+    team.world.replica.chat.state.write_for_tests(RegisterKey::Nick(team.cat.account), name);
     let file = Attachment::new("@channel .txt", 0, b"", &PieceHashes::of(b""));
     let upload = with!(plain(&file.text_with("")), file = Some(Box::new(file.clone())));
     let direct = with!(plain("@channel"), to = account(team.bob.account));
@@ -289,8 +289,8 @@ fn preferences_are_validated_shared_with_devices_and_erased_with_the_account() {
     assert_eq!(team.updates::<NotificationPreferences>(bob), [set.preferences]);
 
     let is_stored = |team: &Team| {
-        let rooms = Rooms::load(&team.world.disk.as_ref().unwrap().load());
-        stored_preferences(&rooms, bob.account).is_some()
+        let state = ReplicatedState::load(&team.world.disk.as_ref().unwrap().load());
+        stored_preferences(&state, bob.account).is_some()
     };
     assert!(is_stored(&team));
     once(&mut team.world, bob.session, 999, &DeleteAccount::new(bob.account, false));

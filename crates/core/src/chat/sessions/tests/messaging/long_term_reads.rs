@@ -1,10 +1,10 @@
 //! A room's read state over years, with a server restart every week.
 
-use crate::chat::rooms::read_state::ReadState;
 use crate::chat::sessions::tests::delivery::fanout::deliver_from_s2;
 use crate::chat::sessions::tests::delivery::follow::{follow, last, later, mark};
 use crate::chat::sessions::tests::delivery::withheld::RemoteWriter;
 use crate::chat::sessions::tests::world::*;
+use crate::chat::state::read_state::ReadState;
 use crate::chat::{Chat, registers};
 use crate::config::Limits;
 use crate::io::Input;
@@ -60,7 +60,7 @@ fn reads(world: &mut World, [ann, bob]: &[Welcome; 2], nth: u128) -> usize {
     let key = last(world);
     mark(world, to, key);
     [Input::Drain, Input::Resume].into_iter().for_each(|input| world.input(input));
-    ReadState::of(&world.replica.chat.rooms, RoomId::public("lobby"), bob.account).len()
+    ReadState::of(&world.replica.chat.state, RoomId::public("lobby"), bob.account).len()
 }
 
 /// Bob reads the lobby once a week. Returns the final world and the number of logs tracked each
@@ -169,10 +169,10 @@ fn written_at_once(ms: u64) -> [usize; 3] {
     world.run_until_idle();
     let other = RemoteWriter::new(2).writes((Change::KIND, marker_change(9).encode()));
     world.input(Input::Frame(LinkId(2), other));
-    let Chat { rooms, marks, .. } = &world.replica.chat;
-    let [stored, counts] = [ReadState::of(rooms, tea, bob), marks.read_state(rooms, (bob, tea))];
+    let Chat { state, marks, .. } = &world.replica.chat;
+    let [stored, counts] = [ReadState::of(state, tea, bob), marks.read_state(state, (bob, tea))];
     world.pass_ms(60_000);
-    [stored.len(), counts.len(), ReadState::of(&world.replica.chat.rooms, tea, bob).len()]
+    [stored.len(), counts.len(), ReadState::of(&world.replica.chat.state, tea, bob).len()]
 }
 
 #[test]

@@ -98,9 +98,9 @@ fn pin_with_wrong_author_can_be_unpinned() {
     // As written by an older server, which does not look up the message.
     let value = postcard::to_allocvec(&(AccountId::new(77), Place::Up)).unwrap();
     let up = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: author };
-    world.replica.chat.rooms.write_for_tests(RegisterKey::Feature(PINS, room, mid), up);
+    world.replica.chat.state.write_for_tests(RegisterKey::Feature(PINS, room, mid), up);
     assert_eq!(answer(&world.exchange(ann, pin(author, 1, Place::Down))), Some("#4 done"));
-    let (value, _) = world.replica.rooms().feature(PINS, room, mid).unwrap();
+    let (value, _) = world.replica.replicated_state().feature(PINS, room, mid).unwrap();
     let down: (AccountId, Place) = postcard::from_bytes(value).unwrap();
     assert_eq!(down, (author, Place::Down));
 }
@@ -174,7 +174,7 @@ fn removed_pins_count_only_in_great_numbers_and_for_a_while() {
         let down = Register::Feature { key, merge: Merge::Last, value, by: author };
         for message in 0..count {
             let name = RegisterKey::Feature(PINS, RoomId::public(LOBBY), message as u128);
-            world.replica.chat.rooms.write_for_tests(name, down.clone());
+            world.replica.chat.state.write_for_tests(name, down.clone());
         }
         let received = world.exchange(ann, pin(author, 1, Place::Up));
         assert!(received.iter().any(|received| received.ends_with(expected)), "{received:?}");

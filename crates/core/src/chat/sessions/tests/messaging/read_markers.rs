@@ -5,10 +5,10 @@ use std::sync::Arc;
 use crate::chat::features::Mark;
 use crate::chat::features::timeline::conversations::FollowAccount;
 use crate::chat::history::read_markers;
-use crate::chat::rooms::read_state::ReadState;
 use crate::chat::sessions::tests::delivery::follow::{follow, later, lobby, with_disk_of};
 use crate::chat::sessions::tests::delivery::withheld::RemoteWriter;
 use crate::chat::sessions::tests::world::*;
+use crate::chat::state::read_state::ReadState;
 use crate::config::Limits;
 use crate::io::Input;
 use crate::kit::feature_request;
@@ -36,7 +36,7 @@ fn marks(world: &mut World, id: SessionId, key: Key) {
 /// What an account has read in the lobby, as far as this server knows.
 fn seen(world: &World, account: AccountId) -> Vector {
     let chat = &world.replica.chat;
-    chat.marks.read_state(&chat.rooms, (account, RoomId::public("lobby"))).to_vector()
+    chat.marks.read_state(&chat.state, (account, RoomId::public("lobby"))).to_vector()
 }
 
 /// How many read markers were written, here or elsewhere.

@@ -352,7 +352,7 @@ fn message_before_retention_cutoff_is_expired() {
         crate::store::register::Register::Floor { ms: WALL_MS, key: crate::types::time::Key::MIN };
     let lobby =
         crate::store::register::RegisterKey::Floor(crate::types::id::RoomId::public("lobby"));
-    world.replica.chat.rooms.write_for_tests(lobby, cutoff);
+    world.replica.chat.state.write_for_tests(lobby, cutoff);
     let received = send(&mut world, ann, 1, "late", Level::Stored);
     assert_eq!(received, ["#2 Expired: the message is older than this room's retention limit"]);
     world.pass_ms(1);

@@ -167,7 +167,7 @@ fn partly_replicated_change_is_completed_by_next_server() {
         SetRoom { room, door: Some(join_policy), listing: Some(listing), writers: Some(writers) };
     let (world, _) = again_after_a_part(|request, mid| feature_request(request, mid, &all), 3);
     assert_eq!(
-        RoomRules::of(world.replica.rooms(), room),
+        RoomRules::of(world.replica.replicated_state(), room),
         RoomRules { door: join_policy, listing, writers }
     );
 }
@@ -182,7 +182,7 @@ fn recipient_of_interrupted_transfer_stays_moderator_after_next_transfer() {
     let back = TransferRoom { room, to: whom("ann") };
     world.submit(bob, feature_request(RequestId(51), Mid::at(WALL_MS, 51), &back));
     assert_eq!(refused(&world.take(bob)), [], "it was bob's");
-    let ranks = users.map(|who| world.replica.rooms().rank(room, who.account));
+    let ranks = users.map(|who| world.replica.replicated_state().rank(room, who.account));
     assert_eq!(ranks, [Rank::Founder, Rank::Op]);
 }
 
@@ -195,7 +195,7 @@ fn interrupted_ban_is_still_shown_to_room() {
     let ban = Ban { room, whom: whom("bob"), sentence: action };
     let (world, [_, bob]) =
         again_after_a_part(|request, mid| feature_request(request, mid, &ban), 2);
-    let membership = world.replica.rooms().membership(room, bob.account);
+    let membership = world.replica.replicated_state().membership(room, bob.account);
     let membership = membership.map(|(_, membership)| membership);
     assert_eq!(membership, Some(&Membership::Kicked { by, reason }));
 }
@@ -214,8 +214,9 @@ fn ban_bob(request: RequestId, mid: Mid) -> Request {
 fn interrupted_kick_or_ban_still_ends_the_role() {
     let kicked = again_after_a_part_with_rank(Rank::Op, kick_bob, 2);
     let banned = again_after_a_part_with_rank(Rank::Op, ban_bob, 3);
-    let ranks = [kicked, banned]
-        .map(|(world, [_, bob])| world.replica.rooms().rank(RoomId::public("tea"), bob.account));
+    let ranks = [kicked, banned].map(|(world, [_, bob])| {
+        world.replica.replicated_state().rank(RoomId::public("tea"), bob.account)
+    });
     assert_eq!(ranks, [Rank::Member; 2]);
 }
 
@@ -228,7 +229,7 @@ fn retried_kick_or_ban_keeps_a_later_role() {
         world.submit(ann, remove(RequestId(60), mid));
         written(&mut world, ann, &set_bobs_rank(Rank::Op));
         world.submit(ann, remove(RequestId(61), mid));
-        assert_eq!(world.replica.rooms().rank(RoomId::public("tea"), bob), Rank::Op);
+        assert_eq!(world.replica.replicated_state().rank(RoomId::public("tea"), bob), Rank::Op);
     }
 }
 
@@ -239,7 +240,7 @@ fn interrupted_create_and_join_still_joins() {
         open.with_mid(request, mid)
     };
     let (world, [ann, _]) = again_after_a_part(joins, 2);
-    assert!(world.replica.rooms().is_member(RoomId::public("cup"), ann.account));
+    assert!(world.replica.replicated_state().is_member(RoomId::public("cup"), ann.account));
 }
 
 #[test]
@@ -339,7 +340,8 @@ fn retried_join_does_not_undo_kick() {
         let zoe = world.again(&welcome, Vec::new());
         world.take(zoe);
         let received = world.exchange(zoe, &joins).concat();
-        let is_in = world.replica.rooms().is_member(RoomId::public("tea"), welcome.account);
+        let is_in =
+            world.replica.replicated_state().is_member(RoomId::public("tea"), welcome.account);
         assert_eq!((is_in, received.contains("ann removed you from tea")), (!is_named, is_named));
     }
 }
@@ -374,7 +376,8 @@ fn retried_leave_does_not_undo_rejoin() {
         world.take(zoe);
         let received = world.exchange(zoe, &leaves).concat();
         assert!(received.contains("done"), "{received}");
-        let is_in = world.replica.rooms().is_member(RoomId::public("tea"), welcome.account);
+        let is_in =
+            world.replica.replicated_state().is_member(RoomId::public("tea"), welcome.account);
         assert_eq!(is_in, is_named);
     }
 }
@@ -430,7 +433,10 @@ fn retried_creation_does_not_recreate_renamed_room() {
         let ann = world.again(&welcome, Vec::new());
         world.take(ann);
         let received = world.exchange(ann, makes).concat();
-        assert!(received.contains("done") && world.replica.rooms().count() == 1, "{received}");
+        assert!(
+            received.contains("done") && world.replica.replicated_state().count() == 1,
+            "{received}"
+        );
     }
 }
 

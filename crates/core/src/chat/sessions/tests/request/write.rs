@@ -20,7 +20,7 @@ fn no_change_is_written_before_all_servers_support_it() {
     // it.
     let mut other = with_disk(Limits::default(), 2);
     other.pass_ms(1600);
-    other.replica.chat.rooms = world.replica.chat.rooms.clone();
+    other.replica.chat.state = world.replica.chat.state.clone();
     let (cid, _) = other.guest("cid");
     other.open(cid, "den", Mode::Join);
     let room = RoomId::public("den");

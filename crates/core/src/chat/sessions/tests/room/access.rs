@@ -397,8 +397,8 @@ fn room_transfers_only_to_member_and_cannot_be_taken_back() {
         execute(&mut world, ann, &to("ann")),
         "Forbidden: only the founder of tea can do that"
     );
-    let rooms = world.replica.rooms();
-    let ranks = ["ann", "bob"].map(|nick| rooms.rank(tea(), rooms.account(nick).unwrap()));
+    let state = world.replica.replicated_state();
+    let ranks = ["ann", "bob"].map(|nick| state.rank(tea(), state.account(nick).unwrap()));
     assert_eq!(ranks, [Rank::Op, Rank::Founder]);
 }
 
@@ -409,11 +409,11 @@ fn group_is_created_in_one_step_and_idempotently() {
     for _ in 0..2 {
         assert_eq!(execute(&mut world, ann, &group), "open ann-bob: ");
     }
-    let rooms = world.replica.rooms();
-    let room = rooms.find("ann-bob").unwrap();
-    let members = rooms.members(room).filter_map(|account| rooms.nick(account));
+    let state = world.replica.replicated_state();
+    let room = state.find("ann-bob").unwrap();
+    let members = state.members(room).filter_map(|account| state.nick(account));
     let members: BTreeSet<String> = members.collect();
-    assert_eq!((members, rooms.count()), (["ann", "bob"].map(String::from).into(), 2));
+    assert_eq!((members, state.count()), (["ann", "bob"].map(String::from).into(), 2));
     assert_eq!(
         execute(&mut world, bob, &group),
         "Invalid: a group needs you and 1 to 30 other users"
@@ -426,7 +426,7 @@ fn group_is_created_in_one_step_and_idempotently() {
 
 /// Makes a user ignore ann.
 fn ignores_ann(world: &mut World, id: SessionId) {
-    let ann = world.replica.rooms().account("ann").unwrap();
+    let ann = world.replica.replicated_state().account("ann").unwrap();
     let ignored = ChangeSetting { what: Setting::Ignored(ann), to: Switch::On };
     assert_eq!(execute(world, id, &ignored), "done");
 }
@@ -499,9 +499,9 @@ fn partly_replicated_group_is_completed_by_next_server() {
     other.link(1);
     let ann = other.again(&welcome, Vec::new());
     other.submit(ann, group);
-    let rooms = other.replica.rooms();
-    let room = rooms.find("ann-bob").unwrap();
-    assert_eq!((rooms.members(room).count(), RoomRules::of(rooms, room).door), (2, Door::Invited));
+    let state = other.replica.replicated_state();
+    let room = state.find("ann-bob").unwrap();
+    assert_eq!((state.members(room).count(), RoomRules::of(state, room).door), (2, Door::Invited));
 }
 
 #[test]
@@ -532,9 +532,9 @@ fn concurrent_groups_with_one_name_are_separate_rooms() {
         received[0].contains("open den: ") && received[1].contains("open den~"),
         "{received:?}"
     );
-    let rooms = world.replica.rooms();
-    let dens = rooms.rooms().filter(|(_, name)| name.starts_with("den"));
-    let users: Vec<usize> = dens.map(|(room, _)| rooms.members(room).count()).collect();
+    let state = world.replica.replicated_state();
+    let dens = state.rooms().filter(|(_, name)| name.starts_with("den"));
+    let users: Vec<usize> = dens.map(|(room, _)| state.members(room).count()).collect();
     assert_eq!(users, [2, 2]);
 }
 
@@ -560,13 +560,13 @@ fn ban_of_absent_user_adds_no_timeline_entry() {
 #[test]
 fn ban_overrides_a_join_from_the_future() {
     let (mut world, [ann, ..]) = populated_room();
-    let bob = world.replica.rooms().account("bob").unwrap();
+    let bob = world.replica.replicated_state().account("bob").unwrap();
     // Bob joined on a server whose clock was an hour ahead.
     let key = Key { hlc: Hlc::at_ms(WALL_MS + 3_600_000), ..Key::MIN };
     let joined = Register::Member { key, state: Membership::Joined };
-    world.replica.chat.rooms.write_for_tests(RegisterKey::Member(tea(), bob), joined);
+    world.replica.chat.state.write_for_tests(RegisterKey::Member(tea(), bob), joined);
     assert_eq!(execute(&mut world, ann, &ban("bob", 0)), "done");
-    assert!(!world.replica.rooms().is_member(tea(), bob));
+    assert!(!world.replica.replicated_state().is_member(tea(), bob));
 }
 
 #[test]
@@ -595,9 +595,9 @@ fn a_private_room_can_start_with_its_founder_alone() {
     let (mut world, [ann, bob, _]) = populated_room();
     let alone = |name: Option<&str>| CreateGroup { name: name.map(str::to_owned), people: vec![] };
     assert_eq!(execute(&mut world, ann, &alone(Some("plans"))), "open plans: ");
-    let rooms = world.replica.rooms();
-    let room = rooms.find("plans").unwrap();
-    assert_eq!((RoomRules::of(rooms, room).door, rooms.members(room).count()), (Door::Invited, 1));
+    let state = world.replica.replicated_state();
+    let room = state.find("plans").unwrap();
+    assert_eq!((RoomRules::of(state, room).door, state.members(room).count()), (Door::Invited, 1));
     assert!(execute(&mut world, bob, &alone(Some("plans"))).contains("choose another name"));
     assert!(execute(&mut world, bob, &alone(None)).starts_with("Invalid"));
 }

@@ -236,7 +236,7 @@ const LOSSES: &[Row] = &[
         [it.ann, it.bob].into_iter().any(|by| it.call(by, &DeleteRoom { room: club() }))
     }),
     ("device revocation", |it| {
-        let device = it.world.replica.chat.rooms.device_named(it.message.account, "phone").unwrap();
+        let device = it.world.replica.chat.state.device_named(it.message.account, "phone").unwrap();
         it.call(it.bob, &RevokeDevice { device: it.approved.unwrap_or(device) })
     }),
     ("password change", |it| {
@@ -250,7 +250,7 @@ const LOSSES: &[Row] = &[
     ("refusal by the provider", |it| {
         it.world.replica.provider_denied(it.world.now, &logins::identity());
         it.world.run_until_idle();
-        it.world.replica.chat.rooms.is_login_expired(it.message.account)
+        it.world.replica.chat.state.is_login_expired(it.message.account)
     }),
     ("new keys", |it| {
         it.world.pass_ms(100);
@@ -391,9 +391,9 @@ fn user_who_left_returns_without_their_role() {
         assert!(grant(&mut it) && it.leave(it.bob), "{role}");
         assert!(it.call(it.ann, &AdmitUser { room: club(), whom: bob() }));
         assert!(!it.open(Mode::Watch) && it.open(Mode::Join), "{role}");
-        let rooms = &it.world.replica.chat.rooms;
-        assert_eq!(rooms.rank(club(), it.message.account), Rank::Member, "{role}");
-        assert_eq!(rooms.founder(club()), rooms.account("ann"), "{role}");
+        let state = &it.world.replica.chat.state;
+        assert_eq!(state.rank(club(), it.message.account), Rank::Member, "{role}");
+        assert_eq!(state.founder(club()), state.account("ann"), "{role}");
     }
 }
 
@@ -403,5 +403,5 @@ fn founder_who_makes_a_room_private_from_outside_joins_it() {
     let notes = RoomId::public("notes");
     it.world.send_message(it.bob, room("notes"), 1002, "hello");
     assert!(it.call(it.bob, &make_private(notes)));
-    assert!(it.world.replica.chat.rooms.is_member(notes, it.message.account));
+    assert!(it.world.replica.chat.state.is_member(notes, it.message.account));
 }

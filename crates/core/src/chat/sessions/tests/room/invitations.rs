@@ -100,7 +100,7 @@ fn expired_invitations_do_not_count_toward_active_limit() {
             let value = postcard::to_allocvec(&stored).unwrap();
             let name = RegisterKey::Feature(INVITATION, RoomId::cluster(), number);
             let stored = Register::Feature { key, merge, value, by };
-            world.replica.chat.rooms.write_for_tests(name, stored);
+            world.replica.chat.state.write_for_tests(name, stored);
         }
         submit(&mut world, ann, &Invite { room: None, until_ms: WALL_MS + DAY_MS, people: 1 })
     };
@@ -163,8 +163,8 @@ fn invitation_admits_each_user_once() {
     let tea = RoomId::public("tea");
     let accept = UseInvitation { secret: invite(&mut world, ann, Some(tea), 5) };
     let admitted = |world: &World| {
-        let rooms = world.replica.rooms();
-        rooms.winner(&RegisterKey::Feature(INVITED, tea, second.bits()))
+        let state = world.replica.replicated_state();
+        state.winner(&RegisterKey::Feature(INVITED, tea, second.bits()))
     };
     assert_eq!(submit(&mut world, bob, &accept), "open tea: ");
     let first = admitted(&world);
@@ -314,7 +314,7 @@ fn fill(world: &mut World, feature: u16, room: RoomId, by: AccountId, payload: &
         let value = payload.to_vec();
         let stored = Register::Feature { key, merge, value, by };
         let name = RegisterKey::Feature(feature, room, about);
-        world.replica.chat.rooms.write_for_tests(name, stored);
+        world.replica.chat.state.write_for_tests(name, stored);
     }
 }
 

@@ -595,7 +595,7 @@ fn den(listing: Option<Listing>) -> (World, SessionId, (SessionId, Welcome)) {
 
 /// Ann's first message in the private room.
 fn secret_message(world: &World) -> MessageRef {
-    let author: AccountId = world.replica.chat.rooms.account("ann").unwrap();
+    let author: AccountId = world.replica.chat.state.account("ann").unwrap();
     MessageRef::new(author, Mid::at(WALL_MS, 1))
 }
 
@@ -727,7 +727,7 @@ fn outsider_does_not_learn_retention_cutoff() {
     let (mut world, _, (eve, _)) = den(None);
     let cutoff = crate::store::register::Register::Floor { ms: WALL_MS + 1000, key: Key::MIN };
     let name = crate::store::register::RegisterKey::Floor(RoomId::public(DEN));
-    world.replica.chat.rooms.write_for_tests(name, cutoff);
+    world.replica.chat.state.write_for_tests(name, cutoff);
     world.send_message(eve, room("secret-den"), 1, "old");
     let received = world.transcript(eve).concat();
     assert!(received.contains("you may not go to secret-den"), "{received}");

@@ -106,7 +106,7 @@ fn invitation_reaches_invited_user_and_other_moderators() {
         execute(world, inviter, &invite("eve")).unwrap();
         assert_eq!(received(world), [1, 1, 0]);
     }
-    let blocked = world.replica.chat.rooms.account("ann").unwrap();
+    let blocked = world.replica.chat.state.account("ann").unwrap();
     execute(world, own, &ChangeSetting { what: Setting::Ignored(blocked), to: Switch::On })
         .unwrap();
     execute(world, ann, &invite("eve")).unwrap_err();

@@ -10,11 +10,11 @@ use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{Close, Feature, History, ListRooms, Mark, Open, Topic, Who};
 use crate::chat::registers::{self, ROOM};
-use crate::chat::rooms::rules::DELETED;
 use crate::chat::sessions::rooms::legacy_ids::RoomAddressing;
 use crate::chat::sessions::tests::delivery::follow::follow;
 use crate::chat::sessions::tests::delivery::withheld::RemoteWriter;
 use crate::chat::sessions::tests::world::*;
+use crate::chat::state::rules::DELETED;
 use crate::config::Limits;
 use crate::io::Input;
 use crate::store::register::Register;
@@ -81,7 +81,7 @@ fn history_of_a_name_is_hidden_from_an_external_member() {
     let (_, eve) = world.guest("eve");
     let value = postcard::to_allocvec(&Some(External::default())).unwrap();
     let external = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: eve.account };
-    world.replica.chat.rooms.write_for_tests(registers::external(eve.account).raw(), external);
+    world.replica.chat.state.write_for_tests(registers::external(eve.account).raw(), external);
     gives_the_name_on(&mut world, ann);
     world.open(ann, "gone", Mode::Join);
     world.pass_ms(1000);
@@ -176,7 +176,7 @@ fn old_name_passes_to_newly_created_room() {
     assert_eq!(outcome_of(&mut world, bob, &MakeRoom { name: "tea".into() }), "done", "by bob");
     let taken = "Conflict: a room named tea already exists; choose another name";
     assert_eq!(outcome_of(&mut world, ann, &MakeRoom { name: "tea".into() }), taken);
-    let rooms = ["tea", "soup"].map(|name| world.replica.rooms().find(name));
+    let rooms = ["tea", "soup"].map(|name| world.replica.replicated_state().find(name));
     let tea = RoomId::public("tea");
     assert_eq!(rooms, [Some(tea.successor()), Some(tea)]);
 }
@@ -206,7 +206,7 @@ fn legacy_client_sees_recreated_room_under_original_id() {
     assert_eq!(seen(&world.open(bob, "tea", Mode::Join)), [tea]);
     world.send_message(bob, room("tea"), 1, "hello");
     assert_eq!(seen(&world.take(bob)), [tea, tea]);
-    assert_eq!(world.replica.rooms().find("tea"), Some(tea.successor()));
+    assert_eq!(world.replica.replicated_state().find("tea"), Some(tea.successor()));
 }
 
 #[test]
@@ -303,7 +303,10 @@ fn unreplicated_room_is_created_with_same_id() {
     let (ann, _) = world.guest("ann");
     let tea = RoomId::public("tea");
     world.send_message(ann, room(&by_id(tea, "tea")), 1, "hello");
-    assert_eq!((message_rooms(&world), world.replica.rooms().name(tea)), (vec![tea], Some("tea")));
+    assert_eq!(
+        (message_rooms(&world), world.replica.replicated_state().name(tea)),
+        (vec![tea], Some("tea"))
+    );
 }
 
 /// Every first-release request about a room.
@@ -334,7 +337,7 @@ fn hidden_room_by_id_is_indistinguishable_from_nonexistent() {
     let listing = Some(Listing::Hidden);
     let hide = SetRoom { room: tea, door: join_policy, listing, writers: None };
     assert_eq!(outcome_of(&mut world, ann, &hide), "done");
-    let users = ["ann", "bob"].map(|nick| world.replica.rooms().account(nick).unwrap());
+    let users = ["ann", "bob"].map(|nick| world.replica.replicated_state().account(nick).unwrap());
     world.send_message(ann, account(users[1]), 1, "psst");
     let mut received = |id: RoomId, name: &str, from: usize| -> Vec<String> {
         let room_ref = by_id(id, name);
@@ -460,7 +463,7 @@ fn reattach_reports_deleted_room_and_creates_none() {
     let closed: Vec<_> = welcome.closed.iter().map(|closed| (&closed.name, &closed.why)).collect();
     let reason = ClosedWhy::Kicked { by: String::new(), reason: "the room was deleted".into() };
     assert_eq!((closed, welcome.rooms), (vec![(&"tea".to_string(), &reason)], vec![]));
-    assert_eq!(world.replica.rooms().rooms().count(), 0);
+    assert_eq!(world.replica.replicated_state().rooms().count(), 0);
 }
 
 #[test]
@@ -470,7 +473,7 @@ fn deletion_requires_all_servers() {
     let response = outcome_of(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
     let reason = "Forbidden: deleting a room needs all servers, and s3 cannot be reached; try again when it is back";
     assert_eq!(response, reason);
-    assert!(world.replica.rooms().find("tea").is_some());
+    assert!(world.replica.replicated_state().find("tea").is_some());
 }
 
 #[test]
@@ -586,8 +589,8 @@ fn room_name_is_stored_in_composed_form() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     world.open(ann, "Cafe\u{301}", Mode::Join);
-    let rooms = world.replica.rooms();
-    assert_eq!(rooms.find("cafe\u{301}").and_then(|room| rooms.name(room)), Some("Caf\u{e9}"));
+    let state = world.replica.replicated_state();
+    assert_eq!(state.find("cafe\u{301}").and_then(|room| state.name(room)), Some("Caf\u{e9}"));
 }
 
 const TAKEN: &str = "Conflict: the name tea is taken; choose another name";
@@ -602,7 +605,7 @@ fn make_private(world: &mut World, id: SessionId) {
 }
 
 fn group(name: Option<&str>, with: &str, world: &World) -> CreateGroup {
-    let users = vec![UserRef::Account(world.replica.rooms().account(with).unwrap())];
+    let users = vec![UserRef::Account(world.replica.replicated_state().account(with).unwrap())];
     CreateGroup { name: name.map(str::to_owned), people: users }
 }
 
@@ -723,5 +726,5 @@ fn the_suffixed_name_of_a_private_room_is_reserved_too() {
     rename(&mut world, ann, "tea", "soup");
     assert!(sends(&mut world, bob, &name).starts_with("Conflict"));
     assert!(outcome_of(&mut world, eve, &MakeRoom { name }).starts_with("Conflict"));
-    assert_eq!(world.replica.rooms().count(), 1);
+    assert_eq!(world.replica.replicated_state().count(), 1);
 }

@@ -101,7 +101,7 @@ fn retry_does_not_add_a_user_who_has_left() {
     assert_eq!(once(&mut team.world, team.bob.session, 900, &add(dan)), "done");
     team.succeeds(dan, &leave("tea"));
     assert_eq!(once(&mut team.world, team.bob.session, 900, &add(dan)), "done");
-    assert!(!team.world.replica.chat.rooms.is_member(tea(), dan.account));
+    assert!(!team.world.replica.chat.state.is_member(tea(), dan.account));
 }
 
 #[test]
@@ -197,7 +197,7 @@ fn members_and_moderators_add_within_their_restrictions() {
             let response = response(&mut team, by, &add(dan));
             assert!(response.contains(expected), "{nth}: {response}");
             assert_eq!(
-                team.world.replica.chat.rooms.is_member(tea(), dan.account),
+                team.world.replica.chat.state.is_member(tea(), dan.account),
                 expected == "done",
                 "{nth}"
             );

@@ -153,7 +153,7 @@ fn a_webhook_posts_in_a_private_announcement_room_under_a_name_that_no_user_can_
     assert_eq!(post(&mut setup.world, &secret, "down", None), POSTED);
     assert_eq!(setup.world.transcript(setup.ann), ["ann~hook: down"]);
     assert!(check_nick("ann~hook").is_err());
-    assert_eq!(setup.world.replica.chat.rooms.members(ops()).count(), 2);
+    assert_eq!(setup.world.replica.chat.state.members(ops()).count(), 2);
 }
 
 #[test]
@@ -182,7 +182,7 @@ fn its_messages_mention_members_and_moderators_can_delete_them() {
     assert_eq!(mentions, [setup.ann_account]);
     setup.succeeds(setup.ann, &DeleteMessage::new(message));
     assert_eq!(post(&mut setup.world, &setup.secret, "again", period_ids(1)), "done");
-    assert_eq!(setup.world.replica.chat.rooms.sum(ops()).messages, 0);
+    assert_eq!(setup.world.replica.chat.state.sum(ops()).messages, 0);
 }
 
 #[test]
@@ -270,7 +270,7 @@ fn it_ends_with_its_room_although_the_name_is_used_again() {
     setup.succeeds(setup.ann, &DeleteRoom { room: ops() });
     setup.world.pass_ms(60_000);
     submit(&mut setup.world, setup.ann, &MakeRoom { name: "ops".into() });
-    assert!(setup.world.replica.chat.rooms.rooms().any(|(_, name)| name == "ops"));
+    assert!(setup.world.replica.chat.state.rooms().any(|(_, name)| name == "ops"));
     assert_eq!(setup.post("up"), "Unknown: this webhook's room was deleted");
 }
 
@@ -333,14 +333,14 @@ fn a_retry_is_recognized_in_the_next_period_and_after_a_restart() {
         assert_eq!(post(&mut restarted, &secret, "again", period_ids(period)), "done");
     }
     post(&mut restarted, &secret, "new", period_ids(5));
-    assert_eq!(restarted.replica.chat.rooms.sum(ops()).messages, 3);
+    assert_eq!(restarted.replica.chat.state.sum(ops()).messages, 3);
 }
 
 #[test]
 fn a_derived_id_that_retention_has_passed_does_not_lose_the_message() {
     let mut setup = Setup::new();
     let cutoff = Register::Floor { ms: WALL_MS - 1, key: Key::MIN };
-    setup.world.replica.chat.rooms.write_for_tests(RegisterKey::Floor(ops()), cutoff);
+    setup.world.replica.chat.state.write_for_tests(RegisterKey::Floor(ops()), cutoff);
     assert!(setup.post_and_receive(period_ids(1)).0.mid.unix_ms() >= WALL_MS);
     let future = Mid::at(WALL_MS + 3_600_000, 1);
     let answer = post(&mut setup.world, &setup.secret, "up", Some(RetryIds::new([future; 3])));

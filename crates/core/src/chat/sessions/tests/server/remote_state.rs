@@ -146,7 +146,7 @@ fn false_founder_who_left_room_with_key_loses_access() {
     other.exchange(eve, |n| Request::from(leave(n)));
     other.open(eve, "den", Mode::Watch);
     passes_on(&world, &mut other);
-    assert_eq!(other.replica.rooms().founder(room), Some(second));
+    assert_eq!(other.replica.replicated_state().founder(room), Some(second));
     let removed =
         "out of den: , the room is private, and someone else created it first".to_string();
     assert!(other.transcript(eve).contains(&removed));

@@ -9,9 +9,9 @@ use crate::chat::features::members::activity::{RoomEntered, UserChange, UserChan
 use crate::chat::features::members::lookup::Privileges;
 use crate::chat::features::members::profile::Profile;
 use crate::chat::features::{Feature, FeatureUpdate, Nick, Open};
-use crate::chat::rooms::Rooms;
 use crate::chat::sessions::tests::transcript::show;
 use crate::chat::sessions::tests::world::guest;
+use crate::chat::state::ReplicatedState;
 use crate::io::{ClientSource, GuestPolicy, Input, Output};
 use crate::kit::{self, Disk, Servers};
 use crate::types::event::Body;
@@ -83,8 +83,8 @@ impl Cluster {
         self.source.from = Some(IpAddr::from([192, 0, 2, last_byte]));
     }
 
-    pub(super) fn rooms(&self, server: usize) -> &Rooms {
-        &self.servers.replicas[server].as_ref().unwrap().chat.rooms
+    pub(super) fn state(&self, server: usize) -> &ReplicatedState {
+        &self.servers.replicas[server].as_ref().unwrap().chat.state
     }
 
     /// Processes everything that is in flight, and disconnects the sessions that were closed.

@@ -2,7 +2,7 @@
 
 use super::cluster::{Cluster, NOTHING};
 use crate::chat::features::room::policy::{Door, SetRoom};
-use crate::chat::rooms::Rooms;
+use crate::chat::state::ReplicatedState;
 use crate::io::Input;
 use crate::types::id::RoomId;
 use crate::wire::session::Target;
@@ -15,7 +15,7 @@ fn visitors_of_a_dead_server_quit_after_six_minutes() {
     assert_eq!(cluster.shown(bob), NOTHING);
     cluster.pass_ms(1000);
     assert_eq!(cluster.shown(bob), ["ann quit: Connection closed"]);
-    let rooms = cluster.rooms(2);
+    let rooms = cluster.state(2);
     assert_eq!(rooms.founder(RoomId::public("tea")), rooms.account("bob"));
 }
 
@@ -28,15 +28,16 @@ fn same_address_gets_back_only_the_name_and_the_public_rooms() {
     cluster.post_message(bob, Target::Nick("ann".into()), "a secret");
     cluster.settle();
     cluster.take(bob);
-    let conversations = |rooms: &Rooms| rooms.directs(rooms.account("ann").unwrap()).count();
-    assert_eq!(conversations(cluster.rooms(2)), 1);
+    let conversations =
+        |state: &ReplicatedState| state.directs(state.account("ann").unwrap()).count();
+    assert_eq!(conversations(cluster.state(2)), 1);
     cluster.servers.kill(0);
     let stranger = cluster.start(2, Some("ann"), &[]);
     assert!(cluster.outcome(stranger).is_err());
     cluster.set_address(0);
     let back = cluster.visitor(2, "ann");
     assert_eq!(cluster.shown(back), ["entered tea: @bob ann eve"]);
-    assert_eq!(conversations(cluster.rooms(2)), 0);
+    assert_eq!(conversations(cluster.state(2)), 0);
     cluster.pass_ms(361_000);
     assert_eq!(cluster.shown(bob), ["ann quit: Connection closed", "ann joined"]);
 }
@@ -86,14 +87,14 @@ fn healed_link_shows_only_what_changed() {
 #[test]
 fn first_connection_keeps_its_name_when_both_survive_a_partition() {
     let (mut cluster, [_, bob]) = Cluster::in_tea(["ann", "bob"]);
-    let first = cluster.rooms(0).account("bob");
+    let first = cluster.state(0).account("bob");
     cluster.servers.unlink(1);
     cluster.pass_ms(100);
     cluster.visitor(2, "bob");
     [0, 2].into_iter().for_each(|n| cluster.servers.link(n, 1));
     assert!(cluster.synchronizes(bob));
     for n in 0..3 {
-        assert_eq!(cluster.rooms(n).account("bob"), first);
-        assert_eq!(cluster.rooms(n).members(RoomId::public("tea")).count(), 3);
+        assert_eq!(cluster.state(n).account("bob"), first);
+        assert_eq!(cluster.state(n).members(RoomId::public("tea")).count(), 3);
     }
 }

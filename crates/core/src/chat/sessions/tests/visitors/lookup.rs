@@ -63,7 +63,7 @@ fn hidden_and_private_rooms_show_only_to_their_members() {
 #[test]
 fn former_holders_of_a_name_are_listed_newest_first() {
     let (mut cluster, [ann, bob]) = Cluster::in_tea(["ann", "bob"]);
-    let first = cluster.rooms(0).account("bob");
+    let first = cluster.state(0).account("bob");
     cluster.post_nick(bob, "rob");
     cluster.settle();
     let next = cluster.visitor(2, "Bob");

@@ -68,7 +68,7 @@ fn visitor_stays_suspended_on_every_server_until_it_is_lifted() {
     let (owner, _) = cluster.guest(0, "ann");
     cluster.submit(owner, &ClaimOwnership { secret: pass(0) });
     cluster.pass_ms(2000);
-    let account = cluster.rooms(0).account("bob").unwrap();
+    let account = cluster.state(0).account("bob").unwrap();
     for (term, expected) in [(Term::ForGood, [false, false, true]), (Term::Over, [true; 3])] {
         cluster.submit(owner, &Suspend { account, term, reason: String::new() });
         cluster.pass_ms(1000);

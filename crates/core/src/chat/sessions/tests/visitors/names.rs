@@ -45,7 +45,7 @@ fn visitor_stores_only_rooms_and_messages_and_gets_no_token() {
     let kinds: Vec<_> =
         entries.map(|entry| entry.event.kind).filter(|it| *it != Boot::KIND).collect();
     assert_eq!(kinds, [RoomCreate::KIND, Msg::KIND]);
-    assert_eq!(cluster.rooms(2).accounts(), 0);
+    assert_eq!(cluster.state(2).accounts(), 0);
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn one_of_three_racers_gets_a_name_and_the_others_are_never_seen() {
     let racers = [0, 1, 2].map(|server| cluster.start(server, Some("ann"), &[]));
     let winners: Vec<_> = racers.into_iter().filter_map(|it| cluster.outcome(it).ok()).collect();
     assert_eq!(winners.len(), 1);
-    assert!((0..3).all(|n| cluster.rooms(n).account("ann") == Some(winners[0].account)));
+    assert!((0..3).all(|n| cluster.state(n).account("ann") == Some(winners[0].account)));
     assert_eq!(cluster.shown(eve), ["watched ann Online"]);
 }
 
@@ -116,7 +116,7 @@ fn account_beats_a_visitor_who_races_it() {
     let ann = cluster.start(0, Some("ann"), &[]);
     cluster.post_nick(bob, "ann");
     assert!(cluster.outcome(ann).is_err());
-    assert_eq!(cluster.rooms(0).account("ann"), Some(welcome.account));
+    assert_eq!(cluster.state(0).account("ann"), Some(welcome.account));
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn later_visitor_gets_a_suffix_after_a_partition() {
     let account = cluster.outcome(second).unwrap().account;
     (0..2).for_each(|n| cluster.servers.link(n, 2));
     assert_eq!(cluster.shown(first), NOTHING);
-    let suffixed = cluster.rooms(1).nick(account).unwrap();
+    let suffixed = cluster.state(1).nick(account).unwrap();
     assert!(suffixed.starts_with("ann~"), "{suffixed}");
     assert_eq!(cluster.shown(second), [format!("{suffixed} was ann")]);
     cluster.quit(first, "");
@@ -139,17 +139,17 @@ fn later_visitor_gets_a_suffix_after_a_partition() {
 #[test]
 fn next_holder_of_a_name_has_the_same_host_and_nothing_else() {
     let (mut cluster, [ann, bob]) = Cluster::in_tea(["ann", "bob"]);
-    let [of_ann, before] = ["ann", "bob"].map(|nick| cluster.rooms(0).account(nick).unwrap());
+    let [of_ann, before] = ["ann", "bob"].map(|nick| cluster.state(0).account(nick).unwrap());
     cluster.post_message(ann, Target::Nick("bob".into()), "psst");
     assert_eq!(cluster.shown(bob), ["ann to bob: psst"]);
     cluster.quit(bob, "");
     let again = cluster.visitor(2, "bob");
-    let after = cluster.rooms(0).account("bob").unwrap();
+    let after = cluster.state(0).account("bob").unwrap();
     assert_eq!(cluster.shown(again), NOTHING);
     assert_ne!(before, after);
     assert_eq!(mask::host(before), mask::host(after));
     assert_ne!(mask::host(of_ann), mask::host(after));
-    assert!(cluster.rooms(0).display_name(before).starts_with("bob~"));
+    assert!(cluster.state(0).display_name(before).starts_with("bob~"));
     cluster.take(ann);
     cluster.post_message(ann, Target::Account(before), "still there?");
     assert_eq!(cluster.shown(ann), ["refused: there is no such account"]);
@@ -161,7 +161,7 @@ fn owner_can_erase_visitors_but_not_hand_them_the_chat() {
     let (owner, _) = cluster.guest(0, "olga");
     cluster.submit(owner, &ClaimOwnership { secret: pass(0) });
     cluster.take(owner);
-    let ids = ["bob", "eve"].map(|nick| cluster.rooms(0).account(nick).unwrap());
+    let ids = ["bob", "eve"].map(|nick| cluster.state(0).account(nick).unwrap());
     cluster
         .submit(owner, &Appoint { room: RoomId::cluster(), account: ids[0], rank: Rank::Founder });
     cluster.submit(owner, &MakeResetLink { account: ids[0] });
@@ -179,14 +179,14 @@ fn owner_can_erase_visitors_but_not_hand_them_the_chat() {
     }
     cluster.pass_ms(3000);
     assert_eq!(cluster.shown(ann), ["bob quit: Account deleted"]);
-    assert_eq!(cluster.rooms(2).sum(RoomId::public("tea")).messages, 0);
+    assert_eq!(cluster.state(2).sum(RoomId::public("tea")).messages, 0);
     cluster.visitor(2, "bob");
 }
 
 #[test]
 fn registration_keeps_the_id_rooms_and_session() {
     let (mut cluster, [ann, bob]) = Cluster::in_tea(["ann", "bob"]);
-    let account = cluster.rooms(0).account("ann").unwrap();
+    let account = cluster.state(0).account("ann").unwrap();
     let tea = RoomId::public("tea");
     let name = String::from("ann");
     let password = Secret::new("correct horse");
@@ -199,7 +199,7 @@ fn registration_keeps_the_id_rooms_and_session() {
     cluster.post_message(ann, room("tea"), "hello");
     cluster.quit(ann, "bye");
     assert_eq!(cluster.shown(bob), ["ann Registered", "ann: hello", "ann Offline"]);
-    let restarted = crate::chat::rooms::Rooms::load(&cluster.servers.disks[2].load());
+    let restarted = crate::chat::state::ReplicatedState::load(&cluster.servers.disks[2].load());
     assert!(restarted.is_member(tea, account) && restarted.founder(tea) == Some(account));
 
     let login = cluster.connect(2);

@@ -65,7 +65,7 @@ fn replayed(cluster: &mut Cluster, server: usize, user: &Welcome) -> Vec<String>
 
 /// The event that last wrote one of a user's registers of this kind.
 fn last_write(cluster: &Cluster, kind: u16, user: &Welcome) -> Option<Key> {
-    let rooms = cluster.rooms(0);
+    let rooms = cluster.state(0);
     let own = RoomId::own(user.account);
     let (about, ..) = rooms.features(kind, own).next()?;
     rooms.written_by(&RegisterKey::Feature(kind, own, about))

@@ -32,13 +32,13 @@ fn kick(cluster: &mut Cluster, by: Client, nick: &str) {
 }
 
 fn is_member(cluster: &Cluster, nick: &str) -> bool {
-    let on = |n| cluster.rooms(n).is_member(tea(), cluster.rooms(n).account(nick).unwrap());
+    let on = |n| cluster.state(n).is_member(tea(), cluster.state(n).account(nick).unwrap());
     assert!(on(0) == on(1) && on(1) == on(2), "the servers disagree about {nick}");
     on(0)
 }
 
 fn founder(cluster: &Cluster) -> String {
-    cluster.rooms(2).display_name(cluster.rooms(2).founder(tea()).unwrap())
+    cluster.state(2).display_name(cluster.state(2).founder(tea()).unwrap())
 }
 
 #[test]
@@ -122,7 +122,7 @@ fn visitor_who_is_added_to_a_group_leaves_no_membership_behind() {
     cluster.join(bob, "den");
     assert_eq!(cluster.shown(bob), ["entered den: @ann bob"]);
     cluster.quit(bob, "");
-    assert_eq!(cluster.rooms(0).members(cluster.rooms(0).find("den").unwrap()).count(), 1);
+    assert_eq!(cluster.state(0).members(cluster.state(0).find("den").unwrap()).count(), 1);
 }
 
 #[test]
@@ -146,7 +146,7 @@ fn registered_visitor_creates_a_group_at_a_server_that_missed_the_registration()
     let people = vec![UserRef::Nick("bob".into())];
     cluster.submit(ann, &CreateGroup { name: Some("den".into()), people });
     cluster.pass_ms(5_000);
-    assert_eq!(cluster.rooms(0).members(cluster.rooms(0).find("den").unwrap()).count(), 2);
+    assert_eq!(cluster.state(0).members(cluster.state(0).find("den").unwrap()).count(), 2);
 }
 
 #[test]

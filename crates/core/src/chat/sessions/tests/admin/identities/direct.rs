@@ -76,11 +76,11 @@ fn imported_conversation_is_no_shared_room_for_an_external_member() {
     cluster.old_message(&group, "pia", "secret");
     cluster.old_message(&pair, "pia", "then");
     cluster.assign(&olga, "dad", &dad);
-    let rooms = cluster.converged();
+    let state = cluster.converged();
     let [group, pair] = [false, true].map(|is_pair| {
-        let mut all = rooms.memberships(dad.account);
-        let found = all.find(|room| (rooms.imported_members(*room).len() == 2) == is_pair);
-        Target::Room(rooms.name(found.unwrap()).unwrap().into())
+        let mut all = state.memberships(dad.account);
+        let found = all.find(|room| (state.imported_members(*room).len() == 2) == is_pair);
+        Target::Room(state.name(found.unwrap()).unwrap().into())
     });
     assert!(cluster.history(&dad, &group).contains("secret"));
 
@@ -153,9 +153,9 @@ fn group_becomes_an_irc_channel_with_its_first_new_message() {
     cluster.succeeds(&olga, &FollowAccount {});
     assert_eq!(cluster.update::<ImportedDirect>().state, DirectState::Group);
     assert_eq!(cluster.update::<GroupMembers>().others.len(), 2);
-    let rooms = cluster.converged();
-    assert!(notifies_all(&rooms, olga.account, id(&group)));
-    assert_eq!(channels_of(&rooms, olga.account).count(), 0);
+    let state = cluster.converged();
+    assert!(notifies_all(&state, olga.account, id(&group)));
+    assert_eq!(channels_of(&state, olga.account).count(), 0);
     cluster.send(&olga, &world::room(created(&outcomes[0])), "hello");
     assert_eq!(channels_of(&cluster.converged(), olga.account).collect::<Vec<_>>(), [id(&group)]);
 }

@@ -12,7 +12,7 @@ use crate::chat::features::moderation::ban::{Ban, BanAction};
 use crate::chat::features::profiles::UpdateProfile;
 use crate::chat::features::user_ref::UserRef;
 use crate::chat::import::rooms::ImportedUser;
-use crate::chat::rooms::profiles::ProfileField;
+use crate::chat::state::profiles::ProfileField;
 use crate::kit::with;
 use crate::node::setting_table::{SSO_ADMIN_GROUP, SSO_ISSUER, Setting};
 use crate::replica::Replica;
@@ -89,10 +89,10 @@ fn account_follows_the_subject_and_gets_its_profile() {
         }
         who.full_name = name.into();
         assert_eq!(cluster.choose(2, &who, AccountChoice::Existing).unwrap().account, user.account);
-        let rooms = cluster.converged();
-        assert_eq!(rooms.profile_field(user.account, ProfileField::Name), shown);
-        assert_eq!(rooms.nick(user.account).unwrap(), "olga2");
-        assert!(!rooms.is_provider_admin(user.account));
+        let state = cluster.converged();
+        assert_eq!(state.profile_field(user.account, ProfileField::Name), shown);
+        assert_eq!(state.nick(user.account).unwrap(), "olga2");
+        assert!(!state.is_provider_admin(user.account));
     }
     assert!(cluster.submit(&user, &registration("olga2")).contains("uses single sign-on"));
     cluster.submit(&user, &DeleteAccount::new(user.account, false));
@@ -263,9 +263,9 @@ fn link_ends_the_derived_account_and_a_later_owners_password() {
     let tablet = approved(&mut cluster, &browser, 1);
     cluster.succeeds(&tablet, &revocation(&browser));
     refused(cluster.enter(0, &link), "no longer valid");
-    let mut rooms = cluster.converged();
-    rooms.owner = Some(tablet.account);
-    assert_eq!(rooms.password(tablet.account), None);
+    let mut state = cluster.converged();
+    state.owner = Some(tablet.account);
+    assert_eq!(state.password(tablet.account), None);
 }
 
 #[test]

@@ -291,7 +291,7 @@ pub(super) const SECRETS: &[SingleUse] = &[
         roles: &["owner"],
         survives: ROOM_LOSSES,
         create: |it| {
-            let account = it.world.replica.chat.rooms.account("ann").unwrap();
+            let account = it.world.replica.chat.state.account("ann").unwrap();
             it.query::<ResetLink>(it.phone, &MakeResetLink { account }).unwrap().secret
         },
         is_listed: |it| {

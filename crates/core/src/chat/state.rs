@@ -1,0 +1,748 @@
+//! The replicated state as stored on this server's disk: rooms, members, roles, logins and settings. Nicknames are in
+//! `chat/accounts/nicknames.rs`.
+//!
+//! Everything here is a fold over registers ([`crate::store::register`]), independent of sessions,
+//! links and arrival order. The indexes are derived from the registers and rebuilt at startup.
+//!
+//! - `naming.rs`: room names and their resolution
+//! - `membership.rs`: members and founders, taking bans and transfers into account
+//! - `modes.rs` and `masks.rs`: a room's key, limit, voiced members and lists of masks
+//! - `deleted_accounts.rs`: what a deletion removes, and who inherits the account's rooms
+//! - `imported.rs`: imported identities and rooms, and what assigning an identity grants
+//! - `profiles.rs`: users' profiles, and the directory's index
+//! - `visitors.rs`: the names and rooms of visitors, which are the exception: they are not stored
+//! - `simulation_accessors.rs`: accessors for simulations only
+
+pub(crate) mod account_kinds;
+mod administrators;
+mod apps;
+pub(crate) mod authors;
+pub(crate) mod bans;
+pub(crate) mod cluster_settings;
+mod deleted_accounts;
+pub(crate) mod external;
+pub(crate) mod identities;
+pub(crate) mod imported;
+pub(crate) mod imported_direct;
+pub(crate) mod keys;
+pub(crate) mod logins;
+pub(crate) mod masks;
+pub(crate) mod modes;
+mod naming;
+mod membership;
+pub(crate) mod members;
+pub(crate) mod ownership;
+pub(crate) mod profiles;
+pub(crate) mod read_state;
+pub(crate) mod reports;
+pub(crate) mod rules;
+pub(crate) mod typed;
+pub(crate) mod visitors;
+mod user_groups;
+#[cfg(any(test, feature = "models"))]
+mod simulation_accessors;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::bugs::bug;
+use crate::chat::accounts::ACCOUNT;
+use crate::chat::accounts::cache::AccountCache;
+use crate::chat::accounts::nicknames::NickIndex;
+use crate::chat::registers;
+use crate::chat::registers::{
+    ASSIGNMENT, BANS, IMPORTED_MEMBERS, IMPORTED_USER, OWNER, PERSONAL_INVITATION, PROFILE, ROOM,
+    ROOM_MASKS,
+};
+use crate::store::deleted_accounts::{data_subject, deleted_by};
+use crate::store::register::{Membership, Register, RegisterKey, write_of};
+use crate::store::{LoadedState, RoomChecksum};
+use crate::types::event::{Event, Merge, Rank, Retention};
+use crate::types::id::{AccountId, Log, RoomId};
+use crate::types::strings::name::fold;
+use crate::types::time::Key;
+use crate::types::translatable::Text;
+use crate::types::vector::Vector;
+
+use crate::wire::session::ErrorReason;
+use bans::AddressBanIndex;
+use deleted_accounts::Heirs;
+use imported::IdentityIndex;
+use masks::MaskIndex;
+pub use naming::NameResolution;
+use naming::RoomNames;
+pub(crate) use naming::{Naming, SECRET_DIGITS};
+use profiles::ProfileIndex;
+use visitors::Visitor;
+
+/// Why a request is refused: a code for programs, and a text that says what to do.
+pub(crate) type Refusal = (ErrorReason, Text);
+
+/// The replicated state of all rooms and accounts.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub struct ReplicatedState {
+    registers: BTreeMap<RegisterKey, Register>,
+    sums: BTreeMap<RoomId, RoomChecksum>,
+    /// The members of each room.
+    members: BTreeMap<RoomId, BTreeSet<AccountId>>,
+    /// The rooms of each account.
+    memberships: BTreeMap<AccountId, BTreeSet<RoomId>>,
+    pub(super) names: NickIndex,
+    profiles: ProfileIndex,
+    /// The addresses of banned users.
+    pub(super) address_bans: AddressBanIndex,
+    /// The masks in each room's lists.
+    masks: MaskIndex,
+    /// The cluster's owner, cached because it is needed for every room sent to a user.
+    pub(super) owner: Option<AccountId>,
+    /// Each account's direct-message rooms.
+    directs: BTreeMap<AccountId, BTreeSet<RoomId>>,
+    /// The total number of direct and group conversations.
+    conversations: usize,
+    /// The rooms that each account has created, including deleted ones.
+    founded: BTreeMap<AccountId, BTreeSet<RoomId>>,
+    /// The total number of rooms.
+    rooms: usize,
+    /// How many of them are deleted.
+    deleted_rooms: usize,
+    /// The index of room names.
+    room_names: RoomNames,
+    /// How many accounts have a name.
+    accounts: usize,
+    /// Who has inherited the rooms of deleted accounts.
+    heirs: Heirs,
+    /// The imported identities, with their rooms and holders.
+    identities: IdentityIndex,
+    /// The visitors of all servers.
+    visitors: BTreeMap<AccountId, Visitor>,
+    /// The last names of visitors who are gone.
+    former_visitors: AccountCache<String>,
+    /// When the cluster was last restored from a backup, in Unix milliseconds.
+    pub(super) restored_ms: Option<u64>,
+}
+
+#[doc(hidden)]
+pub use ReplicatedState as Rooms;
+
+/// What an event changed besides its register.
+#[derive(Clone, Debug, PartialEq, Eq, Default)]
+pub struct Applied {
+    /// Accounts whose nickname changed.
+    pub renamed: BTreeSet<AccountId>,
+    /// Rooms that were renamed, deleted or inherited, or that lost a deleted account.
+    pub renamed_rooms: BTreeSet<RoomId>,
+}
+
+impl ReplicatedState {
+    /// Builds the state from what was loaded from disk.
+    pub fn load(loaded: &LoadedState) -> Self {
+        let restored_ms =
+            loaded.roster.as_ref().and_then(|roster| roster.view.roster.id.era.restored_ms());
+        let mut rooms = Self { restored_ms, ..Self::default() };
+        for (room, sum) in &loaded.sums {
+            rooms.set_sum(*room, *sum);
+        }
+        // Deletions come first, because each one scans the rooms that are loaded.
+        for is_deletion in [true, false] {
+            let is_due = |(key, _): &&(RegisterKey, _)| deleted_by(key).is_some() == is_deletion;
+            for (key, value) in loaded.registers.iter().filter(is_due) {
+                rooms.write(*key, value.clone());
+            }
+        }
+        rooms
+    }
+
+    /// Applies a durable event.
+    pub fn apply(&mut self, log: Log, event: &Event) -> Applied {
+        match write_of(log, event) {
+            Some((RegisterKey::Role(room, _), _))
+                if bug!(JudgedAgain) && self.rank(room, event.actor) < Rank::Op =>
+            {
+                Applied::default()
+            }
+            Some((key, value)) => self.write(key, value),
+            None => Applied::default(),
+        }
+    }
+
+    /// Updates a room's summary to match the disk.
+    pub fn set_sum(&mut self, room: RoomId, sum: RoomChecksum) {
+        if sum.messages == 0 {
+            self.sums.remove(&room); // all of it was erased
+        } else {
+            self.sums.insert(room, sum);
+        }
+    }
+
+    /// A register's value.
+    pub(super) fn register(&self, key: &RegisterKey) -> Option<&Register> {
+        self.registers.get(key)
+    }
+
+    fn write(&mut self, key: RegisterKey, value: Register) -> Applied {
+        let is_discarded = data_subject(&key, &value).is_some_and(|of| self.is_account_deleted(of));
+        if is_discarded && !bug!(DeletedAccountWrites) {
+            return Applied::default();
+        }
+        let before = self.registers.get(&key).cloned();
+        match self.registers.get_mut(&key) {
+            Some(held) => {
+                if !held.merge(&value) {
+                    return Applied::default();
+                }
+            }
+            None => {
+                self.registers.insert(key, value.clone());
+            }
+        }
+        self.index(key, before.as_ref(), &value)
+    }
+
+    /// Writes a register without an event.
+    #[cfg(test)]
+    pub(crate) fn write_for_tests(&mut self, key: RegisterKey, value: Register) -> Applied {
+        self.write(key, value)
+    }
+
+    /// Updates the indexes after a register has changed to `value`.
+    ///
+    /// Most features need no index and read their registers directly. Those handled here either
+    /// combine with other registers to determine membership and names, or are needed for every
+    /// room.
+    fn index(&mut self, key: RegisterKey, before: Option<&Register>, value: &Register) -> Applied {
+        let mut applied = Applied::default();
+        match (key, value) {
+            (RegisterKey::Member(room, account), _) => self.reindex_member(room, account),
+            (RegisterKey::Feature(BANS, room, account), _) => {
+                let account = AccountId::new(account);
+                self.reindex_member(room, account);
+                self.address_bans.replace(room, account, before, value);
+            }
+            (RegisterKey::Feature(ROOM_MASKS, room, subkey), Register::Feature { value, .. }) => {
+                self.masks.update(room, subkey, value);
+            }
+            (RegisterKey::Feature(registers::USER_GROUP, ..), _) => {
+                let groups = self.user_group_names().into_iter().flatten().map(fold).collect();
+                applied.renamed = self.names.on_groups_change(groups);
+            }
+            (RegisterKey::Feature(registers::EXTERNAL, _, account), _) => {
+                applied.renamed_rooms = self.memberships(AccountId::new(account)).collect();
+                applied.renamed_rooms.retain(|room| self.choose_heir(*room));
+            }
+            (RegisterKey::Feature(OWNER, ..), _) => self.owner = ownership::granted_to(self),
+            (RegisterKey::Room(room), _) if room.is_conversation() => {
+                if let Some(Register::Room { name, .. }) = before {
+                    self.room_names.forget(room, name);
+                }
+                self.conversations += usize::from(before.is_none());
+                applied.renamed_rooms = self.reindex_names(room);
+            }
+            (RegisterKey::Room(room), Register::Room { founder, .. }) => {
+                match before {
+                    Some(Register::Room { founder, .. }) => {
+                        membership::remove_from(&mut self.founded, *founder, &room);
+                    }
+                    _ => self.rooms += 1,
+                }
+                self.founded.entry(*founder).or_default().insert(room);
+                applied.renamed_rooms = self.reindex_names(room);
+            }
+            (RegisterKey::Feature(ROOM, room, about), _) => {
+                self.deleted_rooms += usize::from(about == rules::DELETED && before.is_none());
+                applied.renamed_rooms = self.on_room_change(room, about);
+            }
+            (RegisterKey::Direct(room), Register::Direct { low, high }) => {
+                self.conversations += usize::from(before.is_none());
+                self.directs.entry(*low).or_default().insert(room);
+                self.directs.entry(*high).or_default().insert(room);
+            }
+            (RegisterKey::Nick(account), Register::Nick { key, nick }) => {
+                let before = match before {
+                    Some(Register::Nick { key, nick }) => Some((*key, nick.as_str())),
+                    _ => None,
+                };
+                self.accounts += usize::from(before.is_none());
+                let is_new = before.is_none() && account.is_of_guest();
+                if is_new && self.last_used(account).is_none() {
+                    self.names.add_guest(account);
+                }
+                applied.renamed =
+                    self.names.on_nick_change(account, before, Some((*key, nick.as_str())));
+                if self.is_visitor(account) {
+                    // They have registered, and their rooms were stored before their name.
+                    self.set_visitor(account, None);
+                }
+            }
+            (RegisterKey::Feature(ACCOUNT, _, about), Register::Feature { key, value, by, .. }) => {
+                let requested_nick = match self.registers.get(&RegisterKey::Nick(*by)) {
+                    Some(Register::Nick { key, nick }) => Some((*key, nick.as_str())),
+                    _ => None,
+                };
+                let before = before.and_then(Register::winner);
+                applied.renamed =
+                    self.names.on_account_change(*by, requested_nick, about, before, *key, value);
+            }
+            (RegisterKey::Feature(IMPORTED_USER, ..), Register::Feature { by, .. }) => {
+                self.identities.known.insert(*by);
+                self.reindex_profile(*by);
+            }
+            (RegisterKey::Feature(PERSONAL_INVITATION, _, id), Register::Feature { value, .. }) => {
+                let identity = registers::personal_invitation(id)
+                    .decode(value)
+                    .map(|(invitee, ..)| invitee.identity);
+                self.identities.invitations.extend(identity.map(|identity| (identity, id)));
+            }
+            (
+                RegisterKey::Feature(IMPORTED_MEMBERS, room, hash),
+                Register::Feature { key, value, .. },
+            ) => self.on_members_imported(
+                room,
+                *key,
+                registers::imported_members(room, hash).decode(value).unwrap_or_default(),
+            ),
+            (RegisterKey::Feature(ASSIGNMENT, _, identity), Register::Feature { key, .. }) => {
+                self.on_assigned(AccountId::new(identity), before, *key);
+            }
+            _ => {}
+        }
+        if let Some(account) = deleted_by(&key) {
+            applied = self.remove_account(account);
+            self.reindex_profile(account);
+            self.owner = ownership::granted_to(self);
+        }
+        if let (RegisterKey::Nick(account), _)
+        | (RegisterKey::Feature(PROFILE, ..), &Register::Feature { by: account, .. }) =
+            (key, value)
+        {
+            self.reindex_profile(account);
+        }
+        applied.renamed_rooms.extend(self.update_heirs(key));
+        applied
+    }
+
+    /// A room's name, or `None` if it does not exist or was deleted.
+    pub fn name(&self, room: RoomId) -> Option<&str> {
+        match self.registers.get(&RegisterKey::Room(room)) {
+            Some(Register::Room { name, .. }) => self.room_names.name(room, name),
+            _ => None,
+        }
+    }
+
+    /// A room's topic; empty if none.
+    pub fn topic(&self, room: RoomId) -> &str {
+        match self.registers.get(&RegisterKey::Topic(room)) {
+            Some(Register::Topic { text, .. }) => text,
+            _ => self.imported_topic(room),
+        }
+    }
+
+    /// An account's rank in a room. A founder who transferred the room remains a moderator.
+    pub fn rank(&self, room: RoomId, account: AccountId) -> Rank {
+        if self.founder(room) == Some(account) && self.can_hold_role(account) {
+            return Rank::Founder;
+        }
+        match self.role(room, account) {
+            Rank::Op if !self.is_account_deleted(account) => Rank::Op,
+            _ => Rank::Member,
+        }
+    }
+
+    /// Whether an account was made a moderator of a room, or created it.
+    fn role(&self, room: RoomId, account: AccountId) -> Rank {
+        let role = RegisterKey::Role(room, account);
+        let (rank, register) = match self.registers.get(&role) {
+            Some(Register::Role { rank, .. }) => ((*rank).min(Rank::Op), role),
+            _ if self.creator(room) == Some(account) => (Rank::Op, RegisterKey::Room(room)),
+            _ => return Rank::Member,
+        };
+        if self.keeps_role(account, &register) { rank } else { Rank::Member }
+    }
+
+    /// A user's last join, leave or kick in a room. This ignores bans: see [`Self::is_member`].
+    pub fn membership(&self, room: RoomId, account: AccountId) -> Option<(Key, &Membership)> {
+        let stored = self.stored_membership(room, account);
+        stored.into_iter().chain(self.visit(room, account)).max_by_key(|(key, _)| *key)
+    }
+
+    /// An account's membership register and the event that wrote it, or else its membership through
+    /// an imported identity.
+    fn stored_membership(&self, room: RoomId, account: AccountId) -> Option<(Key, &Membership)> {
+        match self.registers.get(&RegisterKey::Member(room, account)) {
+            Some(Register::Member { key, state }) => Some((*key, state)),
+            _ => Some((self.joined_by_identity(room, account)?, &Membership::Joined)),
+        }
+    }
+
+    /// Whether an account is a member of a room.
+    pub fn is_member(&self, room: RoomId, account: AccountId) -> bool {
+        self.members.get(&room).is_some_and(|members| members.contains(&account))
+    }
+
+    /// A room's members.
+    pub fn members(&self, room: RoomId) -> impl Iterator<Item = AccountId> + '_ {
+        self.members.get(&room).into_iter().flatten().copied()
+    }
+
+    /// The rooms that an account is a member of.
+    pub fn memberships(&self, account: AccountId) -> impl Iterator<Item = RoomId> + '_ {
+        self.memberships.get(&account).into_iter().flatten().copied()
+    }
+
+    /// The number of rooms, excluding direct conversations.
+    pub const fn count(&self) -> usize {
+        self.rooms
+    }
+
+    /// The number of accounts that have a name.
+    pub const fn accounts(&self) -> usize {
+        self.accounts
+    }
+
+    /// The named accounts after this one, in order.
+    pub fn accounts_after(&self, after: AccountId) -> impl Iterator<Item = AccountId> + '_ {
+        let accounts =
+            self.registers.range(RegisterKey::Nick(after)..).map_while(|(key, _)| match key {
+                RegisterKey::Nick(account) => Some(*account),
+                _ => None,
+            });
+        accounts.filter(move |account| *account != after)
+    }
+
+    /// How many rooms an account has founded.
+    pub fn founded(&self, account: AccountId) -> usize {
+        self.founded.get(&account).map_or(0, BTreeSet::len)
+    }
+
+    /// Those rooms, including deleted ones.
+    pub(crate) fn created_by(&self, account: AccountId) -> impl Iterator<Item = RoomId> + '_ {
+        self.founded.get(&account).into_iter().flatten().copied()
+    }
+
+    /// Like [`Self::count`], without deleted rooms.
+    pub(crate) const fn existing_count(&self) -> usize {
+        self.rooms.saturating_sub(self.deleted_rooms)
+    }
+
+    /// The number of direct and group conversations.
+    pub const fn conversations(&self) -> usize {
+        self.conversations
+    }
+
+    /// Whether two accounts have a conversation.
+    pub fn has_direct(&self, room: RoomId) -> bool {
+        self.registers.contains_key(&RegisterKey::Direct(room))
+    }
+
+    /// How many rooms hold messages.
+    pub fn sums_len(&self) -> usize {
+        self.sums.len()
+    }
+
+    /// The ID and name of every room, excluding direct conversations.
+    pub fn rooms(&self) -> impl Iterator<Item = (RoomId, &str)> {
+        let all = RegisterKey::Room(RoomId::new(0))..=RegisterKey::Room(RoomId::new(u128::MAX));
+        self.registers.range(all).filter_map(|(key, value)| match (key, value) {
+            (RegisterKey::Room(room), Register::Room { name, .. }) => {
+                Some((*room, self.room_names.name(*room, name)?))
+            }
+            _ => None,
+        })
+    }
+
+    /// The ID and summary of every room that holds messages.
+    pub fn sums(&self) -> impl Iterator<Item = (RoomId, RoomChecksum)> + '_ {
+        self.sums.iter().map(|(room, sum)| (*room, *sum))
+    }
+
+    /// A room's summary: its message count and digest.
+    pub fn sum(&self, room: RoomId) -> RoomChecksum {
+        self.sums.get(&room).copied().unwrap_or_default()
+    }
+
+    /// A room's retention cutoff: messages with IDs up to this Unix millisecond are gone. 0 means
+    /// none.
+    pub fn cutoff_ms(&self, room: RoomId) -> u64 {
+        match self.registers.get(&RegisterKey::Floor(room)) {
+            Some(Register::Floor { ms, .. }) => *ms,
+            _ => 0,
+        }
+    }
+
+    /// Every room that has a cutoff, with its Unix millisecond and the event that set it.
+    pub fn cutoffs(&self) -> impl Iterator<Item = (RoomId, u64, Key)> + '_ {
+        let least = RegisterKey::Floor(RoomId::new(0));
+        self.registers.range(least..).map_while(|(key, value)| match (key, value) {
+            (RegisterKey::Floor(room), Register::Floor { ms, key }) => Some((*room, *ms, *key)),
+            _ => None,
+        })
+    }
+
+    /// A room's own retention policy.
+    pub fn retention(&self, room: RoomId) -> Option<Retention> {
+        match self.registers.get(&RegisterKey::Keep(room)) {
+            Some(Register::Keep { keep, .. }) => Some(*keep),
+            _ => None,
+        }
+    }
+
+    /// The rooms of an account's direct messages.
+    pub fn directs(&self, account: AccountId) -> impl Iterator<Item = RoomId> + '_ {
+        self.directs.get(&account).into_iter().flatten().copied()
+    }
+
+    /// The first direct conversation after this one.
+    pub(crate) fn direct_after(&self, after: Option<RoomId>) -> Option<RoomId> {
+        let from = self.registers.range(RegisterKey::Direct(after.unwrap_or_default())..);
+        let mut directs = from.map_while(|(key, _)| match key {
+            RegisterKey::Direct(room) => Some(*room),
+            _ => None,
+        });
+        directs.find(|room| Some(*room) > after)
+    }
+
+    /// The users of a direct conversation. None for any other room.
+    pub(crate) fn direct_members(&self, room: RoomId) -> BTreeSet<AccountId> {
+        match self.registers.get(&RegisterKey::Direct(room)) {
+            Some(Register::Direct { low, high }) => [*low, *high].into(),
+            _ => BTreeSet::new(),
+        }
+    }
+
+    /// The other party of an account's direct conversation, or `None` for any other room.
+    pub fn direct_with(&self, room: RoomId, account: AccountId) -> Option<AccountId> {
+        match self.registers.get(&RegisterKey::Direct(room)) {
+            Some(Register::Direct { low, high }) if *low == account => Some(*high),
+            Some(Register::Direct { low, high }) if *high == account => Some(*low),
+            _ => None,
+        }
+    }
+
+    /// All registers of a feature in a room: subkey, value and writer.
+    pub fn features(
+        &self,
+        feature: u16,
+        room: RoomId,
+    ) -> impl Iterator<Item = (u128, &[u8], AccountId)> {
+        let all = RegisterKey::all_of(feature, room);
+        self.registers.range(all).filter_map(|(key, value)| match (key, value) {
+            (RegisterKey::Feature(_, _, about), Register::Feature { value, by, .. }) => {
+                Some((*about, value.as_slice(), *by))
+            }
+            _ => None,
+        })
+    }
+
+    /// What an account has read in a room, according to first-release marks.
+    pub fn legacy_read_marks(&self, room: RoomId, account: AccountId) -> Vector {
+        match self.registers.get(&RegisterKey::Mark(room, account)) {
+            Some(Register::Mark { seen }) => seen.clone(),
+            _ => Vector::new(),
+        }
+    }
+
+    /// The value and writer of one feature register; see [`Change`](crate::types::event::Change).
+    pub fn feature(&self, feature: u16, room: RoomId, about: u128) -> Option<(&[u8], AccountId)> {
+        match self.registers.get(&RegisterKey::Feature(feature, room, about)) {
+            Some(Register::Feature { value, by, .. }) => Some((value.as_slice(), *by)),
+            _ => None,
+        }
+    }
+
+    /// The event that wrote a register's value, if a single one did.
+    pub fn written_by(&self, key: &RegisterKey) -> Option<Key> {
+        self.registers.get(key)?.winner()
+    }
+
+    /// The key that a write to this register must exceed to take effect.
+    pub fn winner(&self, key: &RegisterKey) -> Option<Key> {
+        match self.registers.get(key)? {
+            Register::Topic { key, .. }
+            | Register::Member { key, .. }
+            | Register::Role { key, .. }
+            | Register::Nick { key, .. }
+            | Register::Keep { key, .. }
+            | Register::Feature { key, merge: Merge::Last, .. } => Some(*key),
+            Register::Feature { merge: Merge::First, .. }
+            | Register::Room { .. }
+            | Register::Mark { .. }
+            | Register::Direct { .. }
+            | Register::Floor { .. }
+            | Register::Log { .. } => None,
+        }
+    }
+
+    /// Whether a write would win against the register's current value.
+    pub(crate) fn would_change(&self, key: &RegisterKey, write: &Register) -> bool {
+        self.register(key).is_none_or(|current| current.clone().merge(write))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::id::Origin;
+    use crate::types::time::Hlc;
+
+    #[test]
+    fn room_and_founder_counts_are_order_independent() {
+        let found = |state: &mut ReplicatedState, founder: u128, at: u64| {
+            let key = Key { hlc: Hlc::from_bits(at), origin: Origin::new(1), seq: at };
+            let founder = AccountId::new(founder);
+            let value = Register::Room { key, founder, name: "x".into() };
+            state.write(RegisterKey::Room(RoomId::public("x")), value);
+        };
+        let in_order = |order: [u64; 2]| {
+            let mut state = ReplicatedState::default();
+            order.into_iter().for_each(|at| found(&mut state, u128::from(at), at));
+            state
+        };
+        assert_eq!(in_order([10, 20]), in_order([20, 10]));
+        for order in [[10, 20], [20, 10]] {
+            let rooms = in_order(order);
+            assert_eq!(rooms.count(), 1);
+            let founded = [10, 20].map(|founder| rooms.founded(AccountId::new(founder)));
+            assert_eq!(founded, [1, 0]);
+        }
+    }
+
+    fn key(at: u64) -> Key {
+        Key { hlc: Hlc::from_bits(at), origin: Origin::new(1), seq: at }
+    }
+
+    const ROOM: RoomId = RoomId::new(7);
+
+    #[test]
+    fn members_exclude_users_who_left_or_were_kicked() {
+        let mut replicated = ReplicatedState::default();
+        let ann = AccountId::new(1);
+        let bob = AccountId::new(2);
+        let mut set = |who, at, state: Membership| {
+            let value = Register::Member { key: key(at), state };
+            replicated.write(RegisterKey::Member(ROOM, who), value);
+            replicated.members(ROOM).collect::<Vec<_>>()
+        };
+        assert_eq!(set(bob, 1, Membership::Joined), [bob]);
+        assert_eq!(set(ann, 2, Membership::Joined), [ann, bob]);
+        assert_eq!(set(bob, 3, Membership::Left), [ann]);
+        assert_eq!(set(bob, 2, Membership::Joined), [ann], "older news is none");
+        let kicked = Membership::Kicked { by: "ann".into(), reason: String::new() };
+        assert_eq!(set(bob, 4, Membership::Joined), [ann, bob]);
+        assert_eq!(set(bob, 5, kicked.clone()), [ann]);
+        assert!(replicated.is_member(ROOM, ann) && !replicated.is_member(ROOM, bob));
+        let memberships = [ann, bob].map(|who| replicated.memberships(who).collect::<Vec<_>>());
+        assert_eq!(memberships, [vec![ROOM], vec![]]);
+        assert_eq!(replicated.membership(ROOM, bob), Some((key(5), &kicked)));
+        assert_eq!(replicated.membership(RoomId::new(8), bob), None);
+    }
+
+    #[test]
+    fn founder_outranks_every_role() {
+        let mut state = ReplicatedState::default();
+        let ann = AccountId::new(1);
+        let bob = AccountId::new(2);
+        let cid = AccountId::new(3);
+        let value = Register::Room { key: key(1), founder: ann, name: "Tea".into() };
+        state.write(RegisterKey::Room(ROOM), value);
+        for who in [ann, bob] {
+            let value = Register::Role { key: key(2), rank: Rank::Op };
+            state.write(RegisterKey::Role(ROOM, who), value);
+        }
+        let ranks = [ann, bob, cid].map(|who| state.rank(ROOM, who));
+        assert_eq!(ranks, [Rank::Founder, Rank::Op, Rank::Member]);
+        assert_eq!(state.rank(RoomId::new(8), ann), Rank::Member);
+        assert_eq!(state.rooms().collect::<Vec<_>>(), [(ROOM, "Tea")]);
+        assert_eq!((state.count(), state.name(ROOM)), (1, Some("Tea")));
+        assert_eq!(state.winner(&RegisterKey::Role(ROOM, bob)), Some(key(2)));
+        assert_eq!(state.winner(&RegisterKey::Room(ROOM)), None);
+    }
+
+    #[test]
+    fn direct_conversation_has_two_parties_and_ends_with_last_message() {
+        let mut state = ReplicatedState::default();
+        let ann = AccountId::new(1);
+        let bob = AccountId::new(2);
+        let cid = AccountId::new(3);
+        let with = |state: &mut ReplicatedState, room, low, high| {
+            state.write(RegisterKey::Direct(room), Register::Direct { low, high });
+        };
+        let first = RoomId::new(8);
+        let second = RoomId::new(9);
+        with(&mut state, first, ann, bob);
+        with(&mut state, second, ann, cid);
+        let value = Register::Room { key: key(1), founder: ann, name: "Tea".into() };
+        state.write(RegisterKey::Room(ROOM), value);
+        assert_eq!(state.direct_with(first, ann), Some(bob));
+        assert_eq!(state.direct_with(first, bob), Some(ann));
+        assert_eq!(state.direct_with(first, cid), None);
+        assert_eq!(state.direct_with(ROOM, ann), None);
+        assert!(state.has_direct(first) && !state.has_direct(ROOM));
+        assert_eq!(state.directs(ann).collect::<Vec<_>>(), [first, second]);
+
+        state.set_sum(second, RoomChecksum { messages: 2, digest: 5 });
+        assert_eq!((state.sum(second).digest, state.sum(first)), (5, RoomChecksum::default()));
+        assert_eq!(state.sums_len(), 1);
+        let retained = state.without_empty_conversations();
+        assert!(!retained.has_direct(first) && retained.has_direct(second));
+        assert_eq!(retained.directs(ann).collect::<Vec<_>>(), [second]);
+        assert_eq!(retained.directs.len(), 2, "bob has none left");
+        assert_eq!((retained.count(), retained.name(ROOM)), (1, Some("Tea")));
+        state.set_sum(second, RoomChecksum::default());
+        assert_eq!((state.sums_len(), state.sums().count()), (0, 0), "all of it was erased");
+    }
+
+    #[test]
+    fn room_has_retention_policy_and_cutoff() {
+        let mut state = ReplicatedState::default();
+        assert_eq!((state.retention(ROOM), state.cutoff_ms(ROOM)), (None, 0));
+        let keep = Retention { age_ms: 5, messages: 6 };
+        state.write(RegisterKey::Keep(ROOM), Register::Keep { key: key(1), keep });
+        state.write(RegisterKey::Floor(ROOM), Register::Floor { ms: 77, key: key(2) });
+        let other = Register::Floor { ms: 5, key: key(3) };
+        state.write(RegisterKey::Floor(RoomId::new(1)), other);
+        assert_eq!((state.retention(ROOM), state.cutoff_ms(ROOM)), (Some(keep), 77));
+        let cutoffs: Vec<_> = state.cutoffs().collect();
+        assert_eq!(cutoffs, [(RoomId::new(1), 5, key(3)), (ROOM, 77, key(2))]);
+    }
+
+    #[test]
+    fn feature_register_is_found_by_subkey() {
+        let mut state = ReplicatedState::default();
+        let name = RegisterKey::Feature(3, ROOM, 9);
+        let ann = AccountId::new(1);
+        let value = |at, merge| Register::Feature { key: key(at), merge, value: vec![5], by: ann };
+        state.write(name, value(1, Merge::Last));
+        assert_eq!(state.feature(3, ROOM, 9), Some((&[5][..], ann)));
+        assert_eq!((state.feature(4, ROOM, 9), state.feature(3, ROOM, 8)), (None, None));
+        assert_eq!(state.winner(&name), Some(key(1)));
+        state.write(name, value(2, Merge::First));
+        assert_eq!(state.winner(&name), None, "none beats the first by being later");
+        assert_eq!(state.cutoffs().count(), 0);
+    }
+
+    #[test]
+    fn load_restores_registers_and_summaries() {
+        let topic = Register::Topic { key: key(1), text: "tea".into() };
+        let loaded = LoadedState {
+            registers: vec![(RegisterKey::Topic(ROOM), topic)],
+            sums: vec![(ROOM, RoomChecksum { messages: 3, digest: 9 })],
+            ..LoadedState::default()
+        };
+        let state = ReplicatedState::load(&loaded);
+        assert_eq!((state.topic(ROOM), state.sum(ROOM).messages), ("tea", 3));
+        assert_eq!(state.topic(RoomId::new(8)), "");
+    }
+
+    #[test]
+    fn founder_count_follows_each_room() {
+        let mut state = ReplicatedState::default();
+        let ann = AccountId::new(1);
+        let bob = AccountId::new(2);
+        for n in 0..3 {
+            let value = Register::Room { key: key(9), founder: ann, name: String::new() };
+            state.write(RegisterKey::Room(RoomId::new(n)), value);
+        }
+        // Bob turns out to have created one of them first.
+        let value = Register::Room { key: key(5), founder: bob, name: String::new() };
+        state.write(RegisterKey::Room(RoomId::new(0)), value);
+        assert_eq!((state.founded(ann), state.founded(bob), state.count()), (2, 1, 3));
+    }
+}

@@ -1,0 +1,66 @@
+//! What imported identities have besides their rooms: contact details, profiles and invitations.
+
+use std::iter::once;
+
+use chatty_protocol::features::admin::identities::IdentityContact;
+
+use super::ReplicatedState;
+use crate::chat::registers;
+use crate::chat::registers::TypedKey;
+use crate::types::id::AccountId;
+use crate::types::time::Key;
+
+impl ReplicatedState {
+    /// An identity's contact details.
+    pub fn identity_contact(&self, identity: AccountId) -> IdentityContact {
+        self.get(registers::identity_contact(identity)).unwrap_or_default()
+    }
+
+    /// Whether an identity is an active person's, and nobody holds it.
+    pub(crate) fn is_identity_claimable(&self, identity: AccountId) -> bool {
+        self.identity(identity).is_some_and(|profile| !profile.is_bot)
+            && self.identity_holder(identity).is_none()
+            && !self.identity_contact(identity).is_deactivated
+    }
+
+    /// Whether an identity was a guest or an external member in the chat that it came from.
+    pub(crate) fn was_guest(&self, identity: AccountId) -> bool {
+        self.has(registers::admits_external(identity.bits()))
+    }
+
+    /// Whether this email address was imported, and only for guests.
+    pub(crate) fn is_address_of_guest(&self, address: &str) -> bool {
+        let has_address = |identity: &AccountId| {
+            !address.is_empty()
+                && self.identity_contact(*identity).email.eq_ignore_ascii_case(address)
+        };
+        let mut identities =
+            self.identities_after(AccountId::new(0)).filter(has_address).peekable();
+        identities.peek().is_some() && identities.all(|identity| self.was_guest(identity))
+    }
+
+    /// The event that last assigned or unassigned an identity.
+    pub(crate) fn last_assignment(&self, identity: AccountId) -> Option<Key> {
+        self.winner(&registers::assignment(identity).raw())
+    }
+
+    /// The IDs of all personal invitations that were created for an identity.
+    pub(crate) fn invitations_for(&self, identity: AccountId) -> impl Iterator<Item = u128> {
+        self.identities.invitations.range((identity, 0)..=(identity, u128::MAX)).map(|(_, id)| *id)
+    }
+
+    /// A register of a profile, and whose it is. What an account has never set comes from its identities, so that
+    /// correcting a wrong assignment also takes back the name and the photo.
+    pub(crate) fn profile_source<V>(
+        &self,
+        account: AccountId,
+        register: impl Fn(AccountId) -> TypedKey<V>,
+    ) -> Option<AccountId> {
+        let is_inherited = |identity: &AccountId| {
+            !self.is_account_deleted(account)
+                && self.identity(*identity).is_some_and(|profile| !profile.is_bot)
+        };
+        let mut sources = once(account).chain(self.identities_of(account).filter(is_inherited));
+        sources.find(|source| self.has(register(*source)))
+    }
+}
