@@ -48,13 +48,13 @@ function build_machine() {
     readdirSync(at).map((name) => join(at, name)),
   );
   const flags = [`--remap-path-prefix=${registry}=.`, `--remap-path-prefix=${root}=.`].join("\x1f");
-  const args = "build --locked -p chatty-page --target wasm32-unknown-unknown --profile page".split(" ");
-  // Set for toolchains that have only the standard library's sources. See scripts/page.
+  const args = "build --locked -p chatty-page --target wasm32-unknown-unknown --profile web-app".split(" ");
+  // Set for toolchains that have only the standard library's sources. See scripts/web-app.
   const { CHATTY_BUILD_STD: parts } = process.env;
   if (parts) args.push(`-Zbuild-std=${parts}`);
   const env = { ...process.env, CARGO_ENCODED_RUSTFLAGS: flags };
   execFileSync("cargo", args, { cwd: root, stdio: "inherit", env });
-  const built = join(target, "wasm32-unknown-unknown/page/chatty_page.wasm");
+  const built = join(target, "wasm32-unknown-unknown/web-app/chatty_page.wasm");
   const strip = ["--remove-name-section", "--remove-producers-section"];
   run("wasm-bindgen", "--target", "web", ...strip, "--out-dir", machine, built);
   rmSync(join(machine, "chatty_page_bg.wasm.d.ts"));

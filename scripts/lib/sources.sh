@@ -16,13 +16,13 @@ digest() { sha256sum | cut -d' ' -f1; }
 # Hashes the names and contents of the listed files.
 hash_files() { (cd "$root" && xargs -0r sha256sum) | digest; }
 
-page_sources_hash() {
-  source_files Cargo.toml Cargo.lock web crates/{page,protocol,view} docs/use/user-guide.md docs/pictures |
+web_app_sources_hash() {
+  source_files Cargo.toml Cargo.lock web crates/{web-app,protocol,view} docs/use/user-guide.md docs/pictures |
     without '^web/(built|machine/|src/dev/|(vitest|eslint)\.config)|/tests/|tests\.rs$|\.test\.tsx?$' |
     grep -zE '^(Cargo|web/|crates/|docs/use/|docs/pictures/guide-)' | hash_files
 }
 
-# The line that `scripts/page build` stores in web/built.sha256.
-page_record() { echo "$1 $(source_files web/built | hash_files)"; } # SOURCES-HASH
+# The line that `scripts/web-app build` stores in web/built.sha256.
+web_app_record() { echo "$1 $(source_files web/built | hash_files)"; } # SOURCES-HASH
 
-is_committed_page_current() { grep -qsF "$(page_record "$(page_sources_hash)")" "$root/web/built.sha256"; }
+is_committed_web_app_current() { grep -qsF "$(web_app_record "$(web_app_sources_hash)")" "$root/web/built.sha256"; }

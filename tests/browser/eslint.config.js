@@ -1,4 +1,4 @@
-// `scripts/page test` lints this folder with the web app's rules.
+// `scripts/web-app test` lints this folder with the web app's rules.
 
 import rules, { globals } from "../../web/eslint.config.js";
 

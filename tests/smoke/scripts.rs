@@ -9,7 +9,7 @@ use chatty_tests::{TestCluster, programs, repository};
 /// file `broken` exists.
 const SETUP: &str = r#"
 cp -r "$REPOSITORY/scripts" .
-mkdir -p bin .cargo .config .github crates/{page,protocol,view} deploy docs/{use,pictures} simulations tests/publishing tools web/built
+mkdir -p bin .cargo .config .github crates/{web-app,protocol,view} deploy docs/{use,pictures} simulations tests/publishing tools web/built
 touch tests/packages.sh Cargo.toml Cargo.lock deny.toml .dockerignore Dockerfile README.md compose.yaml docs/use/user-guide.md calls
 printf '#!/bin/sh\necho "$*" >>calls\ntest ! -e broken\n' >bin/cargo
 chmod +x bin/cargo
@@ -150,9 +150,9 @@ fn packaging_refuses_an_outdated_web_app() {
     let load = "source scripts/lib/common.sh; source scripts/lib/sources.sh";
     for source in ["web/app.ts", "web/built/app.js", "crates/view/lib.rs", "docs/use/user-guide.md"]
     {
-        sandbox.ok(&format!("{load}; page_record $(page_sources_hash) >web/built.sha256"));
-        sandbox.ok(&format!("{load}; echo >>web/app.test.ts; is_committed_page_current"));
-        sandbox.fails(&format!("echo >>{source}; scripts/package"), "run scripts/page build");
+        sandbox.ok(&format!("{load}; web_app_record $(web_app_sources_hash) >web/built.sha256"));
+        sandbox.ok(&format!("{load}; echo >>web/app.test.ts; is_committed_web_app_current"));
+        sandbox.fails(&format!("echo >>{source}; scripts/package"), "run scripts/web-app build");
     }
 }
 
