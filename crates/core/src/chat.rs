@@ -18,6 +18,8 @@ pub mod scheduler;
 pub(crate) mod servers;
 pub(crate) mod calls;
 pub(crate) mod import;
+#[cfg(test)]
+pub(crate) mod tests;
 
 pub use import::{messages as imported_messages, rooms as room_import};
 pub use notifications::{email, push};

@@ -69,7 +69,7 @@ fn calls() -> io::Result<Vec<Call>> {
         "services/src",
         "server/src",
         "view/src",
-        "page/src",
+        "web-app/src",
     ] {
         for (_, source) in sources(folder)? {
             let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();

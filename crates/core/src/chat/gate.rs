@@ -14,6 +14,8 @@ mod permit;
 mod sessions;
 #[cfg(test)]
 mod tables;
+#[cfg(test)]
+pub(crate) mod tests;
 
 pub(crate) use chatty_protocol::features::apps::posting_only;
 pub(crate) use declaration::{Access, Audit, Handler, Needs, Scopes, scopes_of};

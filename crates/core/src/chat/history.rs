@@ -4,3 +4,5 @@ pub(crate) mod cache;
 pub(crate) mod positions;
 pub(crate) mod read_markers;
 pub(crate) mod retention;
+#[cfg(test)]
+mod tests;

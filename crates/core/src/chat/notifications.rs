@@ -6,6 +6,8 @@ pub(crate) mod activity;
 mod describe;
 pub mod email;
 pub mod push;
+#[cfg(test)]
+mod tests;
 
 use super::state::ReplicatedState;
 use crate::bugs::bug;

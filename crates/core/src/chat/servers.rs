@@ -8,3 +8,5 @@ pub(crate) mod listeners;
 pub(crate) mod problems;
 pub(crate) mod readiness;
 pub(crate) mod site_batch;
+#[cfg(test)]
+mod tests;

@@ -23,8 +23,6 @@ pub(crate) mod delivery;
 pub(crate) mod gateway;
 pub(crate) mod messages;
 pub(crate) mod restrictions;
-#[cfg(test)]
-mod tests;
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -42,9 +42,14 @@ impl Replica {
         self.node.append_change(now, seen, about, change).map_err(String::from)
     }
 
-    /// Read access to the rooms.
-    pub const fn state(&self) -> &ReplicatedState {
+    /// The rooms, accounts and settings on this server's disk.
+    pub const fn replicated_state(&self) -> &ReplicatedState {
         &self.chat.state
+    }
+
+    #[doc(hidden)]
+    pub const fn rooms(&self) -> &ReplicatedState {
+        self.replicated_state()
     }
 
     /// How many names were granted provisionally, without a response from every peer.

@@ -22,3 +22,5 @@ pub mod register;
 pub mod reset;
 pub mod second_factor;
 pub mod settings;
+#[cfg(test)]
+pub(crate) mod tests;

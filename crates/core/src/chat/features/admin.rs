@@ -18,5 +18,7 @@ pub mod roster;
 pub mod sites;
 pub mod server_list;
 pub mod suspend;
+#[cfg(test)]
+pub(crate) mod tests;
 
 pub use chatty_protocol::features::admin::tcp_addresses;

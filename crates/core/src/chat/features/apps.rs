@@ -9,12 +9,14 @@
 //! - `rooms.rs`: the rooms that an app creates
 //! - `own.rs`: the other requests of an app
 
-mod interact;
+pub(crate) mod interact;
 mod manage;
 mod own;
 pub(crate) mod recent;
 mod rooms;
 mod views;
+#[cfg(test)]
+mod tests;
 
 pub use chatty_protocol::features::app_views::*;
 pub use chatty_protocol::features::apps::*;

@@ -169,3 +169,6 @@ impl FeatureHandler for DeclineCall {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -8,3 +8,5 @@ pub mod removed;
 pub mod reports;
 pub(crate) mod roles;
 pub mod transfer;
+#[cfg(test)]
+pub(crate) mod tests;

@@ -8,6 +8,8 @@ pub(crate) mod read_image;
 pub(crate) mod update;
 pub(crate) mod visibility;
 pub(crate) mod watchers;
+#[cfg(test)]
+mod tests;
 
 use super::CommitContext;
 use crate::chat::registers::CUSTOM_EMOJI;

@@ -20,6 +20,8 @@ pub mod policy;
 pub(crate) mod set_retention;
 pub(crate) mod topic;
 pub mod webhooks;
+#[cfg(test)]
+mod tests;
 
 // The released paths of the flags.
 #[doc(hidden)]

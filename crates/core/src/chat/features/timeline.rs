@@ -22,3 +22,5 @@ pub mod signals;
 pub mod tagged;
 pub mod typing;
 pub mod urgent;
+#[cfg(test)]
+mod tests;

@@ -8,3 +8,5 @@ pub(crate) mod lifecycle;
 pub(crate) mod session_index;
 pub(crate) mod tokens;
 pub(crate) mod welcome;
+#[cfg(test)]
+mod tests;

@@ -13,3 +13,5 @@ pub(crate) mod pending;
 pub(crate) mod schedule;
 pub(crate) mod send_queue;
 pub(crate) mod subscriptions;
+#[cfg(test)]
+pub(crate) mod tests;

@@ -17,6 +17,8 @@ mod session;
 mod succession;
 pub(crate) mod users;
 mod visitors;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 

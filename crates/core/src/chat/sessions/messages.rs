@@ -11,3 +11,5 @@ pub(crate) mod mentions;
 pub(crate) mod recent;
 pub(crate) mod send;
 pub(crate) mod webhook;
+#[cfg(test)]
+pub(crate) mod tests;

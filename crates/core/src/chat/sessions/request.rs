@@ -18,3 +18,5 @@ pub(crate) mod stale_retries;
 pub(crate) mod uncommitted;
 pub(crate) mod verify;
 pub(crate) mod write;
+#[cfg(test)]
+mod tests;

@@ -10,6 +10,8 @@
 
 mod kinds;
 mod resend;
+#[cfg(test)]
+mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,0 +1,4 @@
+//! Tests of bans, admission and reports.
+
+pub(crate) mod access;
+mod reports;

@@ -1,0 +1,12 @@
+//! Tests of creating, naming and organising rooms.
+
+mod basics;
+mod creation;
+mod group_conversations;
+mod mode_updates;
+mod modes;
+mod naming;
+mod organising;
+mod paging;
+mod room_lists;
+mod webhooks;

@@ -1,0 +1,6 @@
+//! Tests of read markers, retention and compaction.
+
+mod compaction;
+mod long_term_reads;
+mod read_markers;
+mod retention;

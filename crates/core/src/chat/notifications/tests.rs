@@ -1,0 +1,4 @@
+//! Tests of alerts and pushes.
+
+mod alerts;
+mod push;

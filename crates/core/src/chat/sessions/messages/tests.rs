@@ -1,0 +1,5 @@
+//! Tests of sending messages.
+
+pub(crate) mod attention;
+mod send;
+mod unattended;
