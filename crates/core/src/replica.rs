@@ -30,9 +30,10 @@ mod sites;
 
 use std::sync::Arc;
 
+use chatty_protocol::features::account::reset::ResetLink;
+
 use crate::chat::Chat;
 use crate::chat::features::SINCE;
-use crate::chat::features::account::reset::ResetLink;
 use crate::chat::features::admin::{cluster_settings, health};
 use crate::chat::features::invite::LinkPreview;
 use crate::chat::servers::handover;

@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::time::Duration;
 
+use chatty_protocol::features::call::{Call, CallConnection, CallThrottled, JoinCall};
 pub(crate) use lists::{show_declined, watch};
 #[cfg(any(test, feature = "kit"))]
 pub use plan::MediaUse;
@@ -21,7 +22,6 @@ use routes::{Announcement, Route, Seat, Table};
 
 use crate::chat::Chat;
 use crate::chat::access::{Permission, is_removed};
-use crate::chat::features::call::{Call, CallConnection, CallThrottled, JoinCall};
 use crate::node::Node;
 use crate::store::Batch;
 use crate::types::call::{

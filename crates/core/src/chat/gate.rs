@@ -21,16 +21,16 @@ pub(crate) use chatty_protocol::features::apps::posting_only;
 pub(crate) use declaration::{Access, Audit, Handler, Needs, Scopes, scopes_of};
 pub(crate) use permit::{Joinable, Readable, Writable};
 
-use super::state::ReplicatedState;
+use super::sessions::request::context::RequestContext;
 use super::state::account_kinds::{Ability, AccountKind, not_a_person};
 use super::state::ownership::owner;
+use super::state::{Refusal, ReplicatedState};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Credential, Inactivity, Scope};
 use crate::chat::features::account::api_tokens;
 use crate::chat::features::account::reset::logout_reason;
 use crate::chat::features::account::settings::ignores;
-use crate::chat::features::{Refusal, RequestContext};
 use crate::text;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};

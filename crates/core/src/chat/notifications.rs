@@ -9,9 +9,10 @@ pub mod push;
 #[cfg(test)]
 mod tests;
 
+use chatty_protocol::features::account::notifications::Alert;
+
 use super::state::ReplicatedState;
 use crate::bugs::bug;
-use crate::chat::features::account::notifications::Alert;
 use crate::chat::features::account::push::end_subscription;
 use crate::chat::features::invite::uses::InvitationUses;
 use crate::chat::history::read_markers::ReadMarkers;

@@ -1,10 +1,12 @@
 //! What the HTTP API and the IRC gateway read outside their sessions. It checks access only where it says so.
 
+use chatty_protocol::features::account::certificate::Fingerprint;
+use chatty_protocol::features::account::login::LoggedIn;
+use chatty_protocol::features::members::lookup::User;
+
 use super::Replica;
 use crate::chat::access::{DirectoryVisibility, directory_visibility};
-use crate::chat::features::account::certificate::{self, Fingerprint};
-use crate::chat::features::account::login::LoggedIn;
-use crate::chat::features::members::lookup::User;
+use crate::chat::features::account::certificate;
 use crate::chat::sessions::gateway::users;
 use crate::types::id::{AccountId, Log, RoomId};
 

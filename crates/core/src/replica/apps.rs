@@ -1,8 +1,10 @@
 //! What the gateway for apps reads outside its sessions. None of it checks access.
 
+use chatty_protocol::features::apps::AppSocket;
+use chatty_protocol::features::room::policy::{Door, RoomRules};
+
 use super::Replica;
-use crate::chat::features::apps::{self, AppRequest, AppSocket};
-use crate::chat::features::room::policy::{Door, RoomRules};
+use crate::chat::features::apps::{self, AppRequest};
 use crate::chat::registers;
 use crate::chat::state::{modes, rules};
 use crate::types::id::{AccountId, RoomId};

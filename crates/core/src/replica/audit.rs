@@ -1,7 +1,9 @@
 //! Records the operator's commands in the audit log.
 
+use chatty_protocol::features::admin::audit::AuditAction;
+
 use super::Replica;
-use crate::chat::features::admin::audit::{AuditAction, Draft};
+use crate::chat::features::admin::audit::Draft;
 use crate::types::time::{Hlc, Now};
 
 impl Replica {

@@ -1,12 +1,14 @@
 //! What the operator's export needs besides the messages on disk.
 
+use chatty_protocol::features::profiles::{CustomEmoji, ImageId};
+use chatty_protocol::features::room::export::ExportStep;
+use chatty_protocol::features::room::export_details::{ExportDetails, ExportedUser};
+
 use super::Replica;
 use crate::chat::features::profiles::emoji::emoji_list;
-use crate::chat::features::profiles::{CustomEmoji, ImageId, images};
-use crate::chat::features::room::export::{ExportStep, export_step};
-use crate::chat::features::room::export_details::{
-    ExportDetails, ExportedUser, export_details, exported_user,
-};
+use crate::chat::features::profiles::images;
+use crate::chat::features::room::export::export_step;
+use crate::chat::features::room::export_details::{export_details, exported_user};
 use crate::types::id::{AccountId, EventId, RoomId};
 use crate::types::time::Now;
 

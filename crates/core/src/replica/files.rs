@@ -1,8 +1,10 @@
 //! Connects the driver's file storage to the [`FileLedger`] and to access control.
 
+use chatty_protocol::features::profiles::ImageId;
+
 use super::Replica;
 use crate::bugs::bug;
-use crate::chat::features::profiles::{ImageId, images};
+use crate::chat::features::profiles::images;
 use crate::chat::features::timeline::files::authorize_transfer;
 use crate::node::files::FileLedger;
 use crate::types::event::Identity;

@@ -5,12 +5,14 @@
 //! passes a [`MessagePlan`] of each message to
 //! [`Replica::import_messages`], oldest first, and finally waits until those are stored.
 
+use chatty_protocol::features::admin::audit::AuditAction;
+
 use super::Replica;
-use crate::chat::features::Refusal;
-use crate::chat::features::admin::audit::{AuditAction, Draft};
+use crate::chat::features::admin::audit::Draft;
 use crate::chat::import::messages::{ImportReport, MessagePlan, MessageWriter};
 use crate::chat::registers::IMPORTS_USED;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::node::Unwritable;
 use crate::node::import_log::ImportLog;

@@ -2,15 +2,17 @@
 //!
 //! Each is written only if its register has never been, so importing again undoes nothing that a user has changed.
 
+use chatty_protocol::features::account::favourites::FAVOURITES_MAX;
+use chatty_protocol::features::room::defaults::DEFAULT_ROOMS_MAX;
+use chatty_protocol::features::timeline::pins::{PINS_MAX, Place};
 use serde::{Deserialize, Serialize};
 
 use super::{ImportBlocked, Replica};
-use crate::chat::features::account::favourites::FAVOURITES_MAX;
 use crate::chat::features::profiles::emoji;
 use crate::chat::features::profiles::emoji::{EMOJI_MAX, emoji_named};
-use crate::chat::features::room::defaults::{DEFAULT_ROOMS_MAX, default_rooms};
+use crate::chat::features::room::defaults::default_rooms;
 use crate::chat::features::room::section;
-use crate::chat::features::timeline::pins::{PINS_MAX, Place, pin_count};
+use crate::chat::features::timeline::pins::pin_count;
 use crate::chat::notifications::activity;
 use crate::chat::registers;
 use crate::chat::registers::ACTIVITY_USED;

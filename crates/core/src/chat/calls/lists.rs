@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use chatty_protocol::features::call::{Call, CallDeclined, CallList, CallParticipant};
+
 use super::routes::{Route, Seat};
 use super::{is_allowed, is_enabled};
 use crate::chat::Chat;
 use crate::chat::access::Permission;
-use crate::chat::features::call::{Call, CallDeclined, CallList, CallParticipant};
 use crate::node::Node;
 use crate::types::call::StreamId;
 use crate::types::id::{AccountId, RoomId, SessionId};

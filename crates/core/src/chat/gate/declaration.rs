@@ -3,7 +3,9 @@
 use super::ChatRank;
 use crate::bugs::bug;
 use crate::chat::access::{Permission, Scope};
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, feature};
+use crate::chat::features::{FeatureHandler, TextField, feature};
+use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::state::Refusal;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Request;

@@ -20,7 +20,6 @@ mod room_history;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::chat::features::account::settings::{Setting, Settings};
 use crate::chat::{Chat, registers};
 use crate::io::{Output, Severity};
 use crate::node::Node;
@@ -32,6 +31,7 @@ use crate::types::text::HighlightIndex;
 use crate::types::time::{Key, Now};
 use crate::wire::session::Line;
 
+use chatty_protocol::features::account::settings::{Setting, Settings};
 pub(crate) use reader::Reader;
 pub(crate) use room_history::Unread;
 use room_history::{HistoryChange, MESSAGES_MAX, MessageSummary, RoomHistory, summarize};

@@ -14,10 +14,11 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use chatty_protocol::features::profiles::UserStatus;
+
 use crate::bugs::bug;
 use crate::chat::features::admin::audit;
 use crate::chat::features::moderation::reports;
-use crate::chat::features::profiles::UserStatus;
 use crate::chat::registers::STATUS_FIELD;
 use crate::chat::sessions::request::write::Author;
 use crate::chat::state::{ReplicatedState, modes};

@@ -10,19 +10,18 @@ mod plan;
 mod repair;
 mod write;
 
+use chatty_protocol::features::timeline::annotations::REACTIONS_MAX;
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::features::timeline::annotations::REACTIONS_MAX;
 use crate::node::Node;
 use crate::store::{Committed, Entry, Outcome};
 use crate::types::annotation::{Annotation, AnnotationKind, check_reaction};
 use crate::types::event::{Body, Change, Event, Identity, MENTIONS_MAX, Msg, TrailingFields};
 use crate::types::extension::Extensions;
 use crate::types::id::{AccountId, EventId, Mid};
-use crate::types::message::EditTrailer;
-use crate::types::message::{Extras, MessageDetails};
+use crate::types::message::{EditTrailer, Extras, MessageDetails};
 use crate::types::message_style::Manner;
 use crate::types::note::MessageNote;
 use crate::types::time::{Hlc, Now};

@@ -12,11 +12,12 @@ pub(crate) mod watchers;
 
 use std::sync::Arc;
 
-use crate::chat::features::Refusal;
-use crate::chat::features::account::settings::{Setting, settings_of};
+use chatty_protocol::features::account::settings::Setting;
+
+use crate::chat::features::account::settings::settings_of;
 use crate::chat::history::read_markers::ReadMarkers;
 use crate::chat::sessions::request::write::Author;
-use crate::chat::state::ReplicatedState;
+use crate::chat::state::{Refusal, ReplicatedState};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::Query;

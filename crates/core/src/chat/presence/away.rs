@@ -5,10 +5,11 @@
 //! from clients, including returns, which a disconnected server would have missed. A new link can
 //! also deliver stale events, so each has a timestamp.
 
+use chatty_protocol::features::members::activity::UserChange;
+use chatty_protocol::features::members::away::AWAY_BYTES_MAX;
+
 use crate::chat::Chat;
 use crate::chat::accounts::cache::AccountCache;
-use crate::chat::features::members::activity::UserChange;
-use crate::chat::features::members::away::AWAY_BYTES_MAX;
 use crate::chat::sessions::gateway::GatewayContext;
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId};

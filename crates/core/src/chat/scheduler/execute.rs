@@ -1,17 +1,18 @@
 //! Executes the plans that the scheduler has found to be due.
 
+use chatty_protocol::features::timeline::plans::{NotSent, PlansChanged};
+
 use super::{LATE_MAX_MS, Pass, TURN_MS, WAIT_MAX_MS};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{Credential, Scope, check_active};
 use crate::chat::accounts::DeviceAccess;
-use crate::chat::features::Refusal;
-use crate::chat::features::timeline::plans::{NotSent, PlansChanged};
 use crate::chat::features::timeline::previews;
 use crate::chat::gate::{Writable, check_credential};
 use crate::chat::notifications::{Notifiers, activity, push};
 use crate::chat::sessions::messages::attention::Draft;
 use crate::chat::sessions::messages::mentions::with_current_nicks;
+use crate::chat::state::Refusal;
 use crate::chat::state::logins::Generation;
 use crate::node::Node;
 use crate::store::Committed;

@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
+use chatty_protocol::features::majority::MajorityStatus;
+
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::features::majority::MajorityStatus;
 use crate::chat::servers::ephemeral;
 use crate::chat::sessions::gateway::replay;
 use crate::chat::sessions::restrictions;

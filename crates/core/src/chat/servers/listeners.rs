@@ -4,7 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::chat::features::admin::tcp_addresses::TcpAddresses;
+use chatty_protocol::features::admin::tcp_addresses::TcpAddresses;
+
 use crate::config::Members;
 use crate::types::id::{AccountId, RoomId, ServerName};
 use crate::types::secret_link::main_web_address;

@@ -18,9 +18,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::is_restricted;
-use crate::chat::features::durability::{
-    ChangeStatus, Dependents, RESTRICTED_NAMES_MAX, UnreplicatedRestriction,
-};
 use crate::chat::registers::AUDIT;
 use crate::chat::state::ReplicatedState;
 use crate::node::Node;
@@ -30,6 +27,9 @@ use crate::types::event::{Change, Event, Kick, Role};
 use crate::types::id::{AccountId, Log, Mid, RoomId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::wire::session::Level;
+use chatty_protocol::features::durability::{
+    ChangeStatus, Dependents, RESTRICTED_NAMES_MAX, UnreplicatedRestriction,
+};
 use kinds::RestrictionKind;
 use resend::{Contents, WaitingResend};
 

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::chat::features::account::settings::{Setting, Settings};
+use chatty_protocol::features::account::settings::{Setting, Settings};
+
 use crate::types::id::{AccountId, RoomId};
 use crate::types::text::HighlightIndex;
 

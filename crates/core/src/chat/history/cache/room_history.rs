@@ -2,11 +2,12 @@
 
 use std::collections::VecDeque;
 
-use super::Reader;
-use crate::bugs::bug;
-use crate::chat::features::timeline::conversations::{
+use chatty_protocol::features::timeline::conversations::{
     LastMessage, PREVIEW_BYTES_MAX, UNREAD_COUNT_MAX,
 };
+
+use super::Reader;
+use crate::bugs::bug;
 use crate::chat::state::read_state::ReadState;
 use crate::types::content::{Kind, kind_of};
 use crate::types::event::Body;

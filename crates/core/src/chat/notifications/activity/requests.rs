@@ -2,25 +2,25 @@
 
 use std::sync::Arc;
 
-use chatty_protocol::features::timeline::activity::{ActivityPageFields, ThreadSummaryFields};
+use chatty_protocol::features::FeatureUpdate as _;
+use chatty_protocol::features::timeline::activity::{
+    ActivityItem, ActivityPageFields, GetThreads, ITEMS_MAX, ListActivity, REPLIERS_NAMED,
+    ThreadSummaries, ThreadSummaryFields,
+};
+use chatty_protocol::features::timeline::flags::{CHANGES_MAX, FlagChange, MarkAllRead, SetFlags};
 
 use super::{NewFlag, all_read, begin_using, query, thread_read, unmark, write_flags};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::admin::audit::AuditFilter;
-use crate::chat::features::timeline::activity::{
-    ActivityItem, GetThreads, ITEMS_MAX, ListActivity, REPLIERS_NAMED, ThreadSummaries,
-};
-use crate::chat::features::timeline::flags::{CHANGES_MAX, FlagChange, MarkAllRead, SetFlags};
-use crate::chat::features::{FeatureUpdate as _, Refusal, RequestContext};
-use crate::chat::gate::Audit;
-use crate::chat::gate::Readable;
+use crate::chat::gate::{Audit, Readable};
 use crate::chat::registers::FLAG;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
-use crate::chat::sessions::request::context::MessageLookup;
+use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::refusal;
+use crate::chat::state::Refusal;
 use crate::node::Node;
 use crate::store::activity::{Detail, FoundActivity};
 use crate::store::is_retained;

@@ -7,16 +7,16 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 use std::time::Duration;
 
+use chatty_protocol::features::timeline::activity::{
+    ActivityUpdate, ITEMS_MAX, MarkedUnread, RoomActivity, UnreadItem,
+};
+
 use super::recent::RecentFlags;
 use super::{all_read, begin_using, has_begun, query, unmark, write_flags};
 use crate::bugs::bug;
-use crate::chat::Chat;
-use crate::chat::features::RequestContext;
-use crate::chat::features::timeline::activity::{
-    ActivityUpdate, ITEMS_MAX, MarkedUnread, RoomActivity, UnreadItem,
-};
 use crate::chat::presence::NOTIFIED;
-use crate::chat::registers as kinds;
+use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::{Chat, registers as kinds};
 use crate::io::{Output, Severity};
 use crate::node::Node;
 use crate::store::activity::{ActivityKind, Detail, EVERYONE, FoundActivity};

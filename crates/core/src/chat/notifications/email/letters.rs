@@ -1,19 +1,19 @@
 //! The emails that a request causes. They wait in the memory of the server that handled it, and a user whose email is lost
 //! with that server asks again.
 
+use chatty_protocol::features::account::reset::ResetTarget;
 use serde::Serialize;
 
 use super::{Draft, EmailContent, Job};
-use crate::chat::features::RequestContext;
 use crate::chat::features::account::email::forgot::reset_secret;
 use crate::chat::features::account::email::{
     CONFIRMATIONS, confirmed_address, email_preferences, pending_address,
 };
-use crate::chat::features::account::reset::ResetTarget;
 use crate::chat::features::invite::email::inviter;
 use crate::chat::features::profiles::profile::user_profile;
 use crate::chat::notifications::Context;
 use crate::chat::registers::values::StoredAddress;
+use crate::chat::sessions::request::context::RequestContext;
 use crate::types::id::{AccountId, Mid};
 use crate::types::secret::Secret;
 use crate::types::to_bytes;

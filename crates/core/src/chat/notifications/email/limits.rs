@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::letters::LETTERS_MAX;
-use crate::chat::features::{Refusal, RequestContext};
+use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::rate_limit::TokenBucket;
+use crate::chat::state::Refusal;
 use crate::text;
 use crate::types::id::AccountId;
 use crate::types::token::AddressHash;

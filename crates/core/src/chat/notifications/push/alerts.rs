@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Pushes;
-use super::RECHECK_DELAY;
+use chatty_protocol::features::account::notifications::Alert;
+
 use super::rules::{Medium, Message, Reason};
-use crate::chat::features::account::notifications::Alert;
-use crate::chat::notifications::Context;
-use crate::chat::notifications::Effect;
+use super::{Pushes, RECHECK_DELAY};
+use crate::chat::notifications::{Context, Effect};
 use crate::node::Node;
 use crate::types::event::Identity;
 use crate::types::id::AccountId;

@@ -4,9 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use chatty_protocol::features::account::settings::Setting;
+
 use super::rules::Message;
 use crate::chat::features::account::push::{notifies_all_by_default, notify_all_rooms};
-use crate::chat::features::account::settings::{Setting, settings_of};
+use crate::chat::features::account::settings::settings_of;
 use crate::chat::registers::PUSH_SUBSCRIPTION;
 use crate::chat::state::ReplicatedState;
 use crate::store::LoadedState;

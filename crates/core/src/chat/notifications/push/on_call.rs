@@ -1,13 +1,15 @@
 //! Whom a webhook's alerts page now, and whether those people can be reached.
 
+use chatty_protocol::features::account::settings::Setting;
+use chatty_protocol::features::room::paging::{Fallback, Reach};
+
 use super::Pushes;
 use crate::chat::Chat;
 use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::features::account::ntfy;
 use crate::chat::features::account::push::subscriptions;
-use crate::chat::features::account::settings::{Setting, settings_of};
-use crate::chat::features::room::paging::{Fallback, Reach};
+use crate::chat::features::account::settings::settings_of;
 use crate::chat::notifications::Context;
 use crate::chat::presence::Presence;
 use crate::chat::sessions::rooms::live_access::LiveAccess;

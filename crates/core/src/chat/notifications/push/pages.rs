@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use chatty_protocol::features::account::notifications::Alert;
 use chatty_protocol::types::push::PushFields;
 
 use super::notices::{Notice, Notices};
@@ -15,7 +16,6 @@ use super::open_alerts::{OpenAlert, Source};
 use super::reminders::{INTERVAL_MS, LAST_ROUND};
 use super::{IN_FLIGHT_MAX, Pushes, RETRY_DELAY, rank_delay};
 use crate::bugs::bug;
-use crate::chat::features::account::notifications::Alert;
 use crate::chat::features::account::push::subscriptions;
 use crate::chat::notifications::describe::{Description, describe};
 use crate::chat::notifications::{Context, Effect};

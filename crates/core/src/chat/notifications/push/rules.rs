@@ -1,5 +1,7 @@
 //! Whether a message notifies a user, judged by the state at that moment. Pushes, alerts and emails share this rule.
 
+use chatty_protocol::features::account::settings::{Setting, Settings};
+
 use super::interests::Interests;
 use super::reminders::LATE_MAX_MS;
 use super::{AGE_MAX_MS, alerts};
@@ -7,7 +9,7 @@ use crate::bugs::bug;
 use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::account::notifications::preferences_of;
 use crate::chat::features::account::push::notifies_all;
-use crate::chat::features::account::settings::{Setting, Settings, settings_of};
+use crate::chat::features::account::settings::settings_of;
 use crate::chat::notifications::Context;
 use crate::chat::notifications::email::missed;
 use crate::store::is_retained;

@@ -1,5 +1,6 @@
 //! What all ways to log in share: storing a device, changing a credential, and issuing the token.
 
+use chatty_protocol::features::FeatureUpdate as _;
 use serde::Serialize;
 
 use crate::chat::accounts::{
@@ -7,11 +8,11 @@ use crate::chat::accounts::{
 };
 use crate::chat::features::account::approval::Approvals;
 use crate::chat::features::account::second_factor::CodeGuard;
-use crate::chat::features::{FeatureUpdate as _, Refusal};
 use crate::chat::registers::{SECOND_FACTOR, Trailing, TypedKey};
 use crate::chat::sessions::connect::tokens::logged_in;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::Refusal;
 use crate::chat::state::logins::Generation;
 use crate::chat::{Chat, registers};
 use crate::store::register::RegisterKey;

@@ -8,14 +8,14 @@
 //! Guessing does not reveal which names have a password: a name without one takes as long and costs
 //! as many attempts.
 
+use chatty_protocol::features::FeatureUpdate as _;
+use chatty_protocol::features::account::login::LoginWithCode;
+
 use super::throttle::Familiar;
-use crate::chat::Chat;
 use crate::chat::features::account::app_passwords;
-use crate::chat::features::account::login::LoginWithCode;
 use crate::chat::features::account::login::with_code::complete_login;
 use crate::chat::features::account::register::check_device;
 use crate::chat::features::admin::audit::AuditFilter;
-use crate::chat::features::{self, FeatureUpdate as _};
 use crate::chat::gate::Handler;
 use crate::chat::sessions::auth::login_cache::PasswordProof;
 use crate::chat::sessions::connect::tokens::logged_in;
@@ -23,6 +23,7 @@ use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::{BUSY_MS, RequestRejection, busy, refusal};
 use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size};
+use crate::chat::{Chat, features};
 use crate::io::{PasswordDone, PasswordWork, Severity};
 use crate::node::Node;
 use crate::text;

@@ -10,11 +10,11 @@ use std::collections::BTreeMap;
 
 use super::credentials::PasswordCheck;
 use crate::bugs::bug;
-use crate::chat::features::Refusal;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::uncommitted::Uncommitted;
 use crate::chat::sessions::request::write::RegisterWrite;
 use crate::chat::sessions::{Session, Sessions};
+use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::io::PasswordDone;
 use crate::node::Node;

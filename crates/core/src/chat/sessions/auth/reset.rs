@@ -1,14 +1,14 @@
 //! What requests before the attach need from their server: password resets, whose rules are in
 //! [`crate::chat::features::reset`], and name checks.
 
+use chatty_protocol::features::account::reset::ResetLink;
 use serde::Serialize;
 
-use crate::chat::features::Refusal;
-use crate::chat::features::account::reset::ResetLink;
 use crate::chat::registers::values::StoredLink;
 use crate::chat::registers::{Trailing, TypedKey};
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::types::id::{AccountId, EventId, Mid};

@@ -1,9 +1,10 @@
 //! Session tokens: a sealed record of what a client has seen and written, so that the next server
 //! knows what it must have first.
 
+use chatty_protocol::features::account::login::LoggedIn;
+
 use crate::chat::Chat;
 use crate::chat::access::Credential;
-use crate::chat::features::account::login::LoggedIn;
 use crate::chat::sessions::Session;
 use crate::node::Node;
 use crate::types::id::{AccountId, SessionId};

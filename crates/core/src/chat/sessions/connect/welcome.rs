@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use chatty_protocol::features::room::naming::DELETED_REASON;
+
 use super::attach::{Attaching, NickIntent, Stage};
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::admin::sites::sites_update;
 use crate::chat::features::moderation::removed::removed_because;
-use crate::chat::features::room::naming::DELETED_REASON;
 use crate::chat::sessions::gateway::GatewayContext;
 use crate::chat::sessions::request::refuse::SESSION;
 use crate::chat::sessions::{OpenRoom, Phase, Session, restrictions};

@@ -18,9 +18,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use chatty_protocol::features::FeatureUpdate;
+use chatty_protocol::features::account::settings::Setting;
+
 use crate::chat::Chat;
-use crate::chat::features::FeatureUpdate;
-use crate::chat::features::account::settings::Setting;
 use crate::chat::features::room::group::is_named_by_members;
 use crate::chat::history::cache::Reader;
 use crate::chat::sessions::Sessions;

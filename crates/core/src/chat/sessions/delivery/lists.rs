@@ -3,9 +3,10 @@
 //! Each requires a full scan, so all share one server-wide rate limit on entries. Each is split
 //! into items that fit a frame.
 
+use chatty_protocol::features::FeatureUpdate as _;
+
 use crate::chat::Chat;
 use crate::chat::access::{self, DirectoryVisibility};
-use crate::chat::features::FeatureUpdate as _;
 use crate::chat::features::admin::file_status::file_status;
 use crate::chat::features::admin::sites::network_status;
 use crate::chat::sessions::Phase;

@@ -6,10 +6,11 @@
 
 use std::collections::BTreeMap;
 
+use chatty_protocol::features::timeline::annotations::MessagesStale;
+use chatty_protocol::features::{FeatureUpdate as _, Numbered as _};
+
 use super::fanout::AddressedEntry;
 use crate::bugs::bug;
-use crate::chat::features::timeline::annotations::MessagesStale;
-use crate::chat::features::{FeatureUpdate as _, Numbered as _};
 use crate::chat::registers::ERASED_ACCOUNT;
 use crate::chat::sessions::Sessions;
 use crate::chat::{Chat, registers};
@@ -18,8 +19,7 @@ use crate::store::register::RegisterKey;
 use crate::store::search::Found;
 use crate::store::{Entry, Outcome, Rows};
 use crate::types::annotation::AnnotationKind;
-use crate::types::event::Event;
-use crate::types::event::Identity;
+use crate::types::event::{Event, Identity};
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::message::{Annotations, MessageUpdate};
 use crate::types::time::Now;

@@ -8,13 +8,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::chat::Chat;
-use crate::chat::features::admin::server_list::{ServersUpdate, servers_update};
+use chatty_protocol::features::admin::server_list::ServersUpdate;
+
+use crate::chat::features::admin::server_list::servers_update;
 use crate::chat::features::admin::sites::sites_update;
 use crate::chat::features::profiles::watchers::{self, PeopleWatchers};
-use crate::chat::features::{self, Refusal};
 use crate::chat::gate::Readable;
 use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::state::Refusal;
+use crate::chat::{Chat, features};
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Now, Time};

@@ -5,13 +5,13 @@
 
 use std::collections::BTreeSet;
 
+use chatty_protocol::features::members::activity::{RoomEntered, UserChange, UserChanged};
+use chatty_protocol::features::members::lookup::{Privileges, User};
 use chatty_protocol::features::room::policy::{Listing, RoomRules};
 
 use super::GatewayContext;
 use super::users::user;
 use crate::chat::accounts::NAME;
-use crate::chat::features::members::activity::{RoomEntered, UserChange, UserChanged};
-use crate::chat::features::members::lookup::{Privileges, User};
 use crate::chat::registers::{ACCOUNT, ASSIGNMENT, IMPORTED_ROOM, ROOM};
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
 use crate::chat::sessions::request::write::Author;

@@ -5,10 +5,12 @@
 
 use std::collections::BTreeSet;
 
+use chatty_protocol::features::account::positions::{Cursor, ReplayEnd};
+use chatty_protocol::features::account::settings::{Setting, Settings};
+
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::features::account::positions::{Cursor, ReplayEnd};
-use crate::chat::features::account::settings::{Setting, Settings, settings_of};
+use crate::chat::features::account::settings::settings_of;
 use crate::chat::history::positions;
 use crate::chat::history::positions::PositionKey;
 use crate::chat::registers::values::Position;

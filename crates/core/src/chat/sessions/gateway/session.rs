@@ -1,13 +1,14 @@
 //! A gateway session's attach, synchronization and end.
 
+use chatty_protocol::features::account::gateway::StartGateway;
+use chatty_protocol::features::members::profile::Profile;
+
 use super::activity::channels_of;
 use super::{GATEWAYS_FROM, GatewayContext, Gateways};
 use crate::chat::access;
-use crate::chat::features::Refusal;
-use crate::chat::features::account::gateway::StartGateway;
-use crate::chat::features::members::profile::Profile;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::{Phase, Session};
+use crate::chat::state::Refusal;
 use crate::io::Output;
 use crate::types::id::{RoomId, SessionId};
 use crate::types::strings::name::fold;

@@ -3,11 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use chatty_protocol::features::members::activity::UserChange;
+use chatty_protocol::features::members::lookup::{User, UserCounts};
+use chatty_protocol::features::members::profile::Profile;
+
 use super::GatewayContext;
 use crate::chat::accounts::cache::AccountCache;
-use crate::chat::features::members::activity::UserChange;
-use crate::chat::features::members::lookup::{User, UserCounts};
-use crate::chat::features::members::profile::Profile;
 use crate::chat::presence::Presence;
 use crate::chat::{Chat, access};
 use crate::types::id::{AccountId, RoomId};

@@ -6,19 +6,19 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use chatty_protocol::features::members::activity::UserChange;
+
 use super::notices::Notice;
 use super::{GatewayContext, Progress};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Permission};
-use crate::chat::features::Refusal;
 use crate::chat::features::admin::suspend;
-use crate::chat::features::members::activity::UserChange;
 use crate::chat::sessions::auth::nick_claims::nick_taken;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, busy, refusal};
-use crate::chat::state::members;
 use crate::chat::state::visitors::{NameClaim, Visit, Visitor, VisitorTrace};
+use crate::chat::state::{Refusal, members};
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::id::{AccountId, EventId, Origin, RoomId, SessionId};

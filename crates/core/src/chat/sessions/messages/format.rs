@@ -1,7 +1,8 @@
 //! Chooses between the forms of format 7 and those of 0.4.0, which would drop extensions and miss the new votes.
 
-use crate::chat::features::{Refusal, RequestContext};
+use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::write::Author;
+use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::types::annotation::AnnotationKind;

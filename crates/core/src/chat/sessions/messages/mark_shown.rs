@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 
 use crate::chat::Chat;
-use crate::chat::features::Refusal;
 use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::state::Refusal;
 use crate::store::register::RegisterKey;
 use crate::types::event::{Body, Mark};
 use crate::types::id::{RoomId, SessionId};

@@ -10,12 +10,12 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
 use std::time::Duration;
 
+use chatty_protocol::features::room::policy::{Door, RoomRules};
+
 use super::acks::AckWaiter;
 use super::attention::Draft;
 use super::recent::{KnownMessage, MidLookup};
 use crate::bugs::bug;
-use crate::chat::features::Refusal;
-use crate::chat::features::room::policy::{Door, RoomRules};
 use crate::chat::features::timeline::{files, previews};
 use crate::chat::sessions::delivery::message_updates::update_item;
 use crate::chat::sessions::request::change_acks;
@@ -24,7 +24,7 @@ use crate::chat::sessions::request::inbox::RequestState;
 use crate::chat::sessions::request::rate_limit::{NEW_CONVERSATION, ROOM_MENTION};
 use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
 use crate::chat::sessions::restrictions;
-use crate::chat::state::Naming;
+use crate::chat::state::{Naming, Refusal};
 use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::store::is_before_cutoff;

@@ -1,6 +1,8 @@
 //! Sending a webhook's message. Its session has no account, and the room's rules on who can post
 //! don't apply, because a moderator created the webhook.
 
+use chatty_protocol::features::room::webhooks::{PostWebhook, RetryIds};
+
 use super::acks::AckWaiter;
 use super::attention::Draft;
 use super::recent::MidLookup;
@@ -9,11 +11,11 @@ use crate::types::content::Kind;
 
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::features::Refusal;
-use crate::chat::features::room::webhooks::{PostWebhook, RetryIds, StoredWebhook};
+use crate::chat::features::room::webhooks::StoredWebhook;
 use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::chat::sessions::request::refuse::{RequestRejection, busy, refusal};
+use crate::chat::state::Refusal;
 use crate::store::{Query, is_before_cutoff};
 use crate::text;
 use crate::types::event::{Body, Identity, Msg};

@@ -1,13 +1,14 @@
 //! Tells clients how durable their changes are: see [`ChangeStatus`].
 
+use chatty_protocol::features::account::positions::{ReadTime, SaveCursor};
+use chatty_protocol::features::account::push::SubscribePush;
+use chatty_protocol::features::durability::{ChangeLost, ChangeStatus};
+use chatty_protocol::features::{Feature as _, FeatureUpdate as _};
+
 use super::context::RequestContext;
 use super::missing_changes::EndedWait;
 use crate::bugs::bug;
 use crate::chat::Chat;
-use crate::chat::features::account::positions::{ReadTime, SaveCursor};
-use crate::chat::features::account::push::SubscribePush;
-use crate::chat::features::durability::{ChangeLost, ChangeStatus};
-use crate::chat::features::{Feature as _, FeatureUpdate as _};
 use crate::chat::sessions::messages::acks::AckWaiter;
 use crate::chat::sessions::{Sessions, restrictions};
 use crate::node::Node;

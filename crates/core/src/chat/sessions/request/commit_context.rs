@@ -5,13 +5,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use chatty_protocol::features::{FeatureUpdate, fixed_texts};
 use serde::de::DeserializeOwned;
 
 use crate::bugs::bug;
 use crate::chat::features::account::approval::Approvals;
 use crate::chat::features::admin::cluster_settings;
 use crate::chat::features::profiles::watchers::PeopleWatchers;
-use crate::chat::features::{FeatureUpdate, fixed_texts};
 use crate::chat::registers::Audience;
 use crate::chat::sessions::gateway::{GatewayContext, replay};
 use crate::chat::sessions::rooms::dependents::Reach;

@@ -4,13 +4,13 @@
 
 use std::sync::Arc;
 
+use chatty_protocol::features::Open;
 use serde::Serialize;
 
 use super::disk_reads::ReadPurpose;
 use super::uncommitted::UncommittedKick;
 use crate::chat::access::{self, BanRemaining, Denied, Permission, Removal, Scope};
 use crate::chat::features::admin::audit::{AuditFilter, describe_event};
-use crate::chat::features::{Open, Refusal};
 use crate::chat::gate::Readable;
 use crate::chat::history::retention::write_cutoff;
 use crate::chat::presence::Presence;
@@ -19,8 +19,8 @@ use crate::chat::sessions::PAGE_BYTES_MAX;
 use crate::chat::sessions::delivery::lists::{ListEntry, split_into_chunks};
 use crate::chat::sessions::delivery::pending::PendingResponse;
 use crate::chat::sessions::request::write::{Author, RegisterWrite};
-use crate::chat::state::ReplicatedState;
 use crate::chat::state::bans::AddressBan;
+use crate::chat::state::{Refusal, ReplicatedState};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::register::RegisterKey;

@@ -3,17 +3,20 @@
 
 use std::collections::BTreeMap;
 
+use chatty_protocol::features::admin::audit::ReadAuditLog;
+use chatty_protocol::features::admin::cluster_settings::ErasureWarning;
+use chatty_protocol::features::{FeatureUpdate as _, Open};
+
 use super::context::MessageLookup;
 use super::dispatch::request_id;
 use super::refuse::{BUSY_MS, busy, refusal};
 use super::search::PendingSearch;
 use super::verify::Verifying;
 use crate::chat::Chat;
-use crate::chat::features::admin::audit::{self, ReadAuditLog};
-use crate::chat::features::admin::cluster_settings::ErasureWarning;
+use crate::chat::features::admin::audit;
+use crate::chat::features::feature;
 use crate::chat::features::profiles::read_image;
 use crate::chat::features::timeline::compare::Comparison;
-use crate::chat::features::{FeatureUpdate as _, Open, feature};
 use crate::chat::notifications::activity::requests::PendingActivity;
 use crate::chat::sessions::Sessions;
 use crate::chat::sessions::auth::login::PendingLogin;

@@ -4,29 +4,30 @@
 //! A request is checked once, against this server's durable state. Other servers do not check it
 //! again.
 
+use chatty_protocol::features::account::gateway::{Quit, Synchronize};
+use chatty_protocol::features::account::login::{Login, LoginWithCode};
+use chatty_protocol::features::account::positions::SaveCursor;
+use chatty_protocol::features::apps::SendAsApp;
+use chatty_protocol::features::timeline::files::SendFile;
+use chatty_protocol::features::timeline::replies::SendReply;
+use chatty_protocol::features::timeline::tagged::SendTagged;
+use chatty_protocol::features::timeline::urgent::SendMessage;
+use chatty_protocol::features::{Effect, Feature as _};
+
 use super::context::{MessageLookup, RequestContext};
 use super::disk_reads::ReadPurpose;
 use super::inbox::Queued;
 use super::refuse::{BUSY_MS, busy, refusal};
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::access::Scope;
-use crate::chat::features;
-use crate::chat::features::account::gateway::{Quit, Synchronize};
-use crate::chat::features::account::login::{Login, LoginWithCode};
-use crate::chat::features::account::positions::SaveCursor;
 use crate::chat::features::admin::audit::AuditFilter;
-use crate::chat::features::apps::SendAsApp;
-use crate::chat::features::timeline::files::SendFile;
-use crate::chat::features::timeline::replies::SendReply;
-use crate::chat::features::timeline::tagged::SendTagged;
-use crate::chat::features::timeline::urgent::SendMessage;
-use crate::chat::features::{Effect, Feature as _, feature};
+use crate::chat::features::feature;
 use crate::chat::gate::{Handler, scopes_of};
 use crate::chat::servers::availability;
 use crate::chat::sessions::connect::admission::is_invitation;
 use crate::chat::sessions::messages::recent::MidLookup;
 use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size};
+use crate::chat::{Chat, features};
 use crate::io::Output;
 use crate::node::Node;
 use crate::store::Query;

@@ -3,11 +3,13 @@
 //! Every client gets a [`Refused`] with the closest first-release code. Clients that can decode it
 //! first get the code of its text and the exact reason, if it has those.
 
+use chatty_protocol::features::FeatureUpdate as _;
+use chatty_protocol::features::refusal_detail::RefusalDetail;
+use chatty_protocol::features::text_code::TextCode;
+
 use crate::chat::Chat;
-use crate::chat::features::refusal_detail::RefusalDetail;
-use crate::chat::features::text_code::TextCode;
-use crate::chat::features::{FeatureUpdate as _, Refusal};
 use crate::chat::sessions::Session;
+use crate::chat::state::Refusal;
 use crate::node::Node;
 use crate::types::id::{RequestId, SessionId};
 use crate::types::translatable::Text;

@@ -6,7 +6,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use chatty_protocol::features::timeline::search::SearchResultsFields;
+use chatty_protocol::features::FeatureUpdate as _;
+use chatty_protocol::features::timeline::search::{
+    HITS_MAX, Search, SearchHit, SearchResultsFields,
+};
 
 use super::context::RequestContext;
 use super::disk_reads::ReadPurpose;
@@ -16,10 +19,9 @@ use crate::chat::access::{DirectoryVisibility, Permission, directory_visibility}
 use crate::chat::features::members::authors::{self, Authors};
 use crate::chat::features::room::imported_direct::readable_history;
 use crate::chat::features::room::webhooks;
-use crate::chat::features::timeline::search::{HITS_MAX, Search, SearchHit};
-use crate::chat::features::{FeatureUpdate as _, Refusal};
 use crate::chat::gate::Readable;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
+use crate::chat::state::Refusal;
 use crate::node::Node;
 use crate::store::search::{Found, SearchQuery};
 use crate::store::{Query, is_retained};

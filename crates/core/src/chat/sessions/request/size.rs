@@ -2,7 +2,9 @@
 //!
 //! They are checked on arrival, before the request is queued.
 
-use crate::chat::features::{TextField, feature, unread};
+use chatty_protocol::features::unread;
+
+use crate::chat::features::{TextField, feature};
 use crate::text;
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::translatable::Text;

@@ -11,7 +11,7 @@
 
 use super::context::RequestContext;
 use crate::bugs::bug;
-use crate::chat::features::Refusal;
+use crate::chat::state::Refusal;
 use crate::store::register::{Membership, Register, RegisterKey};
 use crate::text;
 use crate::types::id::Mid;

@@ -5,10 +5,10 @@ use serde::Serialize;
 
 use super::refuse::{BUSY_MS, RequestRejection, busy, refusal};
 use crate::chat::Chat;
-use crate::chat::features::Refusal;
 use crate::chat::features::admin::audit::{AuditFilter, describe_change};
 use crate::chat::registers::TypedKey;
 use crate::chat::sessions::Sessions;
+use crate::chat::state::Refusal;
 use crate::node::{Node, Unwritable};
 use crate::store::register::RegisterKey;
 use crate::text;

@@ -1,9 +1,10 @@
 //! Decides which register writes are restrictions, and which of those a client can take to another server.
 
+use chatty_protocol::features::account::settings::{Setting, Switch};
+use chatty_protocol::features::admin::suspend::Term;
+use chatty_protocol::features::durability::Dependents;
+
 use crate::chat::access::is_restricted;
-use crate::chat::features::account::settings::{Setting, Switch};
-use crate::chat::features::admin::suspend::Term;
-use crate::chat::features::durability::Dependents;
 use crate::chat::registers;
 use crate::chat::registers::revocation::Revocation;
 use crate::chat::state::ReplicatedState;

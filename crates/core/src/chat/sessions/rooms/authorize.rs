@@ -3,16 +3,17 @@
 
 use std::collections::BTreeSet;
 
+use chatty_protocol::features::room::policy::RoomRules;
+use chatty_protocol::features::timeline::conversations::ConversationKind;
+
 use super::live_access::LiveAccess;
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Denied, Permission, Removal};
-use crate::chat::features::Refusal;
 use crate::chat::features::moderation::removed::removed_because;
-use crate::chat::features::room::policy::RoomRules;
-use crate::chat::features::timeline::conversations::ConversationKind;
 use crate::chat::gate::Writable;
 use crate::chat::sessions::request::refuse::{RequestRejection, refusal};
+use crate::chat::state::Refusal;
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::id::{AccountId, RequestId, RoomId, SessionId};

@@ -1,13 +1,12 @@
 //! Room creation. Joining or posting to a room that does not exist creates it.
 
 use crate::bugs::bug;
-use crate::chat::features::Refusal;
 use crate::chat::features::capacity::{RECENT_MS, too_many_changes};
 use crate::chat::features::room::conversation::check_not_of_conversation;
 use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::rate_limit::NEW_ROOM;
 use crate::chat::sessions::request::write::RegisterWrite;
-use crate::chat::state::Naming;
+use crate::chat::state::{Naming, Refusal};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::register::RegisterKey;

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use chatty_protocol::features::moderation::reports::ReportsChanged;
+
 use crate::chat::access::reports::{is_returned, receives};
-use crate::chat::features::moderation::reports::ReportsChanged;
 use crate::chat::state::external::needs_shared_room;
 use crate::chat::state::imported_direct::is_group_direct;
 use crate::chat::{Chat, registers as kinds};

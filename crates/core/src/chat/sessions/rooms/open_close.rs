@@ -1,9 +1,10 @@
 //! Opening and closing rooms: the initial history, and the resulting joins and leaves. Costs and
 //! retries are in `features/room/open.rs`.
 
+use chatty_protocol::features::{Close, Open};
+
 use crate::chat::Chat;
 use crate::chat::access::Permission;
-use crate::chat::features::{Close, Open, Refusal};
 use crate::chat::gate::Joinable;
 use crate::chat::sessions::OpenRoom;
 use crate::chat::sessions::delivery::pages::newest_entries;
@@ -13,9 +14,9 @@ use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::sessions::request::disk_reads::{PendingOpen, ReadPurpose};
 use crate::chat::sessions::request::refuse::refusal;
 use crate::chat::sessions::request::write::RegisterWrite;
-use crate::chat::state::Naming;
 use crate::chat::state::imported_direct::is_group_direct;
 use crate::chat::state::rules::is_archived;
+use crate::chat::state::{Naming, Refusal};
 use crate::node::Node;
 use crate::store::register::{Membership, RegisterKey};
 use crate::store::{Query, is_retained};

@@ -4,9 +4,9 @@ use chatty_protocol::features::room::policy::{Door, RoomRules};
 
 use crate::bugs::bug;
 use crate::chat::access::is_removed;
-use crate::chat::features::Refusal;
 use crate::chat::features::admin::audit::Draft;
 use crate::chat::sessions::request::write::{Author, RegisterWrite};
+use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::store::register::RegisterKey;

@@ -7,9 +7,12 @@
 
 use std::sync::Arc;
 
+use chatty_protocol::features::timeline::conversations::{
+    Conversation, ConversationKind, ReadUpto,
+};
+
 use crate::chat::Chat;
 use crate::chat::features::account::settings::settings_of;
-use crate::chat::features::timeline::conversations::{Conversation, ConversationKind, ReadUpto};
 use crate::chat::history::cache::{Reader, Unread};
 use crate::chat::notifications::activity;
 use crate::store::register::Membership;

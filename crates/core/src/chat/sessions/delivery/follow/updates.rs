@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use chatty_protocol::features::timeline::conversations::{
+    Conversation, ConversationKind, ConversationsUpdate,
+};
+
 use super::TICK;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::conversation_updates;
-use crate::chat::features::timeline::conversations::{
-    Conversation, ConversationKind, ConversationsUpdate,
-};
 use crate::chat::history::cache::Reader;
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId, SessionId};
