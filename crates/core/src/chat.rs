@@ -4,6 +4,9 @@
 //! `registers`, `accounts` and `rooms` are the stored state, and import from nothing else here. `access` decides from
 //! that state who may do what, and `gate` applies that to every session and request. The other folders build on both, and share `Chat`.
 
+pub(crate) mod author;
+mod lists;
+mod message_lookup;
 pub(crate) mod registers;
 pub(crate) mod accounts;
 pub mod state;

@@ -23,6 +23,7 @@ use routes::{Announcement, Route, Seat, Table};
 use crate::chat::Chat;
 use crate::chat::access::{Permission, is_removed};
 use crate::node::Node;
+use crate::node::settings::ClusterSettings;
 use crate::store::Batch;
 use crate::types::call::{
     CallEnd, ConnectionId, MediaEvent, MediaPlan, Sending, Throttle, Viewing,
@@ -227,8 +228,8 @@ impl Calls {
     }
 }
 
-pub(crate) fn is_enabled(node: &Node) -> bool {
-    node.settings.stored.switch(CALLS) != Some(false)
+pub(crate) fn is_enabled(settings: &ClusterSettings) -> bool {
+    settings.stored.switch(CALLS) != Some(false)
 }
 
 /// Whether a user has a permission in a room, or is one of the two of a direct conversation.
@@ -324,7 +325,7 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now: Now) {
 /// The connections that have no place in the table.
 fn displaced(chat: &Chat, node: &Node) -> Vec<(SessionId, CallEnd)> {
     let reason = |id: SessionId, connection: &Connection| {
-        if !is_enabled(node) {
+        if !is_enabled(&node.settings) {
             return Some(CallEnd::Disabled);
         }
         let (room, seat) = connection.seat.as_ref()?;

@@ -48,14 +48,13 @@ pub use chatty_protocol::features::{
 pub(crate) use chatty_protocol::features::{effect, fixed_texts, request_id, unread};
 use serde::de::DeserializeOwned;
 
+pub(crate) use super::sessions::context::{CommitContext, RequestContext};
 pub(crate) use super::state::Refusal;
 use crate::chat::gate::{Access, Handler};
 #[cfg(any(test, feature = "kit"))]
 pub use crate::chat::registers::FUTURE_FEATURE;
 use crate::chat::registers::RegisterKind;
 pub use crate::chat::registers::SINCE;
-pub(crate) use crate::chat::sessions::request::commit_context::CommitContext;
-pub(crate) use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::{Chat, registers as kinds};
 
 use crate::types::event;
@@ -221,7 +220,9 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
     updates.extend(
         account::push::notify_all_rooms(&chat.state, account).map(|update| update.to_raw()),
     );
-    updates.extend(account::ntfy::status(chat, account).map(|status| status.to_raw()));
+    updates.extend(
+        account::ntfy::status(&chat.state, &chat.pushes, account).map(|status| status.to_raw()),
+    );
     updates.extend(
         admin::identities::own_identities(&chat.state, account).map(|update| update.to_raw()),
     );

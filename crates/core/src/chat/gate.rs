@@ -21,7 +21,7 @@ pub(crate) use chatty_protocol::features::apps::posting_only;
 pub(crate) use declaration::{Access, Audit, Handler, Needs, Scopes, scopes_of};
 pub(crate) use permit::{Joinable, Readable, Writable};
 
-use super::sessions::request::context::RequestContext;
+use super::sessions::context::RequestContext;
 use super::state::account_kinds::{Ability, AccountKind, not_a_person};
 use super::state::ownership::owner;
 use super::state::{Refusal, ReplicatedState};
@@ -138,10 +138,6 @@ pub(crate) fn check_credential(
 }
 
 impl RequestContext<'_> {
-    pub(crate) fn actor(&self) -> Actor {
-        self.chat.actor(self.id)
-    }
-
     /// The requester's role in the chat, as far as their credential has it.
     pub(crate) fn chat_rank(&self) -> ChatRank {
         self.actor().rank(self.state())
@@ -157,9 +153,9 @@ impl RequestContext<'_> {
         handler: &dyn Handler,
         is_retry: bool,
     ) -> Result<(), Refusal> {
-        self.chat.check_scope(self.id, handler.scopes())?;
+        self.check_scope(handler.scopes())?;
         if handler.scopes() == Scopes::ANONYMOUS {
-            Chat::check_ready(self.node, self.request)?;
+            self.require_ready_server()?;
         }
         match (handler.authorize(self), is_retry) {
             (Ok(()), false) => handler.execute(self),

@@ -11,6 +11,7 @@ mod tests;
 
 use chatty_protocol::features::account::notifications::Alert;
 
+use super::author::Author;
 use super::state::ReplicatedState;
 use crate::bugs::bug;
 use crate::chat::features::account::push::end_subscription;
@@ -22,7 +23,6 @@ use crate::chat::servers::listeners::Listeners;
 use crate::chat::sessions::delivery::withheld::Withheld;
 use crate::chat::sessions::request::disk_reads::PendingReads;
 use crate::chat::sessions::request::refuse::refusal;
-use crate::chat::sessions::request::write::Author;
 use crate::chat::sessions::rooms::live_access::LiveAccess;
 use crate::chat::{Chat, registers};
 use crate::node::Node;

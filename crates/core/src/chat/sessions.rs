@@ -8,7 +8,8 @@
 //!   and its tokens
 //! - `auth`: logins, passwords and their throttle, resets, nickname claims and guest expiry
 //! - `request`: a request's path through the inbox, size and rate limits, dispatch, disk reads and
-//!   writes to its response, and the contexts that features use
+//!   writes to its response
+//! - `context`: what a handler can do, which is its only access to the rest of the server
 //! - `messages`: sending, annotating, mentions, deduplication, acknowledgements and marking as shown
 //! - `rooms`: resolving room names, authorization, and creating and opening rooms
 //! - `restrictions`: unreplicated bans and the like, which clients take along to their next server
@@ -17,6 +18,7 @@
 
 pub(crate) mod auth;
 pub(crate) mod request;
+pub(crate) mod context;
 pub(crate) mod rooms;
 pub(crate) mod connect;
 pub(crate) mod delivery;
@@ -369,5 +371,12 @@ impl Session {
     /// Whether it receives live events.
     fn is_live(&self) -> bool {
         self.phase == Phase::Live
+    }
+}
+
+#[cfg(test)]
+impl Sessions {
+    pub(crate) fn addressing(&self, id: SessionId) -> &RoomAddressing {
+        &self.all[&id].client.addressing
     }
 }

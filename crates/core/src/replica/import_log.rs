@@ -8,10 +8,10 @@
 use chatty_protocol::features::admin::audit::AuditAction;
 
 use super::Replica;
+use crate::chat::author::Author;
 use crate::chat::features::admin::audit::Draft;
 use crate::chat::import::messages::{ImportReport, MessagePlan, MessageWriter};
 use crate::chat::registers::IMPORTS_USED;
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::node::Unwritable;

@@ -8,6 +8,7 @@ use chatty_protocol::features::timeline::pins::{PINS_MAX, Place};
 use serde::{Deserialize, Serialize};
 
 use super::{ImportBlocked, Replica};
+use crate::chat::author::Author;
 use crate::chat::features::profiles::emoji;
 use crate::chat::features::profiles::emoji::{EMOJI_MAX, emoji_named};
 use crate::chat::features::room::defaults::default_rooms;
@@ -16,7 +17,6 @@ use crate::chat::features::timeline::pins::pin_count;
 use crate::chat::notifications::activity;
 use crate::chat::registers;
 use crate::chat::registers::ACTIVITY_USED;
-use crate::chat::sessions::request::write::Author;
 use crate::store::register::FeatureKey;
 use crate::types::annotation::is_emoji_name;
 use crate::types::event::Identity;

@@ -1,8 +1,8 @@
 //! Records that the cluster has new keys.
 
 use super::Replica;
+use crate::chat::author::Author;
 use crate::chat::registers;
-use crate::chat::sessions::request::write::Author;
 use crate::node::setting_table::Setting;
 use crate::types::id::AccountId;
 use crate::types::time::Now;

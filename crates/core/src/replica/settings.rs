@@ -1,10 +1,10 @@
 //! The cluster settings, for the driver and the operator.
 
 use super::Replica;
+use crate::chat::author::Author;
 use crate::chat::features::admin::cluster_settings::erasure_query;
 use crate::chat::features::admin::external;
 use crate::chat::registers;
-use crate::chat::sessions::request::write::Author;
 use crate::node::setting_table::{Setting, SettingValues};
 use crate::node::settings::ClusterSettings;
 use crate::store::Query;

@@ -94,7 +94,8 @@ impl Event {
             let reply = self.details().reply;
             return reply
                 .map(|reply| of_root(reply.root, self.trailing_fields().access))
-                .collect::<Vec<_>>();
+                .into_iter()
+                .collect();
         };
         let (action, root) = match kind {
             AnnotationKind::Edit { .. } => (Some(MessageAction::Edited), None),

@@ -26,7 +26,7 @@ pub(crate) fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) {
         sessions.insert(id);
         calls.push(call.clone());
     }
-    let list = CallList::new(is_enabled(node), true, calls);
+    let list = CallList::new(is_enabled(&node.settings), true, calls);
     chat.send_update(node, vec![id], &list);
 }
 
@@ -84,7 +84,7 @@ fn describe(
 }
 
 pub(super) fn send_changes(chat: &mut Chat, node: &mut Node, now_ms: u64) {
-    let is_enabled = is_enabled(node);
+    let is_enabled = is_enabled(&node.settings);
     let send = |chat: &mut Chat, node: &mut Node, sessions: Vec<SessionId>, calls: Vec<Call>| {
         if !sessions.is_empty() {
             chat.send_update(node, sessions, &CallList::new(is_enabled, false, calls));

@@ -176,7 +176,7 @@ pub(super) fn table(chat: &Chat, node: &Node, now: Time, now_ms: u64) -> Table {
 
     let mut table = Table::new();
     for (room, seat, route) in
-        here.chain(departed).chain(remote).chain(lost).filter(|_| is_enabled(node))
+        here.chain(departed).chain(remote).chain(lost).filter(|_| is_enabled(&node.settings))
     {
         let is_allowed = |permission| is_allowed(chat, now_ms, room, seat.account, permission);
         let rival = table.get(&room).and_then(|seats| seats.get(&seat.account));

@@ -19,13 +19,13 @@ fn offer_text(offer: &str) -> Vec<TextField<'_>> {
 }
 
 fn check_available(context: &RequestContext<'_>) -> Result<(), Refusal> {
-    if !calls::is_enabled(context.node) {
+    if !calls::is_enabled(context.settings()) {
         return Err((
             ErrorReason::Forbidden,
             text!("calls-disabled", "calls are turned off in this chat"),
         ));
     }
-    if !context.chat.calls.has_capacity_for(context.id) {
+    if !context.calls().has_capacity_for(context.id) {
         let reason = text!(
             "limit-calls",
             "{max} people are in calls on this server; try again later",
@@ -45,7 +45,7 @@ impl FeatureHandler for WatchCalls {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        calls::watch(context.chat, context.node, context.now, context.id);
+        context.watch_calls();
         context.done();
         Ok(())
     }
@@ -73,8 +73,7 @@ impl FeatureHandler for JoinCall {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_available(context)?;
         let account = context.account();
-        let now_ms = context.clock_ms();
-        let calls = &mut context.chat.calls;
+        let calls = context.calls();
         if calls.others_in(self.room, account) >= PARTICIPANTS_MAX {
             return Err((
                 ErrorReason::Full,
@@ -83,9 +82,9 @@ impl FeatureHandler for JoinCall {
         }
         if self.resumes_ms.is_some() && calls.is_on_other_device(self.room, account, self.device) {
             let moved = CallConnection::new(self.attempt, Err(CallEnd::Moved));
-            context.chat.send_update(context.node, vec![context.id], &moved);
+            context.send_update(&moved);
         } else {
-            calls.join(context.node, context.now.time, now_ms, context.id, account, self);
+            context.join_call(self);
         }
         context.done();
         Ok(())
@@ -109,7 +108,8 @@ impl FeatureHandler for TestCall {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_available(context)?;
-        context.chat.calls.connect(context.now.time, context.id, self.attempt, &self.offer, None);
+        let RequestContext { now, id, .. } = *context;
+        context.calls_mut().connect(now.time, id, self.attempt, &self.offer, None);
         context.done();
         Ok(())
     }
@@ -124,7 +124,8 @@ impl FeatureHandler for UpdateCall {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.chat.calls.update(context.id, self.sending, self.viewing);
+        let session = context.id;
+        context.calls_mut().update(session, self.sending, self.viewing);
         context.done();
         Ok(())
     }
@@ -138,7 +139,8 @@ impl FeatureHandler for LeaveCall {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.chat.calls.leave(context.now.time, context.id);
+        let RequestContext { now, id, .. } = *context;
+        context.calls_mut().leave(now.time, id);
         context.done();
         Ok(())
     }
@@ -158,13 +160,8 @@ impl FeatureHandler for DeclineCall {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = self.room;
         let account = context.account();
-        context.chat.ephemeral_outbox.push(RawEphemeral {
-            account,
-            room,
-            number: DECLINED_EVENT,
-            what: Vec::new(),
-        });
-        calls::show_declined(context.chat, context.node, room, account);
+        context.broadcast(RawEphemeral { account, room, number: DECLINED_EVENT, what: Vec::new() });
+        context.show_call_declined(room);
         context.done();
         Ok(())
     }

@@ -4,7 +4,7 @@ use super::ChatRank;
 use crate::bugs::bug;
 use crate::chat::access::{Permission, Scope};
 use crate::chat::features::{FeatureHandler, TextField, feature};
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::state::Refusal;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};

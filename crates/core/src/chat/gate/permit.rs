@@ -6,7 +6,7 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{Denied, Permission, Scope};
 use crate::chat::features::room::webhooks::StoredWebhook;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::state::Refusal;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
@@ -121,7 +121,7 @@ impl RequestContext<'_> {
     pub(crate) fn only_readable(&self, rooms: impl IntoIterator<Item = RoomId>) -> Vec<Readable> {
         let account = self.account();
         let now_ms = self.clock_ms();
-        let may_read = |room: &RoomId| self.chat.access().may_read(now_ms, account, *room);
+        let may_read = |room: &RoomId| self.access().may_read(now_ms, account, *room);
         rooms.into_iter().filter(may_read).map(Readable).collect()
     }
 
@@ -136,8 +136,8 @@ impl RequestContext<'_> {
         if self.actor().scope == Scope::PostingBot {
             return Err((ErrorReason::Forbidden, super::posting_only()));
         }
-        let (room, name) = self.chat.resolve_room(self.node, self.id, room_ref)?;
-        match self.chat.check_access(self.clock_ms(), self.account(), room, Permission::Read) {
+        let (room, name) = self.resolve_room(room_ref)?;
+        match self.check_access_of(self.account(), room, Permission::Read) {
             Ok(()) => Ok(Readable(room)),
             Err(Denied::Unknown) => Ok(Readable(RoomId::new(0))),
             Err(denied) => Err(denied.to_refusal(name, Permission::Read)),
@@ -146,7 +146,7 @@ impl RequestContext<'_> {
 
     /// A room that this session has open. It is closed when its user loses access.
     pub(crate) fn open_in_session(&self, room: RoomId) -> Option<Readable> {
-        self.chat.sessions.has_open(self.id, room).then_some(Readable(room))
+        self.has_open(room).then_some(Readable(room))
     }
 
     pub(crate) fn room_to_write(
@@ -170,6 +170,6 @@ impl RequestContext<'_> {
                 ));
             }
         };
-        self.chat.permit_direct(self.account(), recipient)
+        self.permit_direct(recipient)
     }
 }

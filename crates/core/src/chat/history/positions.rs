@@ -9,10 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::bugs::bug;
+use crate::chat::author::Author;
 use crate::chat::history::read_markers::staggered_deadline;
 use crate::chat::registers::values::Position;
 use crate::chat::registers::{DEVICE_CURSOR, READ_TIME, TypedKey};
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::ReplicatedState;
 use crate::chat::{Chat, registers};
 use crate::node::Node;

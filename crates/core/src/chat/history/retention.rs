@@ -17,10 +17,10 @@ use std::time::Duration;
 use chatty_protocol::features::profiles::UserStatus;
 
 use crate::bugs::bug;
+use crate::chat::author::Author;
 use crate::chat::features::admin::audit;
 use crate::chat::features::moderation::reports;
 use crate::chat::registers::STATUS_FIELD;
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::{ReplicatedState, modes};
 use crate::chat::{Chat, registers};
 use crate::io::{Output, Severity};

@@ -10,11 +10,11 @@ use chatty_protocol::features::room::policy::{Door, RoomRules};
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
+use crate::chat::author::Author;
 use crate::chat::features::room::group::name_of;
 pub use crate::chat::import::users::ImportedUser;
 pub(crate) use crate::chat::import::users::import_user;
 use crate::chat::registers::{IMPORTED_DIRECT, TypedKey};
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::{Naming, imported_direct};
 use crate::chat::{Chat, registers};
 use crate::node::{Node, Unwritable};

@@ -14,9 +14,9 @@ use std::sync::Arc;
 
 use chatty_protocol::features::account::settings::Setting;
 
+use crate::chat::author::Author;
 use crate::chat::features::account::settings::settings_of;
 use crate::chat::history::read_markers::ReadMarkers;
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::{Refusal, ReplicatedState};
 use crate::chat::{Chat, registers};
 use crate::node::Node;

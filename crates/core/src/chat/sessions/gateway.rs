@@ -22,8 +22,8 @@ mod tests;
 
 use std::collections::BTreeSet;
 
+use super::context::RequestContext;
 use crate::chat::Chat;
-use crate::chat::sessions::request::context::RequestContext;
 use crate::node::Node;
 use crate::types::id::{RoomId, SessionId};
 use crate::types::time::{Now, Time};

@@ -1,10 +1,7 @@
 //! Request handling: queueing, rate limits, dispatch, writes and responses.
 
 pub(crate) mod backpressure;
-pub(crate) mod cluster;
 pub(crate) mod change_acks;
-pub(crate) mod commit_context;
-pub(crate) mod context;
 pub(crate) mod disk_reads;
 pub(crate) mod dispatch;
 pub(crate) mod inbox;

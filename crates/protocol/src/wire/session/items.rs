@@ -80,7 +80,7 @@ wire! {
         /// counts, a room's members, or its settings. The servers' TCP addresses follow `Welcome` without a
         /// request. `Feature` 44 may be sent before `Attach`, and is answered by update 29 with the cluster's
         /// [problems](monitoring.md#problems).
-        21 => RawUpdate(RawUpdate),
+        21 => Fact(RawUpdate),
     }
 }
 

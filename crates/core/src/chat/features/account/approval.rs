@@ -76,7 +76,7 @@ impl Approvals {
 }
 
 fn waiting_device(context: &RequestContext<'_>, code: &str) -> Result<(DeviceId, String), Refusal> {
-    context.chat.logins.approvals.find(context.clock_ms(), code).ok_or_else(|| {
+    context.approvals().find(context.clock_ms(), code).ok_or_else(|| {
         let reason = text!(
             "approval-unknown",
             "no device is waiting with that code; check it, and keep the new device connected"
@@ -100,7 +100,7 @@ impl FeatureHandler for AwaitApproval {
         check_device(&self.device)?;
         let device = self.id();
         let now_ms = context.clock_ms();
-        let approval = context.chat.logins.approvals.approved.get(&device.bits()).copied();
+        let approval = context.approvals().approved.get(&device.bits()).copied();
         if let Some((_, account)) = approval.filter(|(expires_ms, _)| now_ms < *expires_ms)
             && let Some(claims) = context.state().claims_of(account, device)
         {
@@ -108,8 +108,8 @@ impl FeatureHandler for AwaitApproval {
             context.answer_logged_in(account, claims, scope);
             return Ok(());
         }
-        insert(&mut context.chat.logins.approvals.waiting, device, now_ms, self.device.clone());
-        context.chat.ephemeral_outbox.push(RawEphemeral {
+        insert(&mut context.approvals_mut().waiting, device, now_ms, self.device.clone());
+        context.broadcast(RawEphemeral {
             account: AccountId::new(0),
             room: RoomId::cluster(),
             number: WAITING_EVENT,
@@ -154,10 +154,7 @@ impl FeatureHandler for ApproveDevice {
         context.require_login_features()?;
         if context.state().generation(context.account()).is_none() {
             // Servers before 0.4.0 would ignore that a guest's device is revoked.
-            context
-                .node
-                .check_feature(CONVERSATION)
-                .map_err(|error| (ErrorReason::Forbidden, error))?;
+            context.require_feature(CONVERSATION)?;
         }
         context.add_device(login, device, name, origin)?;
         context.done();

@@ -12,6 +12,7 @@ pub use chatty_protocol::features::account::delete::{
     DELETED, DELETED_WITH_MESSAGES, DeleteAccount, is_deletion,
 };
 
+use crate::chat::author::Author;
 use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::admin::owner;
 use crate::chat::features::admin::owner::owner;
@@ -20,7 +21,6 @@ use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestConte
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::ERASED_ACCOUNT;
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::ownership::{granted_by, owners};
 use crate::text;
 use crate::types::audit::AuditAction;

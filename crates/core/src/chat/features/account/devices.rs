@@ -91,7 +91,7 @@ fn authorize_revocation(
         && state
             .device(account, request.device)
             .is_some_and(|(_, device)| device.name.starts_with(DEVICE_PREFIX));
-    if is_certificate { Ok(()) } else { context.chat.check_scope(context.id, Scopes::FULL) }
+    if is_certificate { Ok(()) } else { context.check_scope(Scopes::FULL) }
 }
 
 impl FeatureHandler for RevokeDevice {

@@ -77,7 +77,7 @@ pub(crate) fn is_enabled(state: &ReplicatedState) -> bool {
 }
 
 pub(crate) fn require_email(context: &RequestContext<'_>) -> Result<(), Refusal> {
-    if is_enabled(context.state()) && context.chat.listeners.main_web_address().is_some() {
+    if is_enabled(context.state()) && context.listeners().main_web_address().is_some() {
         return Ok(());
     }
     Err((ErrorReason::Forbidden, text!("mail-not-set-up", "this chat doesn't send email")))

@@ -7,6 +7,7 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::notifications::push::Pushes;
 use crate::chat::registers::values::StoredSubscription;
 use crate::chat::sessions::messages::format::require_format_7;
 use crate::chat::state::ReplicatedState;
@@ -30,9 +31,9 @@ fn split(url: &str) -> Option<(Authority, &str)> {
 }
 
 /// The account's subscription, if it gets pages.
-fn active(chat: &Chat, account: AccountId) -> Option<Subscription> {
-    let mut all = subscriptions(&chat.state, account).map(|(_, subscription)| subscription);
-    all.find(|subscription| subscription.is_ntfy() && chat.pushes.allows(subscription))
+fn active(state: &ReplicatedState, pushes: &Pushes, account: AccountId) -> Option<Subscription> {
+    let mut all = subscriptions(state, account).map(|(_, subscription)| subscription);
+    all.find(|subscription| subscription.is_ntfy() && pushes.allows(subscription))
 }
 
 /// Whether the account has a subscription, even one that has ended.
@@ -41,13 +42,17 @@ pub(crate) fn is_set_up(state: &ReplicatedState, account: AccountId) -> bool {
 }
 
 /// `None` if the account has never had a subscription.
-pub(crate) fn status(chat: &Chat, account: AccountId) -> Option<NtfyStatus> {
-    let stored = chat.state.get(registers::push_subscription(account, SUBKEY.into()))?;
+pub(crate) fn status(
+    state: &ReplicatedState,
+    pushes: &Pushes,
+    account: AccountId,
+) -> Option<NtfyStatus> {
+    let stored = state.get(registers::push_subscription(account, SUBKEY.into()))?;
     let Some(ntfy) = stored.and_then(|stored| stored.subscription.ntfy()) else {
         return Some(NtfyStatus::default());
     };
     let host = split(ntfy.url.reveal()).map(|(host, _)| host.to_string());
-    Some(NtfyStatus::new(host, ntfy.shows_text, active(chat, account).is_none()))
+    Some(NtfyStatus::new(host, ntfy.shows_text, active(state, pushes, account).is_none()))
 }
 
 /// Lets the user's devices know if that has ended their subscription.
@@ -58,7 +63,7 @@ pub(super) fn on_login_changed(context: &mut CommitContext<'_>) {
 }
 
 fn check(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
-    let settings = context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
+    let settings = context.pushes().settings.as_ref().ok_or_else(turned_off)?;
     let Some((host, _)) = split(ntfy.url.reveal()) else {
         let reason = text!(
             "ntfy-url-invalid",
@@ -124,8 +129,8 @@ impl FeatureHandler for TestPage {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let missing = text!("ntfy-not-set-up", "you have no working ntfy topic; set one up first");
-        let subscription =
-            active(context.chat, context.account()).ok_or((ErrorReason::Unknown, missing))?;
+        let subscription = active(context.state(), context.pushes(), context.account())
+            .ok_or((ErrorReason::Unknown, missing))?;
         super::push::send_test(context, subscription)
     }
 }

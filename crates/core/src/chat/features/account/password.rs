@@ -31,7 +31,7 @@ impl FeatureHandler for ChangePassword {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         self.new
-            .check_new_with(context.node.config.limits.password_chars)
+            .check_new_with(context.limits().password_chars)
             .map_err(|error| (ErrorReason::Invalid, error))?;
         let hash =
             context.state().password(context.account()).map(|password| password.hash.to_string());

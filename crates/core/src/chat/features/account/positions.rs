@@ -34,7 +34,7 @@ impl FeatureHandler for GetCursor {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_gateway()?;
         let busy = || (ErrorReason::Busy, "read the pending messages first".into());
-        let cursor = replay::delivered(context.chat, context.node, context.id).ok_or_else(busy)?;
+        let cursor = context.delivered_cursor().ok_or_else(busy)?;
         context.answer(Cursor(cursor).to_item());
         context.done();
         Ok(())
@@ -55,7 +55,7 @@ impl FeatureHandler for SaveCursor {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_gateway()?;
         let key = PositionKey::cursor(context.account(), &self.device);
-        if !replay::save_cursor(context.chat, context.node, context.now, key, &self.cursor) {
+        if !context.save_cursor(key, &self.cursor) {
             return Err((
                 ErrorReason::Full,
                 text!("limit-device-names", "you have too many device names; use an earlier one"),
@@ -88,7 +88,8 @@ impl FeatureHandler for ReadTime {
                 ));
             }
         } else {
-            let Chat { positions, state, .. } = &*context.chat;
+            let positions = context.positions();
+            let state = context.state();
             let time = |room| {
                 Some((room, positions.get(state, PositionKey::read_time(account, room))?.time_ms))
             };
@@ -106,7 +107,7 @@ impl RequestContext<'_> {
     /// already pay for the writes.
     pub(crate) fn advance_read_times(&mut self, shown: &[(RoomId, Key)]) {
         let account = self.account();
-        if self.chat.positions.rooms_read(self.state(), account).next().is_none() {
+        if self.positions().rooms_read(self.state(), account).next().is_none() {
             return;
         }
         let newest: Vec<_> = shown.iter().copied().collect::<BTreeSet<_>>().into_iter().collect();
@@ -124,16 +125,10 @@ impl RequestContext<'_> {
     fn advance_read_time(&mut self, room: RoomId, time_ms: u64) -> bool {
         let key = PositionKey::read_time(self.account(), room);
         let time_ms = time_ms.min(self.clock_ms().saturating_add(self.max_skew_ms()));
-        if self.chat.positions.get(self.state(), key).is_some_and(|known| known.time_ms >= time_ms)
-        {
+        if self.positions().get(self.state(), key).is_some_and(|known| known.time_ms >= time_ms) {
             return true;
         }
-        let position = Position { time_ms, ..Position::default() };
-        let is_saved = positions::save(self.chat, self.node, self.now, key, position);
-        if is_saved {
-            announce(self.chat, self.node, key, time_ms);
-        }
-        is_saved
+        self.save_read_time(key, time_ms)
     }
 }
 
@@ -146,7 +141,8 @@ pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, now: Now, event: &RawE
     }
 }
 
-fn announce(chat: &mut Chat, node: &mut Node, key: PositionKey, time_ms: u64) {
+/// Tells an account's gateway sessions on this server that one of its read times has changed.
+pub(crate) fn announce(chat: &mut Chat, node: &mut Node, key: PositionKey, time_ms: u64) {
     let room = RoomId::new(key.about);
     let changed =
         ReadTimeChanged { room, peer: chat.state.direct_with(room, key.account), time_ms };

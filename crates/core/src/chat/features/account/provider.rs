@@ -146,15 +146,14 @@ fn chosen_account(
     let can_link = |opened: &Token| {
         let account = opened.account;
         let credential = Credential::of_token(opened, token);
-        let admitted =
-            context.chat.admit_credential(context.node, context.clock_ms(), account, credential);
+        let admitted = context.admit_credential(account, credential);
         // Signing on is how an account with an expired sign-on resumes.
         !matches!(admitted, Err((code, _)) if code != ErrorReason::LoginExpired)
             && credential.scope(state, account).is_full()
             && state.wanted_nick(account).is_some()
             && state.password(account).is_none()
     };
-    let token = Token::open(token, context.token_key(), context.node.config.me.cluster);
+    let token = Token::open(token, context.token_key(), context.cluster_id());
     let token = token.filter(|token| token.account == found.account || can_link(token));
     let reason = text!("link-needs-password", "log in with that account's password to link it");
     token.map(|token| token.account).ok_or((ErrorReason::Forbidden, reason))
@@ -232,7 +231,7 @@ impl FeatureHandler for UnlinkProvider {
             return Err((ErrorReason::Forbidden, reason));
         }
         let value = (
-            Mid::at(context.clock_ms(), context.node.rng.bits128()),
+            Mid::at(context.clock_ms(), context.random_bits()),
             None::<Subject>,
             context.state().password(account).is_some(),
         );

@@ -8,6 +8,7 @@ pub use chatty_protocol::features::account::push::{
 };
 
 use crate::bugs::bug;
+use crate::chat::author::Author;
 use crate::chat::features::account::settings::Switch;
 use crate::chat::features::{
     FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
@@ -16,7 +17,6 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::push::Test;
 use crate::chat::registers::values::StoredSubscription;
 use crate::chat::registers::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::imported_direct::is_marked;
 use crate::chat::{Chat, registers};
@@ -122,7 +122,7 @@ impl FeatureHandler for GetPushKey {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let key = context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?.public_key.clone();
+        let key = context.pushes().settings.as_ref().ok_or_else(turned_off)?.public_key.clone();
         context.answer(PushKey::new(key).to_item());
         context.done();
         Ok(())
@@ -145,7 +145,7 @@ impl FeatureHandler for SubscribePush {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let settings = context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
+        let settings = context.pushes().settings.as_ref().ok_or_else(turned_off)?;
         let endpoint = &self.subscription.endpoint;
         Endpoint::parse(endpoint, &settings.extra_hosts).map_err(|details| {
             (ErrorReason::Invalid, text!("push-service-refused", "{details}", details))
@@ -215,7 +215,7 @@ impl FeatureHandler for TestPush {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.chat.pushes.settings.as_ref().ok_or_else(turned_off)?;
+        context.pushes().settings.as_ref().ok_or_else(turned_off)?;
         let found = subscriptions(context.state(), context.account())
             .find(|(_, subscription)| subscription.endpoint == self.0);
         let reason = text!(
@@ -239,8 +239,8 @@ pub(super) fn send_test(
         subscription,
     };
     let now_ms = context.clock_ms();
-    let web_address = context.chat.listeners.link_origin(&context.node.config.me.slot).to_owned();
-    if context.chat.pushes.send_test(test, now_ms, web_address) {
+    let web_address = context.listeners().link_origin(context.server_name()).to_owned();
+    if context.pushes_mut().send_test(test, now_ms, web_address) {
         return Ok(());
     }
     Err((ErrorReason::Full, text!("push-test-running", "another test is in progress; try again")))

@@ -43,7 +43,7 @@ impl FeatureHandler for RegisterAccount {
             Some(hash) => PasswordWork::Check { given: self.password.clone(), hashes: vec![hash] },
             None => {
                 self.password
-                    .check_new_with(context.node.config.limits.password_chars)
+                    .check_new_with(context.limits().password_chars)
                     .map_err(|error| (ErrorReason::Invalid, error))?;
                 PasswordWork::Hash(self.password.clone())
             }

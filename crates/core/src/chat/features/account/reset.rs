@@ -432,7 +432,7 @@ impl FeatureHandler for ResetPassword {
             return Err((ErrorReason::BadLink, reason));
         };
         self.password
-            .check_new_with(context.node.config.limits.password_chars)
+            .check_new_with(context.limits().password_chars)
             .map_err(|reason| (ErrorReason::Invalid, reason))?;
         check_device(&self.device)?;
         if let Some(given) = completed_login(self, context, account)? {

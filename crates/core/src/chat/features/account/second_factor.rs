@@ -141,7 +141,7 @@ impl Attempt {
             return Err((ErrorReason::WrongCode, reason));
         };
         let now_ms = context.clock_ms();
-        let failures = context.chat.logins.codes.failures.entry(self.account).or_default();
+        let failures = context.code_guard().failures.entry(self.account).or_default();
         failures.retain(|at_ms| now_ms.saturating_sub(*at_ms) < DAY_MS);
         if failures.len() >= FAILURES_MAX {
             let reason = text!(
@@ -166,7 +166,7 @@ impl Attempt {
         let account = self.account;
         let at_ms = context.clock_ms();
         let stored = context.state().get(registers::code_use(account, subkey));
-        let own = context.chat.logins.codes.used.get(&(account, subkey)).copied();
+        let own = context.code_guard().used.get(&(account, subkey)).copied();
         let mut records = stored.into_iter().chain(own).filter(|_| !bug!(CodeReused));
         if let Some(earlier) =
             records.find(|record| record.enrolment == enrolment && record.step >= step)
@@ -178,7 +178,7 @@ impl Attempt {
         }
         let record = CodeUse { enrolment, step, attempt: self.id, at_ms };
         context.write_own_of(account, registers::code_use(account, subkey), &record)?;
-        context.chat.logins.codes.used.insert((account, subkey), record);
+        context.code_guard().used.insert((account, subkey), record);
         Ok(())
     }
 
@@ -201,7 +201,7 @@ impl Attempt {
         })?;
         self.check_code(context, current_code)?;
         self.use_up(context, CURRENT, self.id, step)?;
-        context.chat.logins.codes.failures.remove(&self.account);
+        context.code_guard().failures.remove(&self.account);
         let hash = |code| recovery_hash(self.account, &Secret::new(code));
         Ok(StoredFactor {
             encrypted_key: context.token_key().encrypt(ENCRYPTION_CONTEXT, &setup.key_bytes()),

@@ -9,8 +9,8 @@ use crate::chat::access::{DirectoryVisibility, directory_visibility, suspension}
 use crate::chat::features::room::group::generated_name;
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::lists::ListEntry;
 use crate::chat::presence::Presence;
-use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::event::Rank;

@@ -82,7 +82,7 @@ impl FeatureHandler for ListClusterSettings {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let values = &context.node.settings;
+        let values = context.settings();
         let describe = |setting: &Setting| {
             let note = values.guests_note.as_deref().filter(|_| *setting == GUESTS);
             Some(
@@ -175,9 +175,10 @@ impl FeatureHandler for SetClusterSetting {
         }
         if !self.is_confirmed
             && setting == AUDIT_DAYS
-            && let Some(warning) = super::audit::erasure_warning(context.node, value.as_deref())
+            && let Some(warning) =
+                super::audit::erasure_warning(context.settings(), value.as_deref())
         {
-            if let Some(code) = context.chat.text_code(context.id, &warning) {
+            if let Some(code) = context.text_code(&warning) {
                 context.answer(code);
             }
             context.answer(ErasureWarning::new(warning.into()).to_item());
@@ -185,20 +186,9 @@ impl FeatureHandler for SetClusterSetting {
             return Ok(());
         }
         if !self.is_confirmed
-            && let Some(query) = erasure_query(
-                context.chat,
-                context.node,
-                context.clock_ms(),
-                setting,
-                value.clone(),
-            )
+            && let Some(query) = context.erasure_query(setting, value.clone())
         {
-            context.chat.sessions.read(
-                context.node,
-                context.id,
-                ReadPurpose::Expiring(context.request),
-                query,
-            );
+            context.count_expiring(query);
             return Ok(());
         }
         context.change(registers::cluster_setting(setting), &value.as_deref())?;

@@ -7,13 +7,13 @@ use crate::chat::features::moderation::transfer::transfer_to_heirs;
 use crate::chat::state::account_kinds::Ability;
 use crate::types::id::{AccountId, RoomId};
 
+use crate::chat::author::Author;
 use crate::chat::features::invite::{self, InvitationId, Invite};
 use crate::chat::features::{
     CommitContext, FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, EXTERNAL};
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::ReplicatedState;
 use crate::node::setting_table::{GUESTS, Setting};
 use crate::text;
@@ -50,8 +50,8 @@ pub(crate) fn check_setting(
 }
 
 fn check_possible(context: &RequestContext<'_>) -> Result<(), Refusal> {
-    context.node.check_feature(EXTERNAL).map_err(|error| (ErrorReason::Forbidden, error))?;
-    if !context.chat.admits_strangers(context.node) {
+    context.require_feature(EXTERNAL)?;
+    if !context.admits_strangers() {
         return Ok(());
     }
     let reason = text!(

@@ -25,7 +25,7 @@ impl FeatureHandler for GetHealth {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let warnings = context.chat.problems.warnings();
+        let warnings = context.warnings();
         if !warnings.is_empty() {
             context.answer(HealthWarnings::new(warnings).to_item());
         }

@@ -15,9 +15,9 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost, fixed_texts,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::lists::ListEntry;
 use crate::chat::registers;
 use crate::chat::registers::ASSIGNMENT;
-use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::account_kinds::Ability;
 use crate::chat::state::profiles::ProfileField;

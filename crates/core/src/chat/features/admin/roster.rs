@@ -21,14 +21,13 @@ impl FeatureHandler for GetRoster {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let node = &context.node;
-        let version =
-            node.membership.roster().map(|roster| (roster.id.era.counter.into(), roster.id.number));
+        let members = context.members();
+        let version = context.roster_id().map(|id| (id.era.counter.into(), id.number));
         let roster = ServerRosterFields {
-            sender: node.config.me.slot.clone(),
+            sender: context.server_name().clone(),
             version,
-            servers: node.members().for_clients().to_vec(),
-            serving: node.members().serving().cloned().collect(),
+            servers: members.for_clients().to_vec(),
+            serving: members.serving().cloned().collect(),
         }
         .build();
         context.answer(roster.to_item());

@@ -63,8 +63,7 @@ pub(super) fn send(context: &mut RequestContext<'_>, account: AccountId, deliver
         number: APP_EVENT,
         what: to_bytes(delivery),
     };
-    deliver(context.chat, context.node, context.now, &event);
-    context.chat.ephemeral_outbox.push(event);
+    context.deliver_app_event(event);
 }
 
 pub(crate) fn deliver(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEphemeral) {
@@ -120,18 +119,18 @@ pub(super) fn start(
     if state.can_only_post(app) {
         return Err((ErrorReason::Conflict, posting_only()));
     }
-    if trigger.server != context.node.config.me.slot || now_ms > trigger.deadline_ms {
+    if trigger.server != *context.server_name() || now_ms > trigger.deadline_ms {
         let reason = text!(
             "app-interrupted",
             "the connection was interrupted; check whether it has run before you try again"
         );
         return Err((ErrorReason::Expired, reason));
     }
-    if context.chat.interactions.is_used(context.account(), trigger.id) {
+    if context.interactions().is_used(context.account(), trigger.id) {
         context.done();
         return Ok(());
     }
-    let socket = socket(state, context.node, app);
+    let socket = context.app_socket(app);
     let deadline_ms = trigger.deadline_ms.min(now_ms + INTERACTION_MS);
     let interaction =
         Interaction::new(trigger.id, deadline_ms, socket.id, context.account(), room, input);
@@ -141,7 +140,7 @@ pub(super) fn start(
         // Events only go to a socket.
         let can_send = !setup.url.is_empty()
             && interaction.input != InteractionInput::HomeOpened
-            && context.chat.app_requests.len() < REQUESTS_MAX;
+            && context.queued_app_requests() < REQUESTS_MAX;
         let token = api_tokens::active(state, app)
             .max_by_key(|token| token.created_ms)
             .filter(|_| can_send);
@@ -154,11 +153,11 @@ pub(super) fn start(
             signing_secret: signing_secret(key, app, id),
             interaction,
         };
-        context.chat.app_requests.push(request);
+        context.queue_app_request(request);
         send(context, app, &Delivery::Requested { user: context.account(), room });
     }
     let user = context.account();
-    context.chat.interactions.set_used(now_ms, user, trigger);
+    context.interactions_mut().set_used(now_ms, user, trigger);
     context.done();
     Ok(())
 }
@@ -210,8 +209,7 @@ pub(super) fn require_app_reads(
     app: AccountId,
     room: RoomId,
 ) -> Result<(), Refusal> {
-    let can_read =
-        context.chat.check_access(context.clock_ms(), app, room, Permission::Read).is_ok();
+    let can_read = context.check_access_of(app, room, Permission::Read).is_ok();
     if can_read || room == RoomId::direct(app, context.account()) {
         return Ok(());
     }
@@ -233,7 +231,7 @@ pub(super) fn require_may_reply(
     room: RoomId,
 ) -> Result<(), Refusal> {
     let app = context.account();
-    let is_answer = context.chat.interactions.has(context.now.time, app, user, room);
+    let is_answer = context.interactions().has(context.now.time, app, user, room);
     if is_answer || bug!(AppRepliesAnywhere) || room == RoomId::direct(app, user) {
         return Ok(());
     }

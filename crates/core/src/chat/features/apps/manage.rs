@@ -70,7 +70,7 @@ fn require_responsible(app: AccountId, context: &RequestContext<'_>) -> Result<(
 }
 
 fn api_url(context: &RequestContext<'_>) -> Result<String, Refusal> {
-    let (origins, _) = context.chat.listeners.webhook_origins();
+    let (origins, _) = context.listeners().webhook_origins();
     let reason = text!(
         "app-needs-address",
         "apps need a web address, and no server has one; the operator can set one in the [web] section of server.toml"
@@ -132,7 +132,7 @@ impl FeatureHandler for CreateApp {
         validate_nick(&self.name).map_err(|error| (ErrorReason::Invalid, error))?;
         check_setup(&self.setup)?;
         api_url(context)?;
-        context.node.check_feature(APP).map_err(|error| (ErrorReason::Forbidden, error))?;
+        context.require_feature(APP)?;
         if all(context.state()).count() >= APPS_MAX {
             return Err((
                 ErrorReason::Full,
@@ -145,7 +145,7 @@ impl FeatureHandler for CreateApp {
         }
         let user = context.account();
         let app = new_account(context);
-        context.chat.require_free_nick(context.node, app, &self.name)?;
+        context.require_nick_free_for(app, &self.name)?;
         context.audit(Draft::new(AuditAction::AppCreated, user).target(app));
         // The name and the token are of no use until the last write, and a retry writes the same ones.
         context.write_nick_of(app, &self.name)?;
@@ -219,7 +219,7 @@ impl FeatureHandler for ReplaceAppTokens {
             context.write_own_of(app, registers::api_token(app, old.id), &None)?;
         }
         // The app's connection ends with its token, and so can't record that itself.
-        let mut socket = socket(context.state(), context.node, app);
+        let mut socket = context.app_socket(app);
         if std::mem::take(&mut socket.is_open) {
             context.write_own_of(app, registers::app_socket(app), &socket)?;
         }
@@ -298,7 +298,7 @@ fn details(
 ) -> AppDetails {
     let state = context.state();
     let mut details = AppDetails::default();
-    let socket = socket(state, context.node, app);
+    let socket = context.app_socket(app);
     details.responsible = context.nick_of(user);
     details.is_own = user == context.account();
     // A URL may contain a secret.

@@ -91,7 +91,7 @@ impl FeatureHandler for SaveAppSocket {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let app = context.account();
-        if self.takes_over || socket(context.state(), context.node, app).id == self.socket.id {
+        if self.takes_over || context.app_socket(app).id == self.socket.id {
             context.write_own_of(app, registers::app_socket(app), &self.socket)?;
         }
         context.done();

@@ -5,12 +5,12 @@
 
 use super::*;
 use crate::chat::access::{Permission, removal_of};
+use crate::chat::author::Author;
 use crate::chat::features::moderation::admit::{check_admissible, not_addable};
 use crate::chat::features::room::policy::make_private;
 use crate::chat::features::timeline::pins::{Pin, Place};
 use crate::chat::features::{FeatureHandler, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::sessions::request::write::Author;
 use crate::types::message::MessageRef;
 
 impl FeatureHandler for CreateAppRoom {
@@ -64,9 +64,7 @@ fn require_creator(
     let (person, _) = require(state, app)?;
     let is_creator =
         state.author(registers::added(room, app)) == Some(app) && state.is_member(room, app);
-    if is_creator
-        && context.chat.check_access(context.clock_ms(), person, room, Permission::LetIn).is_ok()
-    {
+    if is_creator && context.check_access_of(person, room, Permission::LetIn).is_ok() {
         return Ok(());
     }
     let reason = "an app can only do that in a room that it has created, while its responsible user moderates it";
@@ -84,7 +82,7 @@ fn check_user(
     let now_ms = context.clock_ms();
     // Unlike a moderator, an app can't undo a kick or let an outsider in.
     let is_kept_out = removal_of(state, now_ms, user, room).is_some()
-        || context.chat.access().is_address_banned(now_ms, room, user)
+        || context.access().is_address_banned(now_ms, room, user)
         || state.is_visitor(user)
         || state.is_external(user);
     if is_kept_out || !context.can_add(user) {

@@ -62,13 +62,8 @@ impl FeatureHandler for EmailInvitation {
             require_email(context)?;
             let key = context.token_key();
             let now_ms = context.clock_ms();
-            if inviter(
-                &context.chat.state,
-                &context.chat.invitations,
-                key,
-                now_ms,
-                &request.secret,
-            )? == context.account()
+            if inviter(context.state(), context.invitations(), key, now_ms, &request.secret)?
+                == context.account()
             {
                 return Ok(());
             }

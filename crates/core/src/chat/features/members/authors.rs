@@ -10,7 +10,7 @@ use crate::chat::features::admin::suspend;
 use crate::chat::features::room::webhooks;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
-use crate::chat::sessions::request::context::MessageLookup;
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::sessions::request::search::readable_conversations;
 use crate::store::Query;
 use crate::store::search::SearchQuery;
@@ -95,8 +95,8 @@ pub(crate) fn find(
         author_name: Some(name),
         keys: Key::MIN..Key::MAX,
         limit: 1,
-        within: Arc::clone(context.node.broadcast.durable()),
-        lost: context.chat.withheld.lost().clone(),
+        within: Arc::clone(context.durable()),
+        lost: context.lost_events().clone(),
     })));
     Ok(None)
 }

@@ -10,7 +10,7 @@ use crate::chat::features::{
     FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, Needs, Readable, Scopes};
-use crate::chat::sessions::delivery::lists::ListEntry;
+use crate::chat::lists::ListEntry;
 use crate::chat::sessions::gateway::users::user;
 use crate::chat::state::modes::privileges;
 use crate::types::id::{AccountId, RoomId};
@@ -64,7 +64,7 @@ impl FeatureHandler for FindUsers {
             Self::Named(nicks) => named(context, nicks)?,
             Self::Matching(pattern) => matching(context, pattern),
             Self::Former(nick) => {
-                Some(context.chat.gateways.users.former(nick).cloned().map(without_rooms).collect())
+                Some(context.gateway_users().former(nick).cloned().map(without_rooms).collect())
             }
         };
         if let Some(mut found) = found {
@@ -88,7 +88,7 @@ const fn without_rooms(user: User) -> FoundUser {
 /// Whether the requester can see that a user is in a room.
 fn sees_member(context: &RequestContext<'_>, room: RoomId, member: AccountId) -> bool {
     context.state().is_member(room, context.account())
-        || (is_public(context.state(), room) && !context.chat.gateways.users.is_invisible(member))
+        || (is_public(context.state(), room) && !context.gateway_users().is_invisible(member))
 }
 
 fn with_rooms(
@@ -98,7 +98,7 @@ fn with_rooms(
 ) -> FoundUser {
     let state = context.state();
     let entry = |room| Some((state.name(room)?.to_owned(), privileges(state, room, account)));
-    FoundUser { user: user(context.chat, account), rooms: rooms.filter_map(entry).collect() }
+    FoundUser { user: context.gateway_user(account), rooms: rooms.filter_map(entry).collect() }
 }
 
 fn in_room(context: &mut RequestContext<'_>, room: Readable) -> Found {
@@ -137,7 +137,7 @@ fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Re
                 account,
                 context.state().memberships(account).filter(is_visible),
             );
-            let name = Viewer::of(context).profile(account).name;
+            let name = context.viewer().profile(account).name;
             if !name.is_empty() {
                 found.user.profile.real_name = name;
             }
@@ -148,10 +148,10 @@ fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Re
 }
 
 fn matching(context: &mut RequestContext<'_>, pattern: &str) -> Found {
-    let entries = context.chat.gateways.users.online().len();
+    let entries = context.gateway_users().online().len();
     context.pay_list(entries).then(|| {
         let state = context.state();
-        let users = &context.chat.gateways.users;
+        let users = context.gateway_users();
         let me = context.account();
         let is_visible = |account: &AccountId| {
             !users.is_invisible(*account)
@@ -160,7 +160,7 @@ fn matching(context: &mut RequestContext<'_>, pattern: &str) -> Found {
         };
         let matches = |account: &AccountId| mask::matches(pattern, &context.nick_of(*account));
         let found = users.online().filter(matches).filter(is_visible);
-        found.map(|account| without_rooms(user(context.chat, account))).collect()
+        found.map(|account| without_rooms(context.gateway_user(account))).collect()
     })
 }
 

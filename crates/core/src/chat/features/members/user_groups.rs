@@ -2,6 +2,7 @@
 
 pub use chatty_protocol::features::members::user_groups::*;
 
+use crate::chat::author::Author;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::room::paging;
 use crate::chat::features::user_ref::UserRef;
@@ -10,7 +11,6 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, USER_GROUP};
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::account_kinds::Ability;
 use crate::text;
@@ -87,21 +87,19 @@ impl FeatureHandler for SetUserGroup {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let name = self.name.as_str();
         let is_new = context.state().user_group(&self.name).is_none();
-        context.node.check_feature(USER_GROUP).map_err(|error| (ErrorReason::Forbidden, error))?;
+        context.require_feature(USER_GROUP)?;
         if is_new {
             validate_nick(name).map_err(|error| (ErrorReason::Invalid, error))?;
-            context.chat.require_free_nick(context.node, AccountId::new(0), name).map_err(
-                |(code, _)| {
-                    (
-                        code,
-                        text!(
-                            "user-group-name-taken",
-                            "{name:?} is taken; choose another name for the group",
-                            name
-                        ),
-                    )
-                },
-            )?;
+            context.require_nick_free_for(AccountId::new(0), name).map_err(|(code, _)| {
+                (
+                    code,
+                    text!(
+                        "user-group-name-taken",
+                        "{name:?} is taken; choose another name for the group",
+                        name
+                    ),
+                )
+            })?;
             let full = text!(
                 "limit-user-groups",
                 "this chat has reached the limit of {max} groups; remove one",
@@ -164,7 +162,7 @@ impl FeatureHandler for RemoveUserGroup {
                 text!("no-such-user-group", "no group is named {name:?}", name),
             ));
         }
-        paging::check_group_unused(context.chat, name)?;
+        paging::check_group_unused(context, name)?;
         context.audit(Draft::new(AuditAction::UserGroupRemoved, account).detail(name));
         paging::forget_fallback(context, name)?;
         context.change_as(

@@ -126,8 +126,7 @@ pub(crate) fn end_role(
         role: Rank::Member,
     };
     // The removal has the request's ID.
-    let write = RegisterWrite { register: RegisterKey::Role(room, account), room, mid: None };
-    context.chat.write(context.node, context.now, context.id, write, &Body::Role(role))
+    context.write_without_id(RegisterKey::Role(room, account), room, &Body::Role(role))
 }
 
 /// Builds the event that the room sees.

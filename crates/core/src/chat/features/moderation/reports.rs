@@ -5,14 +5,14 @@ pub use chatty_protocol::features::moderation::reports::*;
 use super::kick::check_kickable;
 use crate::chat::access::reports::{choices, is_returned, receives};
 use crate::chat::access::{Permission, is_removed};
+use crate::chat::author::Author;
 use crate::chat::features::timeline::annotations::{authorize_deletion, find};
 use crate::chat::features::{
     CommitContext, FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
-use crate::chat::sessions::request::context::MessageLookup;
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::reports::{Evidence, OpenReport, Route};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
@@ -71,7 +71,7 @@ fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
         ));
     }
     let own = state.open_reports().filter(|report| report.reporter == reporter).count();
-    let subkey = state.free_report_subkey(reporter, &context.node.members().me);
+    let subkey = state.free_report_subkey(reporter, context.server_name());
     subkey.filter(|_| own < OWN_REPORTS_MAX).ok_or_else(|| {
         let reason = text!(
             "limit-own-reports",
@@ -183,7 +183,7 @@ fn describe(context: &RequestContext<'_>, report: &OpenReport) -> Option<Report>
     let message = message_of(report);
     let Evidence { reason, text, access } = state.evidence(report)?;
     // The message may be from after a removal of the requester that this server lacks.
-    if !context.chat.withheld.has_all(context.node, &access) {
+    if !context.has_access_changes(&access) {
         return None;
     }
     let room = message.room;

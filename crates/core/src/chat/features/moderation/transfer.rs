@@ -3,12 +3,11 @@
 pub use chatty_protocol::features::moderation::transfer::TransferRoom;
 
 use super::roles::set_rank;
-use crate::chat::access::Permission;
-use crate::chat::access::is_removed;
+use crate::chat::access::{Permission, is_removed};
+use crate::chat::author::Author;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
-use crate::chat::sessions::request::write::Author;
 use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::audit::AuditAction;

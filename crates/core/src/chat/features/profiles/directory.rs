@@ -56,7 +56,7 @@ impl FeatureHandler for SearchPeople {
 fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePage {
     let state = context.state();
     let now_ms = context.clock_ms();
-    let mut viewer = Viewer::of(context);
+    let mut viewer = context.viewer();
     let typed = request.query.trim().trim_start_matches('@');
     let query = searchable(typed);
     let words: Vec<_> = query.split_whitespace().take(WORDS_MAX).collect();
@@ -75,8 +75,7 @@ fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePa
     let found: Vec<_> = matches.by_ref().take(limit).collect();
     let last = matches.next().and(found.last());
     let next = last.map(|(key, account)| DirectoryPosition::new((*key).to_owned(), *account));
-    let profiles = found
-        .iter()
-        .map(|(_, id)| user_profile(&context.chat.state, &context.chat.presence, now_ms, *id));
+    let profiles =
+        found.iter().map(|(_, id)| user_profile(context.state(), context.presence(), now_ms, *id));
     PeoplePage::new(request.clone(), profiles.collect(), next)
 }

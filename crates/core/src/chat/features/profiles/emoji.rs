@@ -75,7 +75,7 @@ impl FeatureHandler for WatchEmoji {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.pay_list(context.state().features(CUSTOM_EMOJI, RoomId::cluster()).count()) {
-            context.chat.sessions.subscriptions.people.watch_emoji(context.id);
+            context.people_watchers().watch_emoji(context.id);
             context.answer(emoji_for(context.state(), context.account()).to_item());
             context.done();
         }

@@ -64,7 +64,7 @@ impl FeatureHandler for GetImageTicket {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let ticket = FileTicket::new(context.bearer(), ALL_IMAGES, context.clock_ms());
-        let sealed = ticket.seal(&context.node.config.token_key);
+        let sealed = ticket.seal(context.token_key());
         context.answer(ImageTicket::new(sealed, ticket.expires_ms).to_item());
         context.done();
         Ok(())
@@ -85,25 +85,21 @@ pub(crate) fn locate(
         return Err(TransferRefusal::new(RefusalCode::Forbidden, "this link is not valid"));
     };
     authorize_transfer(chat, node, now_ms, &ticket, None)?;
-    Ok(locate_for(chat, node, now_ms, viewer, image))
+    Ok(locate_for(&mut Viewer::new(chat, node, now_ms, viewer), &chat.state, image))
 }
 
 /// The event that holds an image, if the image is current and this user can see it.
 pub(super) fn locate_for(
-    chat: &Chat,
-    node: &Node,
-    now_ms: u64,
-    viewer: AccountId,
+    viewer: &mut Viewer<'_>,
+    state: &ReplicatedState,
     image: ImageId,
 ) -> Option<EventId> {
     let current = match image.subject {
-        ImageSubject::Photo(account) => {
-            Viewer::new(chat, node, now_ms, viewer).profile(account).photo
-        }
-        ImageSubject::Emoji(name) => stored_emoji(&chat.state, name).map(|emoji| emoji.image),
+        ImageSubject::Photo(account) => viewer.profile(account).photo,
+        ImageSubject::Emoji(name) => stored_emoji(state, name).map(|emoji| emoji.image),
         _ => None,
     };
-    event_of(&chat.state, image.subject).filter(|_| current == Some(image))
+    event_of(state, image.subject).filter(|_| current == Some(image))
 }
 
 /// The event that holds the current image of a subject.

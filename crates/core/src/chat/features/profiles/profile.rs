@@ -96,17 +96,17 @@ impl FeatureHandler for GetProfiles {
             return Err((ErrorReason::Invalid, reason));
         }
         let named = self.nicks.iter().filter_map(|nick| context.account_named(nick).ok());
-        let mut viewer = Viewer::of(context);
+        let mut viewer = context.viewer();
         let accounts = self.accounts.iter().copied().chain(named);
         let mut profiles: Vec<_> = accounts.map(|account| viewer.profile(account)).collect();
         // An unknown account is watched too, because its message can arrive before its name.
-        context.chat.sessions.subscriptions.people.watch(context.id, &profiles);
+        context.people_watchers().watch(context.id, &profiles);
         profiles.retain(|profile| !context.state().hides_user(context.account(), profile.account));
         profiles.retain(|profile| {
             profile.is_deleted
                 || context.state().wanted_nick(profile.account).is_some()
                 || (profile.account.is_imported()
-                    && *profile != bare_profile(&context.chat.state, profile.account))
+                    && *profile != bare_profile(context.state(), profile.account))
         });
         context.answer(ProfileList::new(profiles).to_item());
         context.done();

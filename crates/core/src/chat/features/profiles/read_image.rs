@@ -40,13 +40,10 @@ impl FeatureHandler for ReadImage {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let now_ms = context.clock_ms();
-        let account = context.account();
-        match locate_for(context.chat, context.node, now_ms, account, self.id) {
+        match locate_for(&mut context.viewer(), context.state(), self.id) {
             Some(EventId { log, seq }) => {
                 let query = Query::Events { log, from: seq, to: seq, bytes_max: IMAGE_BYTES_MAX };
-                let purpose = ReadPurpose::Image(context.request, self.id);
-                context.chat.sessions.read(context.node, context.id, purpose, query);
+                context.read_image(self.id, query);
             }
             None => context.done(),
         }

@@ -31,11 +31,6 @@ impl<'a> Viewer<'a> {
         Self { chat, now_ms, account, sees_everyone, public_rooms: BTreeMap::new() }
     }
 
-    /// The requester.
-    pub(crate) fn of(context: &'a RequestContext<'_>) -> Self {
-        Self::new(context.chat, context.node, context.clock_ms(), context.account())
-    }
-
     pub(crate) fn sees(&mut self, other: AccountId) -> bool {
         let Self { chat, now_ms, account, .. } = *self;
         let state = &chat.state;

@@ -11,6 +11,7 @@ pub use chatty_protocol::features::room::add::{
 
 use crate::bugs::bug;
 use crate::chat::access::{Denied, Permission};
+use crate::chat::author::Author;
 use crate::chat::features::moderation::admit::{check_admissible, not_addable};
 use crate::chat::features::{
     FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
@@ -18,7 +19,6 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::ADDED;
 use crate::chat::sessions::messages::mentions::{at_mentions, mentioned_groups};
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::ReplicatedState;
 use crate::chat::{access, registers};
 use crate::store::register::RegisterKey;
@@ -49,7 +49,7 @@ impl FeatureHandler for AddMember {
         let account = context.resolve_user(&self.user)?;
         check_addable(context, room, account)?;
         // Only a moderator gets here, and their admission lifts it.
-        if context.chat.access().is_address_banned(context.clock_ms(), room, account) {
+        if context.access().is_address_banned(context.clock_ms(), room, account) {
             let by = Author::without_session(context.account());
             context.change_as(by, registers::admission(room, account), &())?;
         }
@@ -96,7 +96,7 @@ fn check_addable(
             text!("rooms-add-syncing", "this server is still syncing recent changes; try again");
         return Err((ErrorReason::Busy, reason));
     }
-    if state.is_visitor(account) || context.node.check_feature(ADDED).is_err() {
+    if state.is_visitor(account) || !context.has_feature(ADDED) {
         let reason = text!(
             "rooms-add-must-join",
             "{nick} has to join by themselves; invite them instead",
@@ -117,7 +117,7 @@ fn check_addable(
         });
     }
     let is_kept_out = access::removal_of(state, now_ms, account, room).is_some()
-        || context.chat.check_access(now_ms, account, room, Permission::Join).is_err();
+        || context.check_access_of(account, room, Permission::Join).is_err();
     if (is_kept_out && !is_moderator) || !context.can_add(account) {
         return Err(not_addable(context, account));
     }

@@ -36,7 +36,7 @@ impl FeatureHandler for OpenGroupConversation {
 
     /// Runs again after its writes, and completes what a crash has interrupted.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.node.check_feature(CONVERSATION).is_err() {
+        if !context.has_feature(CONVERSATION) {
             return as_room(self).execute(context);
         }
         let me = context.account();

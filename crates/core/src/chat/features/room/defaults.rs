@@ -98,10 +98,7 @@ pub(crate) fn join_as_newcomer(context: &mut RequestContext<'_>) -> bool {
     });
     // They may have joined and left on another server.
     let may_have_left = !context.is_caught_up();
-    if may_have_left
-        || state.is_visitor(account)
-        || Chat::check_writable(context.node, context.request).is_err()
-    {
+    if may_have_left || state.is_visitor(account) || context.require_writable_server().is_err() {
         return false;
     }
     due.retain(|room| context.write_join(*room, account).is_ok());

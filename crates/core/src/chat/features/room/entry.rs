@@ -123,15 +123,8 @@ impl FeatureHandler for InviteUser {
         } else {
             let number = INVITATION_EVENT;
             let payload = crate::types::to_bytes(&invited);
-            context.chat.ephemeral_outbox.push(RawEphemeral {
-                account: by,
-                room,
-                number,
-                what: payload,
-            });
-            let now_ms = context.clock_ms();
-            let by = (by, context.nick());
-            announce(context.chat, context.node, now_ms, room, by, invited);
+            context.broadcast(RawEphemeral { account: by, room, number, what: payload });
+            context.announce_invitation(room, invited);
         }
         context.done();
         Ok(())

@@ -8,7 +8,7 @@ use crate::chat::access::{DirectoryVisibility, Permission};
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::sessions::delivery::lists::ListEntry;
+use crate::chat::lists::ListEntry;
 use crate::chat::state::ReplicatedState;
 use crate::types::id::{AccountId, ClusterId, RoomId};
 use crate::wire::session::Item;
@@ -72,7 +72,7 @@ impl FeatureHandler for NextExportStep {
         let room = state.rooms().map(|(room, _)| room).filter(is_next).find(is_readable);
         let next = room.into_iter().chain(state.directs(account).find(is_next)).min();
         let ExportStep { cluster, room, members, .. } =
-            export_step(context.node.config.me.cluster, state, next);
+            export_step(context.cluster_id(), state, next);
         if context.pay_list(members.len()) {
             if self.after.is_none() {
                 context.audit(Draft::new(AuditAction::ExportStarted, account));

@@ -238,7 +238,7 @@ fn create(
     // Until every server is upgraded, it becomes an ordinary private room.
     if is_name_generated
         && generated_name(context.state(), room).is_none()
-        && context.node.check_feature(GENERATED_NAME).is_ok()
+        && context.has_feature(GENERATED_NAME)
     {
         // It is a direct message to several people.
         users.iter().try_for_each(|account| notify_all_by_default(context, *account, room))?;

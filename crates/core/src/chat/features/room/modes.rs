@@ -62,7 +62,7 @@ impl FeatureHandler for GetRoomModes {
             rules: RoomRules::of(state, room),
         };
         if context.authorize(room, Permission::Read).is_ok() {
-            response.topic = context.chat.topic_details(room);
+            response.topic = context.topic_details(room);
             // They name people who are not in the room.
             if !state.is_external(context.account()) {
                 response.masks = entries(state, context.clock_ms(), room);

@@ -13,13 +13,13 @@ use std::collections::BTreeMap;
 
 use super::webhooks::{StoredWebhook, pay_scan};
 use crate::chat::access::Permission;
+use crate::chat::author::Author;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::registers;
 use crate::chat::sessions::messages::format::require_format_7;
-use crate::chat::sessions::request::context::MessageLookup;
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::annotation::AnnotationKind;
@@ -65,14 +65,18 @@ pub(super) fn check_room_unused(state: &ReplicatedState, room: RoomId) -> Result
 }
 
 /// Checks that a user group can be removed.
-pub(crate) fn check_group_unused(chat: &crate::chat::Chat, name: &str) -> Result<(), Refusal> {
-    let is_it = |other: &str| fold(other) == fold(name);
-    let pages_it = |group: &str| {
-        is_it(group) || chat.state.fallback(group).is_some_and(|fallback| is_it(&fallback.group))
+pub(crate) fn check_group_unused(context: &RequestContext<'_>, name: &str) -> Result<(), Refusal> {
+    let state = context.state();
+    let is_this_group = |other: &str| fold(other) == fold(name);
+    let pages_this_group = |group: &str| {
+        is_this_group(group)
+            || state.fallback(group).is_some_and(|fallback| is_this_group(&fallback.group))
     };
-    refuse_if_used(&chat.state, |_, group| pages_it(group))?;
+    refuse_if_used(state, |_, group| pages_this_group(group))?;
+
     // A revoked webhook's alerts still page.
-    if chat.pushes.open_alerts.by_webhook().keys().any(|source| pages_it(source.group)) {
+    if context.pushes().open_alerts.by_webhook().keys().any(|source| pages_this_group(source.group))
+    {
         let reason = text!(
             "paging-alerts-open",
             "open alerts still page that group; acknowledge them first"
@@ -250,7 +254,7 @@ fn current_alerts(
     context: &mut RequestContext<'_>,
     room: RoomId,
 ) -> Option<BTreeMap<Identity, Line>> {
-    let open = &context.chat.pushes.open_alerts;
+    let open = &context.pushes().open_alerts;
     let unread: Vec<_> = open.unread_in_room(room).collect();
     let lines = match &context.lookup {
         MessageLookup::Several(lines) => lines.as_slice(),
@@ -297,9 +301,8 @@ impl FeatureHandler for AcknowledgeAlerts {
         if messages.is_empty() {
             rejection.map_or(Ok(()), Err)?;
             // After a restore, what the user saw earlier never arrives.
-            let may_lack_some = !context.is_caught_up()
-                && !context.chat.has_all_replicated(context.node, context.now);
-            if context.chat.pushes.open_alerts.is_loading() || may_lack_some {
+            let may_lack_some = !context.is_caught_up() && !context.has_all_replicated();
+            if context.pushes().open_alerts.is_loading() || may_lack_some {
                 let reason = text!(
                     "syncing-messages",
                     "this server is still syncing recent messages; try again"
@@ -309,12 +312,12 @@ impl FeatureHandler for AcknowledgeAlerts {
             context.done();
             return Ok(());
         }
-        crate::chat::Chat::check_writable(context.node, context.request)?;
+        context.require_writable_server()?;
         for message in messages {
-            let mid = Mid::at(context.clock_ms(), context.node.rng.bits128());
+            let mid = Mid::at(context.clock_ms(), context.random_bits());
             let reaction = AnnotationKind::Reaction { emoji: ACKNOWLEDGEMENT.into(), added: true };
             context.annotate_as(context.account(), mid, message, reaction)?;
-            context.chat.pushes.open_alerts.on_acknowledged(message);
+            context.pushes_mut().open_alerts.on_acknowledged(message);
         }
         context.rerun_when_settled();
         Ok(())

@@ -23,6 +23,7 @@ pub use chatty_protocol::features::room::webhooks::{
 use chatty_protocol::features::room::webhooks::{CreatedWebhookFields, WebhookInfoFields};
 
 use crate::chat::access::Permission;
+use crate::chat::author::Author;
 use crate::chat::features::admin::owner::owner;
 use crate::chat::features::capacity::RECENT_MS;
 use crate::chat::features::{
@@ -31,7 +32,6 @@ use crate::chat::features::{
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::WEBHOOK;
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::ReplicatedState;
 use crate::text;
 use crate::types::audit::AuditAction;
@@ -64,7 +64,7 @@ pub(super) fn create(
             ),
         )
     })?;
-    if context.chat.listeners.webhook_origins().0.is_empty() {
+    if context.listeners().webhook_origins().0.is_empty() {
         let reason = text!(
             "webhook-needs-address",
             "webhooks need a web address, and no server has one; the operator can set \
@@ -116,7 +116,7 @@ impl FeatureHandler for CreateWebhook {
                 "another change was already made with this id".into(),
             ));
         };
-        let (origins, has_failover) = context.chat.listeners.webhook_origins();
+        let (origins, has_failover) = context.listeners().webhook_origins();
         let url = |origin| Secret::new(format!("{origin}{PATH_PREFIX}{}", secret.reveal()));
         let warning = fixed_texts::WEBHOOK_NO_FAILOVER;
         let created = CreatedWebhookFields {

@@ -23,7 +23,8 @@ impl FeatureHandler for WatchActivity {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        watchers::watch(context);
+        context.watch_activity();
+        context.done();
         Ok(())
     }
 }

@@ -9,14 +9,13 @@ pub use chatty_protocol::features::timeline::annotations::{
 };
 
 use super::{pins, previews};
-use crate::chat::access::Permission;
-use crate::chat::access::Scope;
+use crate::chat::access::{Permission, Scope};
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::profiles::emoji::emoji_named;
 use crate::chat::features::room::paging;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::sessions::request::context::MessageLookup;
+use crate::chat::message_lookup::MessageLookup;
 use crate::text;
 use crate::types::annotation::{
     AnnotationKind, EMOJI_BYTES_MAX, check_reaction, custom_emoji_name,
@@ -83,7 +82,7 @@ pub(crate) fn edit(
         .map_err(|reason| (ErrorReason::Invalid, reason))?;
     context.check_annotation(message.room)?;
     previews::on_edit(context, message, &before, text)?;
-    let salt = context.chat.salts.next();
+    let salt = context.next_salt();
     context.annotate_with(message, AnnotationKind::Edit { text: text.to_owned(), salt }, trailer)
 }
 
@@ -320,10 +319,7 @@ impl FeatureHandler for ClearReaction {
         );
         for (user, _) in users {
             // It must beat any ID that the user could have chosen.
-            let mid = Mid::at(
-                context.node.latest_id_ms(context.now).saturating_add(1),
-                context.node.rng.bits128(),
-            );
+            let mid = Mid::at(context.latest_id_ms().saturating_add(1), context.random_bits());
             context.annotate_as(
                 user,
                 mid,

@@ -43,7 +43,7 @@ impl FeatureHandler for CompareMessages {
             reads: readable.collect(),
             is_changed: vec![true; self.ranges.len()],
         };
-        Box::new(comparison).advance(context.chat, context.node, context.id);
+        context.compare_messages(comparison);
         Ok(())
     }
 }

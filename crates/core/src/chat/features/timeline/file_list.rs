@@ -34,8 +34,8 @@ impl FeatureHandler for ListFiles {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let earlier = readable_history(context, self.room);
 
-        let broadcast = &context.node.broadcast;
-        let shown = context.chat.withheld.shown(broadcast.durable());
+        let shown = context.shown_events();
+        let ledger = context.file_ledger();
         let state = context.state();
         let mut lists: Vec<_> = earlier
             .into_iter()
@@ -43,7 +43,7 @@ impl FeatureHandler for ListFiles {
             .chain([self.room])
             .map(|room| {
                 let cutoff_ms = state.cutoff_ms(room);
-                let files = broadcast.files.newest_in(room, self.before);
+                let files = ledger.newest_in(room, self.before);
                 files
                     .take_while(move |(message, _)| !is_before_cutoff(message.mid, cutoff_ms))
                     .peekable()

@@ -72,12 +72,10 @@ impl FeatureHandler for CheckUpload {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let stranded = stranded(context.chat, context.node, context.now, context.account());
-        let checked = check_limits(context.node, context.account(), stranded, self.size, self.size);
-        checked.map_err(|(code, reason)| {
+        context.check_file_limits(self.size).map_err(|(code, reason)| {
             // This code makes the client try the other servers.
             let may_fit_elsewhere =
-                reason.code() == Some("file-disk-full") && !context.node.links.is_empty();
+                reason.code() == Some("file-disk-full") && context.link_count() > 0;
             (if may_fit_elsewhere { ErrorReason::Storage } else { code }, reason)
         })?;
         context.done();
@@ -201,12 +199,12 @@ impl FeatureHandler for GetFileTickets {
         let now_ms = context.clock_ms();
         let access = |message: &MessageRef| {
             let identity = message.in_room(self.room);
-            let state = context.node.file_state(context.now.time, &identity);
+            let state = context.file_state(&identity);
             let is_new = now_ms.saturating_sub(message.mid.unix_ms()) < UPLOAD_STARTS_MS;
-            let state = state.map_or(FileState::Incomplete, |(state, _)| state);
+
             let state = if is_new { state.max(FileState::Uploading) } else { state };
             let ticket = FileTicket::new(bearer, identity, now_ms);
-            FileAccess::new(*message, ticket.seal(&context.node.config.token_key), state)
+            FileAccess::new(*message, ticket.seal(context.token_key()), state)
         };
         let tickets = FileTickets::new(self.room, self.messages.iter().map(access).collect());
         context.answer(tickets.to_item());

@@ -20,7 +20,7 @@ impl FeatureHandler for Mark {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_count(&self.shown)?;
         let seen = context.mark(&self.shown)?;
-        watchers::clear_upto(context, &seen);
+        context.clear_activity_upto(&seen);
         context.done();
         Ok(())
     }

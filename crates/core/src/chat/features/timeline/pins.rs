@@ -5,13 +5,13 @@ pub use chatty_protocol::features::timeline::pins::{
 };
 
 use crate::chat::access::{Permission, Scope};
+use crate::chat::author::Author;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::registers;
 use crate::chat::registers::PINS;
 use crate::chat::sessions::PAGE_BYTES_MAX;
-use crate::chat::sessions::request::context::MessageLookup;
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::ReplicatedState;
 use crate::store::is_before_cutoff;
 use crate::text;

@@ -12,11 +12,11 @@ use crate::chat::features::{
     FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::notifications::activity::{self, requests::can_show};
 use crate::chat::scheduler::execute::{check_author, current_text};
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::sessions::messages::mentions::mentioned_users;
-use crate::chat::sessions::request::context::MessageLookup;
 use crate::store::Query;
 use crate::store::scheduled::{FoundPlans, PlanQuery};
 use crate::text;
@@ -72,23 +72,15 @@ fn announce_access_end(context: &mut RequestContext<'_>) {
 
 /// Writes a flag as the request's change, and responds once the linked servers have it.
 fn write(context: &mut RequestContext<'_>, room: RoomId, change: &Change) -> Result<(), Refusal> {
-    let account = context.account();
-    let mid = context.mid.unwrap_or_default();
-    let RequestContext { chat, node, now, id, request, .. } = context;
-    Chat::check_writable(node, *request)?;
-    if mid.unix_ms() > node.latest_id_ms(*now) {
+    context.require_writable_server()?;
+    if context.mid.unwrap_or_default().unix_ms() > context.latest_id_ms() {
         return Err((
             ErrorReason::BadMid,
             "the request's time is in the future: use the server's clock".into(),
         ));
     }
-    chat.begin_using_plans(node, *now)?;
-    activity::begin_using(chat, node, *now)?;
-    let key = node
-        .append_change(*now, chat.sessions.seen(*id), (room, account, mid), change)
-        .map_err(|error| (ErrorReason::Invalid, error))?;
-    chat.sessions.record_change(account, mid, key);
-    chat.sessions.await_own(*id, key);
+
+    context.append_plan(room, change)?;
     context.rerun_when_settled();
     Ok(())
 }
@@ -125,17 +117,14 @@ impl FeatureHandler for ScheduleMessage {
         validate_text(&self.text).map_err(|reason| (ErrorReason::Invalid, reason))?;
         let (message, to) = resolve(self, context)?;
         check_time(context, self.at_ms)?;
-        if self
-            .reply
-            .is_some_and(|reply| reply.root.mid.unix_ms() > context.node.latest_id_ms(context.now))
-        {
+        if self.reply.is_some_and(|reply| reply.root.mid.unix_ms() > context.latest_id_ms()) {
             return Err((
                 ErrorReason::Invalid,
                 "the replied-to message's id is in the future".into(),
             ));
         }
         if to.is_some() && !context.state().has_direct(message.room) {
-            context.chat.check_conversation_limit(context.node, context.id, message.room)?;
+            context.check_conversation_limit(message.room)?;
         }
         let Some(FoundPlans { scheduled, .. }) = own_plans(context, None) else { return Ok(()) };
         let bytes: usize = scheduled.iter().map(|plan| plan.content.text.len()).sum();
@@ -145,10 +134,10 @@ impl FeatureHandler for ScheduleMessage {
                 text!("limit-scheduled", "you have too many scheduled messages; cancel some first"),
             ));
         }
-        let members = context.node.members();
+        let members = context.members();
         let site = members.site(&members.me).cloned();
         let is_thread_only = self.is_thread_only && self.reply.is_some();
-        let login = context.chat.sessions.credential(context.id).unwrap_or_default().to_ticket();
+        let login = context.credential().to_ticket();
         let mut content =
             ScheduledMessage::new(self.text.clone(), to, self.reply, is_thread_only, site);
         // An older server ignores this, and the sender decides whether the message can have it.
@@ -187,12 +176,11 @@ impl FeatureHandler for ScheduleMessage {
 }
 
 fn confirm(request: &CancelScheduled, context: &mut RequestContext<'_>, tombstone: EventId) {
-    let members = context.node.members();
-    let broadcast = &context.node.broadcast;
+    let members = context.members();
+
     let mut senders =
         members.all.iter().filter(|server| members.site(&server.name) == request.site.as_ref());
-    let is_confirmed =
-        senders.all(|server| broadcast.on_disk_of(&server.name, tombstone.log) >= tombstone.seq);
+    let is_confirmed = senders.all(|server| context.is_on_disk_of(&server.name, tombstone));
     context.answer(Item::Fact(
         Cancellation::new(is_confirmed || bug!(CancellationConfirmedEarly)).to_raw(),
     ));
@@ -309,25 +297,23 @@ impl FeatureHandler for ListPlans {
         };
         for mut plan in found.scheduled {
             // A client changes a message by scheduling this text again.
-            plan.content.text = current_text(context.chat, &plan);
+            plan.content.text = context.scheduled_text(&plan);
             if !fits(plan.content.text.len()) {
                 continue;
             }
             let room = context
                 .name_of(plan.message.room)
                 .ok()
-                .filter(|_| context.chat.access().may_read(now_ms, account, plan.message.room));
+                .filter(|_| context.access().may_read(now_ms, account, plan.message.room));
             let name = plan.content.to.map(|to| context.nick_of(to)).or(room).unwrap_or_default();
             // Its author learns this before it is due, while they can still schedule it again.
-            let has_lost_login = matches!(
-                check_author(context.chat, now_ms, &plan),
-                Err((ErrorReason::BadToken, _))
-            );
+            let has_lost_login =
+                matches!(context.check_scheduled_author(&plan), Err((ErrorReason::BadToken, _)));
             let failure = plan.failure.or(has_lost_login.then_some(NotSent::LoggedOut));
             plans.scheduled.push(Scheduled::new(plan.message, name, plan.content, failure));
         }
         for (position, _, message) in found.reminders {
-            if !context.chat.access().may_read(now_ms, account, message.room) {
+            if !context.access().may_read(now_ms, account, message.room) {
                 lost.push((message, Flag::Reminder(Mid::at(now_ms, 0), None)));
             }
             let line = found.lines.iter().find(|line| line.identity() == Some(message));
@@ -343,11 +329,11 @@ impl FeatureHandler for ListPlans {
             }
         }
         // A server that is behind may only lack the user's join.
-        if context.is_caught_up() && context.chat.is_complete(context.node, context.now) {
-            _ = activity::write_flags(context.chat, context.node, context.now, account, &lost);
+        if context.is_caught_up() && context.is_history_complete() {
+            _ = context.write_flags(&lost);
         }
         let lines: Vec<_> = plans.reminders.iter().map(|reminder| reminder.line.clone()).collect();
-        context.chat.cover_with_token(context.node, context.id, &lines);
+        context.cover_with_token(&lines);
         announce_access_end(context);
         context.answer(plans.to_item());
         context.done();

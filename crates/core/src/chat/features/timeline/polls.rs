@@ -7,15 +7,14 @@ use crate::chat::access::Permission;
 use crate::chat::features::admin::audit::Draft;
 use crate::chat::features::{FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::sessions::messages::format;
-use crate::chat::sessions::request::context::MessageLookup;
 use crate::store::Query;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::content::Content;
 use crate::types::event::Identity;
-use crate::types::id::AccountId;
-use crate::types::id::Mid;
+use crate::types::id::{AccountId, Mid};
 use crate::types::message::MessageDetails;
 use crate::types::note::{MessageNote, Notes};
 use crate::wire::session::{ErrorReason, Item};
@@ -35,7 +34,7 @@ fn find_poll(
 /// Writes a closing in the author's name, so that it outlasts a moderator's account.
 fn close(context: &mut RequestContext<'_>, poll: Identity, mid: Mid) -> Result<(), Refusal> {
     context.check_annotation(poll.room)?;
-    let closing = format::annotation(context.chat, context.node, context.now, &MessageNote::Close);
+    let closing = context.note_annotation(&MessageNote::Close);
     context.annotate_as(poll.account, mid, poll, closing)
 }
 
@@ -49,7 +48,7 @@ pub(super) fn renew_closing(
     if !is_closed
         || poll.account != context.account()
         || details.extensions.mark().is_some()
-        || !format::begin_format_7(context.chat, context.node, context.now)
+        || !context.begin_format_7()
     {
         return Ok(());
     }
@@ -69,8 +68,7 @@ fn withdraw_imported_votes(
     for identity in
         context.state().identities_of(context.account()).filter(has_voted).collect::<Vec<_>>()
     {
-        let none =
-            format::annotation(context.chat, context.node, context.now, &MessageNote::Vote(0, id));
+        let none = context.note_annotation(&MessageNote::Vote(0, id));
         context.annotate_as(identity, context.mid.unwrap_or_default(), poll, none)?;
     }
     Ok(())
@@ -112,12 +110,7 @@ impl FeatureHandler for Vote {
             let id = (bits ^ bits >> 64) as u32;
             context.check_annotation(self.message.room)?;
             withdraw_imported_votes(context, self.message, &notes, id)?;
-            let vote = format::annotation(
-                context.chat,
-                context.node,
-                context.now,
-                &MessageNote::Vote(self.choices, id),
-            );
+            let vote = context.note_annotation(&MessageNote::Vote(self.choices, id));
             context.annotate(self.message, vote)
         }
     }
@@ -176,7 +169,7 @@ impl FeatureHandler for ListVoters {
             return Ok(());
         }
         // A vote may be from after a removal that this server lacks.
-        if matches!(&context.lookup, MessageLookup::Found(event) if !context.chat.withheld.has_all(context.node, &event.access_dependencies()))
+        if matches!(&context.lookup, MessageLookup::Found(event) if !context.has_access_changes(&event.access_dependencies()))
         {
             return Err((
                 ErrorReason::Busy,

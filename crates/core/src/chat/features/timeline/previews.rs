@@ -94,7 +94,7 @@ pub(super) fn on_edit(
     if !context.state().was_ever_set(LINK_PREVIEWS) || link == first_link(text) {
         return Ok(());
     }
-    if link.is_some() && context.node.check_feature(registers::PLANS_USED).is_ok() {
+    if link.is_some() && context.has_feature(registers::PLANS_USED) {
         // The edit's own ID would make a retry skip the edit.
         let earlier = Mid::new(mid.bits().saturating_sub(1));
         context.annotate_as(
@@ -104,7 +104,7 @@ pub(super) fn on_edit(
             MessageNote::Preview(None).to_annotation(),
         )?;
     }
-    request(context.chat, context.node, message, text, mid);
+    context.request_preview(message, text, mid);
     Ok(())
 }
 

@@ -41,19 +41,3 @@ pub(crate) fn message_texts<'a>(to: &'a Target, text: &'a str) -> Vec<TextField<
         Target::Account(_) => vec![text],
     }
 }
-
-impl RequestContext<'_> {
-    /// Handles the request as a message, whose ID is the request's ID for the change.
-    pub(crate) fn send_message(&mut self, to: Target, text: String, level: Level, extras: Extras) {
-        if let Request::Feature(feature_request) = self.raw_request {
-            let send = Send {
-                request: feature_request.request,
-                to,
-                mid: feature_request.mid,
-                text,
-                level,
-            };
-            self.chat.send_request(self.node, self.now, self.id, send, extras);
-        }
-    }
-}

@@ -44,18 +44,17 @@ impl FeatureHandler for SendSignal {
         let signal = self.signal.clone();
         let received =
             SignalReceived { room, from, nick, to, mid: feature_request.mid, time_ms, signal };
-        let RequestContext { chat, node, .. } = context;
-        // It does not travel in this server's log, so it must name that log's changes too.
+
         let in_room = to.is_none().then_some(room);
-        let access = chat.withheld.newest_changes_except(&chat.state, node, in_room, None);
+        let access = context.newest_access_changes(in_room);
         let payload = crate::types::to_bytes(&(&received, access));
-        chat.ephemeral_outbox.push(RawEphemeral {
+        context.broadcast(RawEphemeral {
             account: from,
             room,
             number: SIGNAL_EVENT,
             what: payload,
         });
-        deliver(chat, node, &received);
+        context.deliver_signal(&received);
         context.done();
         Ok(())
     }
@@ -70,7 +69,7 @@ pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, event: &RawEphemeral) 
     }
 }
 
-fn deliver(chat: &mut Chat, node: &mut Node, received: &SignalReceived) {
+pub(crate) fn deliver(chat: &mut Chat, node: &mut Node, received: &SignalReceived) {
     let audience: BTreeSet<_> = match received.to {
         Some(to) => [received.from, to]
             .iter()

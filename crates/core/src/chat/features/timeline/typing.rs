@@ -11,6 +11,7 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::node::Node;
 use crate::types::id::{AccountId, EventId, RoomId};
+use crate::types::to_bytes;
 use crate::wire::frame::RawEphemeral;
 
 /// The number of its ephemeral event, whose payload is the access changes that it depends on, and then any status.
@@ -36,14 +37,12 @@ impl FeatureHandler for StartTyping {
 /// Shows the requester as typing, or with an app's status, and responds.
 pub(crate) fn announce(context: &mut RequestContext<'_>, room: RoomId, status: Option<String>) {
     let account = context.account();
-    let RequestContext { chat, node, .. } = context;
-    let in_room = chat.state.direct_with(room, account).is_none().then_some(room);
-    // It does not travel in this server's log, so it must name that log's changes too.
-    let access = chat.withheld.newest_changes_except(&chat.state, node, in_room, None);
-    let mut payload = crate::types::to_bytes(&access);
-    payload.extend(status.iter().flat_map(crate::types::to_bytes));
-    chat.ephemeral_outbox.push(RawEphemeral { account, room, number: TYPING_EVENT, what: payload });
-    show(chat, node, room, account, status);
+    let in_room = context.state().direct_with(room, account).is_none().then_some(room);
+    let mut payload = to_bytes(&context.newest_access_changes(in_room));
+    payload.extend(status.iter().flat_map(to_bytes));
+
+    context.broadcast(RawEphemeral { account, room, number: TYPING_EVENT, what: payload });
+    context.show_typing(room, status);
     context.done();
 }
 
@@ -55,7 +54,8 @@ pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, event: &RawEphemeral) 
     }
 }
 
-fn show(
+/// Tells the sessions on this server that a user is typing.
+pub(crate) fn show(
     chat: &mut Chat,
     node: &mut Node,
     room: RoomId,

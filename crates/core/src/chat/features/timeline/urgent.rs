@@ -58,12 +58,12 @@ impl FeatureHandler for GetMissingSites {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let node = &*context.node;
+        let members = context.members();
         let event = self.key.event();
         let mut has_it: BTreeMap<Option<&ServerName>, bool> = BTreeMap::new();
-        for server in &node.members().all {
-            *has_it.entry(node.members().site(&server.name)).or_default() |=
-                node.broadcast.on_disk_of(&server.name, event.log) >= event.seq;
+        for server in &members.all {
+            *has_it.entry(members.site(&server.name)).or_default() |=
+                context.is_on_disk_of(&server.name, event);
         }
         let missing = has_it.into_iter().filter(|(_, has_it)| !has_it);
         let names =

@@ -15,9 +15,10 @@ use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::admin::audit::AuditFilter;
 use crate::chat::gate::{Audit, Readable};
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::registers::FLAG;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
-use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::refusal;
 use crate::chat::state::Refusal;
@@ -56,32 +57,35 @@ enum Step {
 
 fn read(context: &mut RequestContext<'_>, room: Option<Readable>, detail: Detail, step: Step) {
     let room = room.map(Readable::room);
-    let account = context.account();
-    let RequestContext { chat, node, id, request, mid, raw_request, .. } = context;
-    let within = chat.withheld.shown(node.broadcast.durable());
-    let query = query(&chat.state, &chat.marks, account, room, Arc::clone(&within), detail);
+    let within = context.shown_events();
+    let query = query(
+        context.state(),
+        context.read_markers(),
+        context.account(),
+        room,
+        Arc::clone(&within),
+        detail,
+    );
+
     let pending = PendingActivity {
-        request: *request,
-        mid: *mid,
-        raw_request: (*raw_request).clone(),
+        request: context.request,
+        mid: context.mid,
+        raw_request: context.raw_request.clone(),
         step,
         within,
     };
-    chat.sessions.read(node, *id, ReadPurpose::Activity(Box::new(pending)), query);
+    context.read_activity(pending, query);
 }
 
 pub(crate) fn list(context: &mut RequestContext<'_>, list: &ListActivity) {
     // Until it succeeds, items follow the read markers.
-    if let Ok(Some(marker)) = begin_using(context.chat, context.node, context.now) {
-        context.chat.sessions.await_own(context.id, marker);
+    if let Ok(Some(marker)) = context.begin_using_activity() {
+        context.await_own(marker);
         return context.rerun_when_durable();
     }
     let before = list.before.unwrap_or(Key::MAX);
     let limit = (list.limit as usize).clamp(1, ITEMS_MAX);
-    let step = Step::List {
-        id: list.id,
-        was_complete: context.chat.has_all_replicated(context.node, context.now),
-    };
+    let step = Step::List { id: list.id, was_complete: context.has_all_replicated() };
     read(context, None, Detail::Page { filter: list.filter, before, limit }, step);
 }
 
@@ -144,18 +148,8 @@ impl PendingActivity {
             Request::Feature(asked) => asked.mid,
             _ => Mid::default(),
         };
-        let lookup = MessageLookup::Unknown;
-        let context = &mut RequestContext {
-            chat,
-            node,
-            now,
-            id,
-            request: *request,
-            mid: self.mid,
-            raw_request,
-            lookup,
-            audit_filter: AuditFilter::new(Audit::None),
-        };
+        let context =
+            &mut RequestContext::resume(chat, node, now, id, *request, self.mid, raw_request);
         let outcome = match step {
             Step::List { id, was_complete } => {
                 respond_with_page(context, *id, *was_complete, found);
@@ -178,13 +172,9 @@ pub(crate) fn can_show(context: &mut RequestContext<'_>, entry: Line) -> Option<
     let is_shown = !entry.event.is_update()
         && !state.is_account_erased(entry.event.actor)
         && is_retained(&entry.event, state.cutoff_ms(room))
-        && (context.chat.access().may_read(context.clock_ms(), context.account(), room)
+        && (context.access().may_read(context.clock_ms(), context.account(), room)
             || bug!(ActivityWithoutAccess));
-    context
-        .chat
-        .withheld
-        .filter_visible(context.node, is_shown.then_some(entry).into_iter().collect::<Vec<_>>())
-        .pop()
+    context.without_withheld(is_shown.then_some(entry).into_iter().collect()).pop()
 }
 
 fn respond_with_page(
@@ -194,9 +184,7 @@ fn respond_with_page(
     mut found: FoundActivity,
 ) {
     let roots = found.lines.split_off(found.items.len());
-    let is_complete = was_complete
-        && !found.is_indexing
-        && context.chat.has_all_replicated(context.node, context.now);
+    let is_complete = was_complete && !found.is_indexing && context.has_all_replicated();
     let mut page = ActivityPageFields {
         id,
         items: Vec::new(),
@@ -228,7 +216,7 @@ fn respond_with_page(
         page.roots.extend(root);
     }
     let entries: Vec<_> = page.items.iter().map(|item| item.line.clone()).collect();
-    context.chat.cover_with_token(context.node, context.id, &entries);
+    context.cover_with_token(&entries);
     context.answer(page.to_item());
     context.done();
 }
@@ -292,9 +280,7 @@ fn apply_changes(
                 };
                 flags.extend(thread_read(thread.root, &thread.newest_replies, upto, within));
                 // The user read it on a server that had more.
-                if !within.covers(upto.event())
-                    && upto.hlc.ms() <= context.node.latest_id_ms(context.now)
-                {
+                if !within.covers(upto.event()) && upto.hlc.ms() <= context.latest_id_ms() {
                     flags.push((thread.root, Flag::ThreadRead(upto.event().log, upto)));
                 }
             }
@@ -318,14 +304,14 @@ fn apply_changes(
         }
     }
     // The greatest ID wins, so one in the future would block later changes.
-    let latest_ms = context.node.latest_id_ms(context.now);
+    let latest_ms = context.latest_id_ms();
     if flags.iter().any(|(message, _)| mid.max(message.mid).unix_ms() > latest_ms) {
         return Err((
             ErrorReason::BadMid,
             "the request's time is in the future: use the server's clock".into(),
         ));
     }
-    context.chat.sessions.charge_extra(context.now, context.id, flags.len() as u64);
+    context.charge_extra(flags.len() as u64);
     write(context, flags)?;
     context.done();
     Ok(())
@@ -339,7 +325,7 @@ fn clear(
     within: &Vector,
 ) -> Result<(), Refusal> {
     let mut flags = all_read(found, Key::MAX, within);
-    let latest = Mid::at(context.node.latest_id_ms(context.now), 0);
+    let latest = Mid::at(context.latest_id_ms(), 0);
     // A mark keeps its items unread.
     let has_items = |room| found.items.iter().any(|item| item.message.room == room);
     let marks = unmark(found, mid.min(latest));
@@ -359,12 +345,11 @@ fn clear(
 
 /// Writes the requester's flags, and returns whether there were any. Later responses wait until they are on disk.
 fn write(context: &mut RequestContext<'_>, mut flags: Vec<NewFlag>) -> Result<bool, Refusal> {
-    if context.node.check_feature(FLAG).is_err() {
+    if !context.has_feature(FLAG) {
         // Read markers do their work until every server is upgraded.
         flags.retain(|(_, flag)| !matches!(flag, Flag::Seen | Flag::ThreadRead(..)));
     }
-    let account = context.account();
-    let last = write_flags(context.chat, context.node, context.now, account, &flags)?;
-    last.into_iter().for_each(|key| context.chat.sessions.await_own(context.id, key));
+    let last = context.write_flags(&flags)?;
+    last.into_iter().for_each(|key| context.await_own(key));
     Ok(last.is_some())
 }

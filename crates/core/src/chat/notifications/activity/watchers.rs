@@ -15,7 +15,7 @@ use super::recent::RecentFlags;
 use super::{all_read, begin_using, has_begun, query, unmark, write_flags};
 use crate::bugs::bug;
 use crate::chat::presence::NOTIFIED;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::{Chat, registers as kinds};
 use crate::io::{Output, Severity};
 use crate::node::Node;
@@ -182,27 +182,29 @@ impl Activity {
 }
 
 /// Subscribes the requester's session.
-pub(crate) fn watch(context: &mut RequestContext<'_>) {
-    let account = context.account();
-    let RequestContext { chat, node, now, id, .. } = &mut *context;
+pub(crate) fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) {
+    let account = chat.sessions.account(id);
+
     // Until it succeeds, items follow the read markers.
-    _ = begin_using(chat, node, *now);
+    _ = begin_using(chat, node, now);
     let watcher = chat.activity.watchers.entry(account).or_default();
-    if watcher.sessions.insert(*id) && !chat.sessions.is_api(*id) {
+    if watcher.sessions.insert(id) && !chat.sessions.is_api(id) {
         chat.presence.enter(account, NOTIFIED);
     }
     // Its front end waits for this before it opens a conversation, so it goes ahead of the round.
-    if watcher.new.insert(*id) {
+    if watcher.new.insert(id) {
         chat.activity.due.push_front((account, None));
         start_reads(chat, node);
     }
-    context.done();
 }
 
 /// Clears the items up to these entries, which a client that knows nothing of Activity has displayed.
-pub(crate) fn clear_upto(context: &mut RequestContext<'_>, shown: &[(RoomId, Key)]) {
-    let account = context.account();
-    let RequestContext { chat, node, .. } = context;
+pub(crate) fn clear_upto(
+    chat: &mut Chat,
+    node: &mut Node,
+    account: AccountId,
+    shown: &[(RoomId, Key)],
+) {
     if !has_begun(chat) {
         return;
     }

@@ -4,7 +4,7 @@
 use chatty_protocol::features::account::reset::ResetTarget;
 use serde::Serialize;
 
-use super::{Draft, EmailContent, Job};
+use super::{Draft, EmailContent, Emails, Job};
 use crate::chat::features::account::email::forgot::reset_secret;
 use crate::chat::features::account::email::{
     CONFIRMATIONS, confirmed_address, email_preferences, pending_address,
@@ -13,7 +13,8 @@ use crate::chat::features::invite::email::inviter;
 use crate::chat::features::profiles::profile::user_profile;
 use crate::chat::notifications::Context;
 use crate::chat::registers::values::StoredAddress;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
+use crate::node::Node;
 use crate::types::id::{AccountId, Mid};
 use crate::types::secret::Secret;
 use crate::types::to_bytes;
@@ -31,15 +32,22 @@ pub(crate) enum Letter {
     Invitation { by: AccountId, to: String, secret: Secret, language: String, request: Mid },
 }
 
+impl Emails {
+    /// Holds letters back until this server's writes so far are safe.
+    pub(crate) fn await_writes(&mut self, node: &mut Node) {
+        self.readiness.await_writes(node);
+    }
+}
+
 impl RequestContext<'_> {
     /// Sends an email once the request's writes are on disk.
     pub(crate) fn queue_email(&mut self, letter: Letter) {
-        let emails = &mut self.chat.emails;
-        emails.readiness.await_writes(self.node);
+        let now = self.now.time;
+        let emails = self.emails_after_writes();
         emails.last_id += 1;
         emails.refused.retain(|(user, address)| letter.typed_address() != Some((*user, address)));
         if emails.letters.len() < LETTERS_MAX {
-            emails.letters.insert((self.now.time, emails.last_id), (letter, 0));
+            emails.letters.insert((now, emails.last_id), (letter, 0));
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::letters::LETTERS_MAX;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::request::rate_limit::TokenBucket;
 use crate::chat::state::Refusal;
 use crate::text;
@@ -50,8 +50,8 @@ impl Limit {
 impl RequestContext<'_> {
     /// Counts emails against all of these limits, or against none.
     pub(crate) fn pay_emails(&mut self, limits: &[Limit], count: usize) -> Result<(), Refusal> {
-        let emails = &mut self.chat.emails;
         let now = self.now.time;
+        let emails = self.emails_mut();
         if emails.buckets.len() >= BUCKETS_MAX {
             emails.buckets.retain(|_, bucket| !bucket.is_full(now));
         }

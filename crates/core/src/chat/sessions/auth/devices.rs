@@ -6,12 +6,12 @@ use serde::Serialize;
 use crate::chat::accounts::{
     DEVICES_MAX, DeviceAccess, DeviceOrigin, StoredDevice, device_name_exhausted,
 };
+use crate::chat::author::Author;
 use crate::chat::features::account::approval::Approvals;
 use crate::chat::features::account::second_factor::CodeGuard;
 use crate::chat::registers::{SECOND_FACTOR, Trailing, TypedKey};
 use crate::chat::sessions::connect::tokens::logged_in;
-use crate::chat::sessions::request::context::RequestContext;
-use crate::chat::sessions::request::write::Author;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::state::Refusal;
 use crate::chat::state::logins::Generation;
 use crate::chat::{Chat, registers};

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::chat::accounts::GuestUsage;
-use crate::chat::sessions::request::write::Author;
+use crate::chat::author::Author;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId};

@@ -17,9 +17,10 @@ use crate::chat::features::account::login::with_code::complete_login;
 use crate::chat::features::account::register::check_device;
 use crate::chat::features::admin::audit::AuditFilter;
 use crate::chat::gate::Handler;
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::sessions::auth::login_cache::PasswordProof;
 use crate::chat::sessions::connect::tokens::logged_in;
-use crate::chat::sessions::request::context::{MessageLookup, RequestContext};
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::{BUSY_MS, RequestRejection, busy, refusal};
 use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size};
@@ -110,7 +111,7 @@ impl Chat {
         for account in self.state.login_candidates(&login.name) {
             let claims = self.state.claims_of(account, app_passwords::device_of(&login.password));
             if let Some(claims) = claims.filter(|_| with_code.change.is_none()) {
-                let response = logged_in(node, account, claims, DeviceScope::Limited);
+                let response = logged_in(node, account, claims, DeviceScope::App);
                 self.answer(node, id, response.to_item());
                 return Ok(());
             }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use super::credentials::PasswordCheck;
 use crate::bugs::bug;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::request::uncommitted::Uncommitted;
 use crate::chat::sessions::request::write::RegisterWrite;
 use crate::chat::sessions::{Session, Sessions};

@@ -4,10 +4,10 @@
 use chatty_protocol::features::account::reset::ResetLink;
 use serde::Serialize;
 
+use crate::chat::author::Author;
 use crate::chat::registers::values::StoredLink;
 use crate::chat::registers::{Trailing, TypedKey};
-use crate::chat::sessions::request::context::RequestContext;
-use crate::chat::sessions::request::write::Author;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::node::Node;

@@ -14,13 +14,13 @@ use chatty_protocol::features::Feature as _;
 use chatty_protocol::features::admin::external::External;
 use chatty_protocol::features::invite::UseInvitation;
 
+use crate::chat::author::Author;
 use crate::chat::features::admin::owner;
 use crate::chat::features::invite;
 use crate::chat::features::invite::Validator;
 use crate::chat::registers::values::{Invitation, InvitationAudience};
 use crate::chat::sessions::auth::address_bans::is_identifying;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, refusal};
-use crate::chat::sessions::request::write::Author;
 use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::io::{ClientSource, GuestPolicy};

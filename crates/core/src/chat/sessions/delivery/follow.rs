@@ -25,7 +25,7 @@ use crate::chat::Chat;
 use crate::chat::features::room::group::is_named_by_members;
 use crate::chat::history::cache::Reader;
 use crate::chat::sessions::Sessions;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::state::masks;
 use crate::node::Node;
 use crate::store::{Entry, Outcome};

@@ -9,8 +9,9 @@ use crate::chat::Chat;
 use crate::chat::access::{self, DirectoryVisibility};
 use crate::chat::features::admin::file_status::file_status;
 use crate::chat::features::admin::sites::network_status;
+use crate::chat::lists::split_into_chunks;
 use crate::chat::sessions::Phase;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::request::refuse::busy;
 use crate::node::Node;
 use crate::store::RoomChecksum;
@@ -20,41 +21,9 @@ use crate::wire::session::{
     Item, LinkState, LinkStatus, Participant, RoomDigest, RoomInfo, Status,
 };
 
-/// The maximum size of one item's entries, in bytes. Longer lists continue in further items. A
-/// frame holds 1 MiB, and a status also carries a vector.
-const LIST_BYTES_MAX: usize = 256 * 1024;
 /// The status entry that combines all direct messages and non-public rooms. No room can have this
 /// name.
 const DIRECT_MESSAGES: &str = "direct messages";
-
-/// An entry of a list.
-pub(crate) trait ListEntry {
-    /// An upper bound on its encoded size, in bytes.
-    fn bytes(&self) -> usize;
-}
-
-/// The size of an entry in bytes, excluding its strings.
-const ENTRY_BYTES: usize = 64;
-
-impl ListEntry for RoomInfo {
-    fn bytes(&self) -> usize {
-        ENTRY_BYTES + self.name.len() + self.topic.len()
-    }
-}
-
-impl ListEntry for RoomDigest {
-    fn bytes(&self) -> usize {
-        ENTRY_BYTES + self.room.len()
-    }
-}
-
-impl ListEntry for Participant {
-    fn bytes(&self) -> usize {
-        ENTRY_BYTES
-            + self.nick.len()
-            + self.servers.iter().map(|s| 1 + s.as_str().len()).sum::<usize>()
-    }
-}
 
 impl Chat {
     /// Charges this many entries to the server-wide list limit, and refuses the request if that is
@@ -181,23 +150,4 @@ impl RequestContext<'_> {
             }
         }
     }
-}
-
-/// Splits a list into at least one chunk, each fitting a frame and paired with whether more follow.
-pub(crate) fn split_into_chunks<T: ListEntry>(list: Vec<T>) -> Vec<(Vec<T>, bool)> {
-    let mut pieces = vec![(Vec::new(), false)];
-    let mut bytes = 0;
-    for entry in list {
-        bytes += entry.bytes();
-        if let Some((last, more)) = pieces.last_mut() {
-            if bytes <= LIST_BYTES_MAX || last.is_empty() {
-                last.push(entry);
-                continue;
-            }
-            *more = true;
-        }
-        bytes = entry.bytes();
-        pieces.push((vec![entry], false));
-    }
-    pieces
 }

@@ -14,7 +14,7 @@ use crate::chat::features::admin::server_list::servers_update;
 use crate::chat::features::admin::sites::sites_update;
 use crate::chat::features::profiles::watchers::{self, PeopleWatchers};
 use crate::chat::gate::Readable;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::state::Refusal;
 use crate::chat::{Chat, features};
 use crate::node::Node;

@@ -6,7 +6,7 @@ use chatty_protocol::features::members::profile::Profile;
 use super::activity::channels_of;
 use super::{GATEWAYS_FROM, GatewayContext, Gateways};
 use crate::chat::access;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::{Phase, Session};
 use crate::chat::state::Refusal;
 use crate::io::Output;

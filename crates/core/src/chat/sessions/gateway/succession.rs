@@ -4,8 +4,8 @@
 //! one and writes an ordinary transfer. A room that is empty passes to the next user who joins it.
 
 use super::GatewayContext;
+use crate::chat::author::Author;
 use crate::chat::registers;
-use crate::chat::sessions::request::write::Author;
 use crate::types::id::RoomId;
 
 impl GatewayContext<'_> {

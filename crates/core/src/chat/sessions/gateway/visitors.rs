@@ -15,7 +15,7 @@ use crate::chat::Chat;
 use crate::chat::access::{self, Permission};
 use crate::chat::features::admin::suspend;
 use crate::chat::sessions::auth::nick_claims::nick_taken;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::request::refuse::{RequestRejection, SESSION, busy, refusal};
 use crate::chat::state::visitors::{NameClaim, Visit, Visitor, VisitorTrace};
 use crate::chat::state::{Refusal, members};

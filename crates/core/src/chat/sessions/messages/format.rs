@@ -1,7 +1,7 @@
 //! Chooses between the forms of format 7 and those of 0.4.0, which would drop extensions and miss the new votes.
 
-use crate::chat::sessions::request::context::RequestContext;
-use crate::chat::sessions::request::write::Author;
+use crate::chat::author::Author;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
@@ -22,12 +22,9 @@ pub(crate) fn begin_format_7(chat: &mut Chat, node: &mut Node, now: Now) -> bool
 
 /// Like [`begin_format_7`], for paging, which has no older form.
 pub(crate) fn require_format_7(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-    Chat::check_writable(context.node, context.request)?;
-    context
-        .node
-        .check_feature(registers::EXTENSIONS_USED)
-        .map_err(|error| (ErrorReason::Forbidden, error))?;
-    begin_format_7(context.chat, context.node, context.now);
+    context.require_writable_server()?;
+    context.require_feature(registers::EXTENSIONS_USED)?;
+    context.begin_format_7();
     Ok(())
 }
 
@@ -39,18 +36,4 @@ pub(crate) fn extensions(
     mark: Option<Kind>,
 ) -> Extensions {
     Extensions::marking(mark.filter(|_| begin_format_7(chat, node, now)))
-}
-
-/// The annotation to store for a vote or a closing.
-pub(crate) fn annotation(
-    chat: &mut Chat,
-    node: &mut Node,
-    now: Now,
-    note: &MessageNote,
-) -> AnnotationKind {
-    if begin_format_7(chat, node, now) {
-        note.to_lasting_annotation()
-    } else {
-        note.to_annotation()
-    }
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use crate::chat::Chat;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::state::Refusal;
 use crate::store::register::RegisterKey;
 use crate::types::event::{Body, Mark};

@@ -5,10 +5,10 @@ use chatty_protocol::features::account::push::SubscribePush;
 use chatty_protocol::features::durability::{ChangeLost, ChangeStatus};
 use chatty_protocol::features::{Feature as _, FeatureUpdate as _};
 
-use super::context::RequestContext;
 use super::missing_changes::EndedWait;
 use crate::bugs::bug;
 use crate::chat::Chat;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::messages::acks::AckWaiter;
 use crate::chat::sessions::{Sessions, restrictions};
 use crate::node::Node;

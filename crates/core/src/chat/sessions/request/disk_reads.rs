@@ -7,7 +7,6 @@ use chatty_protocol::features::admin::audit::ReadAuditLog;
 use chatty_protocol::features::admin::cluster_settings::ErasureWarning;
 use chatty_protocol::features::{FeatureUpdate as _, Open};
 
-use super::context::MessageLookup;
 use super::dispatch::request_id;
 use super::refuse::{BUSY_MS, busy, refusal};
 use super::search::PendingSearch;
@@ -17,6 +16,7 @@ use crate::chat::features::admin::audit;
 use crate::chat::features::feature;
 use crate::chat::features::profiles::read_image;
 use crate::chat::features::timeline::compare::Comparison;
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::notifications::activity::requests::PendingActivity;
 use crate::chat::sessions::Sessions;
 use crate::chat::sessions::auth::login::PendingLogin;

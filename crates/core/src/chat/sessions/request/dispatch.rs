@@ -14,7 +14,6 @@ use chatty_protocol::features::timeline::tagged::SendTagged;
 use chatty_protocol::features::timeline::urgent::SendMessage;
 use chatty_protocol::features::{Effect, Feature as _};
 
-use super::context::{MessageLookup, RequestContext};
 use super::disk_reads::ReadPurpose;
 use super::inbox::Queued;
 use super::refuse::{BUSY_MS, busy, refusal};
@@ -23,8 +22,10 @@ use crate::chat::access::Scope;
 use crate::chat::features::admin::audit::AuditFilter;
 use crate::chat::features::feature;
 use crate::chat::gate::{Handler, scopes_of};
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::servers::availability;
 use crate::chat::sessions::connect::admission::is_invitation;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::messages::recent::MidLookup;
 use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size};
 use crate::chat::{Chat, features};

@@ -2,9 +2,9 @@
 //! earlier effects. A client that sends requests without reading is disconnected.
 
 use crate::chat::Chat;
+use crate::chat::lists::ListEntry;
 use crate::chat::sessions::Phase;
 use crate::chat::sessions::connect::tokens::seal;
-use crate::chat::sessions::delivery::lists::ListEntry;
 use crate::chat::sessions::delivery::pending::PendingResponse;
 use crate::chat::sessions::delivery::send_queue::{Recipients, SessionQueue};
 use crate::config::Limits;

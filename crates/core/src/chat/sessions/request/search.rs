@@ -11,7 +11,6 @@ use chatty_protocol::features::timeline::search::{
     HITS_MAX, Search, SearchHit, SearchResultsFields,
 };
 
-use super::context::RequestContext;
 use super::disk_reads::ReadPurpose;
 use crate::bugs::bug;
 use crate::chat::Chat;
@@ -20,6 +19,7 @@ use crate::chat::features::members::authors::{self, Authors};
 use crate::chat::features::room::imported_direct::readable_history;
 use crate::chat::features::room::webhooks;
 use crate::chat::gate::Readable;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::state::Refusal;
 use crate::node::Node;

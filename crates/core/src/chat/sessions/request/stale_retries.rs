@@ -9,8 +9,8 @@
 //! behind, never makes a change stale; it only lets a retry through. Of two changes by the same
 //! user the last wins, because their client sends them in order.
 
-use super::context::RequestContext;
 use crate::bugs::bug;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::state::Refusal;
 use crate::store::register::{Membership, Register, RegisterKey};
 use crate::text;

@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use super::refuse::{BUSY_MS, RequestRejection, busy, refusal};
 use crate::chat::Chat;
+use crate::chat::author::Author;
 use crate::chat::features::admin::audit::{AuditFilter, describe_change};
 use crate::chat::registers::TypedKey;
 use crate::chat::sessions::Sessions;
@@ -26,23 +27,6 @@ pub(crate) struct RegisterWrite {
     pub(crate) room: RoomId,
     /// The client's change ID, if it sent one.
     pub(crate) mid: Option<Mid>,
-}
-
-/// On whose behalf a feature's register is written.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Author {
-    pub(crate) account: AccountId,
-    /// The client's change ID, if it sent one.
-    pub(crate) mid: Option<Mid>,
-    /// The write is ordered after this.
-    pub(crate) seen: Hlc,
-}
-
-impl Author {
-    /// The author of a write that the server makes for an account, outside any session.
-    pub(crate) fn without_session(account: AccountId) -> Self {
-        Self { account, mid: None, seen: Hlc::default() }
-    }
 }
 
 impl Sessions {
@@ -116,7 +100,7 @@ impl Chat {
     }
 
     /// `filter` is that of the request that causes the change, if one does.
-    pub(super) fn append_change(
+    pub(crate) fn append_change(
         &mut self,
         node: &mut Node,
         now: Now,

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::bugs::bug;
 use crate::chat::Chat;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::request::change_acks;
-use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::state::{Refusal, ReplicatedState};
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey, write_of};

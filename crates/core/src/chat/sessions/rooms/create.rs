@@ -3,7 +3,7 @@
 use crate::bugs::bug;
 use crate::chat::features::capacity::{RECENT_MS, too_many_changes};
 use crate::chat::features::room::conversation::check_not_of_conversation;
-use crate::chat::sessions::request::context::RequestContext;
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::request::rate_limit::NEW_ROOM;
 use crate::chat::sessions::request::write::RegisterWrite;
 use crate::chat::state::{Naming, Refusal};

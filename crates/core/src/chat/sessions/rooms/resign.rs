@@ -4,8 +4,9 @@ use chatty_protocol::features::room::policy::{Door, RoomRules};
 
 use crate::bugs::bug;
 use crate::chat::access::is_removed;
+use crate::chat::author::Author;
 use crate::chat::features::admin::audit::Draft;
-use crate::chat::sessions::request::write::{Author, RegisterWrite};
+use crate::chat::sessions::request::write::RegisterWrite;
 use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::node::Node;

@@ -7,8 +7,8 @@
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Denied, DirectoryVisibility, Permission};
+use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::messages::recent::MidLookup;
-use crate::chat::sessions::request::context::RequestContext;
 use crate::chat::state::{NameResolution, Naming, Refusal};
 use crate::node::Node;
 use crate::store::Query;

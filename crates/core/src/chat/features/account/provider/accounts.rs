@@ -64,7 +64,7 @@ impl Resolution {
 
 pub(crate) fn resolve(context: &RequestContext<'_>, mut subject: Subject) -> Resolution {
     if bug!(ProviderAccountPerServer) {
-        subject.id ^= context.node.config.me.origin.bits();
+        subject.id ^= context.origin().bits();
     }
     Resolution::of(context.state(), subject)
 }
@@ -93,9 +93,7 @@ pub(crate) fn check_linkable(
         );
         return Err((ErrorReason::Conflict, reason));
     }
-    if state.wanted_nick(account).is_none()
-        && state.accounts() >= context.node.config.limits.accounts
-    {
+    if state.wanted_nick(account).is_none() && state.accounts() >= context.limits().accounts {
         let reason = text!(
             "limit-accounts",
             "this cluster has reached its account limit; log in with an existing account"
@@ -243,8 +241,8 @@ impl RequestContext<'_> {
         }
         let own = self.state().wanted_nick(account).map(str::to_owned);
         let mut candidates = own.clone().into_iter().chain(candidates);
-        let name = candidates
-            .find(|candidate| self.chat.require_free_nick(self.node, account, candidate).is_ok());
+        let name =
+            candidates.find(|candidate| self.require_nick_free_for(account, candidate).is_ok());
         let name = name.unwrap_or_default();
         if own.as_ref() != Some(&name) || self.state().is_freed(account) {
             self.write_nick_of(account, &name)?;

@@ -96,15 +96,9 @@ impl FeatureHandler for ReadAuditLog {
             }),
             before: self.before.unwrap_or(Key::MAX),
             limit: ENTRIES_PER_PAGE,
-            within: context.node.broadcast.durable().clone(),
+            within: context.durable().clone(),
         };
-        let purpose = ReadPurpose::Audit(context.request, *self);
-        context.chat.sessions.read(
-            context.node,
-            context.id,
-            purpose,
-            Query::Audit(Box::new(query)),
-        );
+        context.read_audit_log(*self, query);
         Ok(())
     }
 }

@@ -12,6 +12,7 @@ use crate::chat::state::ReplicatedState;
 use crate::chat::state::ownership::owner;
 use crate::io::Severity;
 use crate::node::setting_table::AUDIT_DAYS;
+use crate::node::settings::ClusterSettings;
 use crate::node::{Node, Unwritable};
 use crate::store::indexes_change_id;
 use crate::text;
@@ -177,22 +178,22 @@ fn started_ms(state: &ReplicatedState) -> Option<u64> {
 }
 
 /// For how many days records are kept, unless for ever.
-fn retention_days(node: &Node) -> Option<u64> {
-    node.settings.effective().number(AUDIT_DAYS).filter(|days| *days > 0)
+fn retention_days(settings: &ClusterSettings) -> Option<u64> {
+    settings.effective().number(AUDIT_DAYS).filter(|days| *days > 0)
 }
 
 /// The time up to which records have expired, in whole days, if there can be any that old.
 pub(crate) fn due_cutoff_ms(state: &ReplicatedState, node: &Node, now: Now) -> Option<u64> {
     let started_ms = started_ms(state)?;
-    let age_ms = retention_days(node)? * DAY_MS;
+    let age_ms = retention_days(&node.settings)? * DAY_MS;
     let cutoff_ms = node.expired_upto_ms(now.time, node.clock.client_time_ms(now), age_ms);
     Some(cutoff_ms - cutoff_ms % DAY_MS).filter(|ms| *ms >= started_ms)
 }
 
 /// What to confirm, if this new value of [`AUDIT_DAYS`] shortens retention.
-pub(crate) fn erasure_warning(node: &Node, value: Option<&str>) -> Option<Text> {
-    let days: u64 = value.or(node.settings.configured.get(AUDIT_DAYS))?.parse().ok()?;
-    (days > 0 && retention_days(node).is_none_or(|old| days < old)).then(|| {
+pub(crate) fn erasure_warning(settings: &ClusterSettings, value: Option<&str>) -> Option<Text> {
+    let days: u64 = value.or(settings.configured.get(AUDIT_DAYS))?.parse().ok()?;
+    (days > 0 && retention_days(settings).is_none_or(|old| days < old)).then(|| {
         text!(
             "audit-erasure-warning",
             "This permanently erases audit log entries that are older than {days} days.",
@@ -230,16 +231,5 @@ impl RequestContext<'_> {
     /// Gives the request's entry a detail that covers all of its writes.
     pub(crate) fn describe_as(&mut self, detail: String) {
         self.audit_filter.detail = Some(detail);
-    }
-
-    /// Records an action of the requester that `describe.rs` can't tell from its writes.
-    pub(crate) fn audit(&mut self, draft: Draft) {
-        let seen = self.chat.sessions.seen(self.id);
-        // `self.mid` is not set for a request that only reads.
-        let change_id =
-            if let Request::Feature(request) = self.raw_request { Some(request.mid) } else { None };
-        if let Some(draft) = self.audit_filter.pass(draft) {
-            draft.write(&self.chat.state, self.node, self.now, change_id, seen);
-        }
     }
 }

@@ -190,7 +190,7 @@ fn set_posting(
         return Ok(());
     }
     // Older servers know this register, but would enforce only the strictest restriction.
-    context.node.check_feature(ROOM_MODES).map_err(|error| (ErrorReason::Forbidden, error))?;
+    context.require_feature(ROOM_MODES)?;
     context.change(registers::writers(room), &(posting.writers(), Trailing::of(posting)))
 }
 

@@ -5,14 +5,13 @@
 
 use super::{ALERTS_PER_REQUEST_MAX, PostAlerts};
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::features::room::webhooks::StoredWebhook;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::chat::gate::{Access, Audit, Needs, Scopes, Writable};
+use crate::chat::message_lookup::MessageLookup;
 use crate::chat::notifications::push::on_call::OnCallTeam;
-use crate::chat::registers;
 use crate::chat::sessions::messages::attention::Draft;
-use crate::chat::sessions::request::context::MessageLookup;
+use crate::chat::{Chat, registers};
 use crate::store::is_before_cutoff;
 use crate::types::alert::{AlertContent, Report};
 use crate::types::annotation::AnnotationKind;
@@ -115,7 +114,7 @@ struct Posting<'a, 'b> {
 impl<'a, 'b> Posting<'a, 'b> {
     fn new(context: &'a mut RequestContext<'b>, webhook: StoredWebhook, group: String) -> Self {
         let fired_ms = context.clock_ms();
-        let team = OnCallTeam::of(context.chat, fired_ms, webhook.room, webhook.account, &group);
+        let team = context.on_call_team(webhook.room, webhook.account, &group);
         let is_escalated = !team.reaches_members();
         let first = if is_escalated { &team.fallback_members } else { &team.members };
         let reachable = first.iter().filter(|member| member.reach.is_reachable());
@@ -128,10 +127,7 @@ impl<'a, 'b> Posting<'a, 'b> {
         let is_unpaged = recipients.is_empty();
         let paging =
             AlertContent { report: Report::default(), fired_ms, group, fallback, is_unpaged };
-        let node = &*context.node;
-        let may_be_outdated = node.reported_state() != ServerState::Ready
-            || node.links.len() + 1 < node.members().all.len();
-        let may_be_outdated = may_be_outdated && !bug!(AlertStateAssumed);
+        let may_be_outdated = context.may_be_outdated() && !bug!(AlertStateAssumed);
         Self { context, webhook, paging, recipients, may_be_outdated }
     }
 
@@ -154,10 +150,10 @@ impl<'a, 'b> Posting<'a, 'b> {
 
     fn post(&mut self, report: &Report, ids: &Ids) -> Result<(), Refusal> {
         self.pay()?;
-        let RequestContext { chat, node, now, id, .. } = &mut *self.context;
+
         let room = self.webhook.room;
         let mut mid = ids.at(ids.current_ms);
-        if is_before_cutoff(mid, chat.state.cutoff_ms(room)) || bug!(AlertIdIsFresh) {
+        if is_before_cutoff(mid, self.context.state().cutoff_ms(room)) || bug!(AlertIdIsFresh) {
             mid = ids.at(self.paging.fired_ms);
         }
         let content = AlertContent { report: report.clone(), ..self.paging.clone() };
@@ -168,8 +164,8 @@ impl<'a, 'b> Posting<'a, 'b> {
         let author = self.webhook.account;
         let draft =
             Draft { to: Writable::of_webhook(&self.webhook), author, body: &body, extras: &extras };
-        let key = draft.append(chat, node, *now, mid)?;
-        chat.sessions.await_own(*id, key);
+        self.context.append_message(draft, mid)?;
+
         // If another server has posted it too, the earlier copy counts. An edit outlasts both.
         if report.is_resolved() || self.may_be_outdated {
             let message = Identity { room, account: author, mid };
@@ -199,28 +195,18 @@ impl<'a, 'b> Posting<'a, 'b> {
         content: &AlertContent,
         is_repeat: bool,
     ) -> Result<(), Refusal> {
-        let RequestContext { chat, node, now, id, .. } = &mut *self.context;
         // It must beat an edit from a server whose clock is ahead.
         let after_ms = stored.edit.map_or(0, |edit| edit.unix_ms() + 1);
-        let mid = Mid::at(self.paging.fired_ms.max(after_ms), node.rng.bits128());
+        let mid = Mid::at(self.paging.fired_ms.max(after_ms), self.context.random_bits());
         let mut trailer = EditTrailer::default();
         trailer.extensions.set_alert(content);
         if is_repeat {
             trailer.extensions.set_streamed();
         }
-        let edit = AnnotationKind::Edit { text: content.text(), salt: chat.salts.next() };
+        let edit = AnnotationKind::Edit { text: content.text(), salt: self.context.next_salt() };
         let trailer = |length: usize| trailer.encode(BODY_BYTES_MAX.saturating_sub(length));
         let by = (self.webhook.account, mid);
-        let key = chat.append_annotation(
-            node,
-            *now,
-            Hlc::default(),
-            by,
-            (stored.message, edit),
-            trailer,
-        )?;
-        chat.sessions.await_own(*id, key);
-        Ok(())
+        self.context.append_annotation(by, (stored.message, edit), trailer)
     }
 
     fn pay(&mut self) -> Result<(), Refusal> {
@@ -241,7 +227,7 @@ fn candidates(
         messages.extend(ids.times_ms.iter().map(|time_ms| identity(ids.at(*time_ms))));
     }
     // These may have other IDs, because of retention or another start.
-    let open = &context.chat.pushes.open_alerts;
+    let open = &context.pushes().open_alerts;
     messages.extend(
         open.unread_in_room(webhook.room).filter(|message| message.account == webhook.account),
     );
@@ -289,7 +275,7 @@ impl FeatureHandler for PostAlerts {
             return Ok(());
         };
         let stored: Vec<_> = lines.iter().filter_map(Stored::of).collect();
-        Chat::check_writable(context.node, context.request)?;
+        context.require_writable_server()?;
         let mut posting = Posting::new(context, webhook, group);
         self.reports.iter().try_for_each(|report| posting.apply(report, &stored))?;
         context.settle();

@@ -7,6 +7,7 @@ use crate::chat::features::room::webhooks::{StoredWebhook, pay_scan};
 use crate::chat::features::{FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::notifications::push::on_call::OnCallTeam;
+use crate::chat::state::ReplicatedState;
 use crate::chat::state::rules::is_archived;
 use crate::chat::{Chat, registers};
 use crate::wire::session::Item;
@@ -27,12 +28,12 @@ pub struct PagingHealth {
 }
 
 fn problem(
-    chat: &Chat,
+    state: &ReplicatedState,
     now_ms: u64,
     webhook: &StoredWebhook,
     group: &str,
+    is_unreachable: bool,
 ) -> Option<PagingProblem> {
-    let state = &chat.state;
     if webhook.was_revoked(state) {
         Some(PagingProblem::Revoked)
     } else if state.predates_keys(registers::webhook(webhook.account)) {
@@ -44,15 +45,15 @@ fn problem(
     } else if state.user_group(group).is_none() {
         Some(PagingProblem::GroupGone)
     } else {
-        let team = OnCallTeam::of(chat, now_ms, webhook.room, webhook.account, group);
-        team.reaches_nobody().then_some(PagingProblem::NobodyReachable)
+        is_unreachable.then_some(PagingProblem::NobodyReachable)
     }
 }
 
 pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
     let mut health = PagingHealth::default();
     for (webhook, group) in StoredWebhook::paging(&chat.state) {
-        match problem(chat, now_ms, &webhook, group) {
+        let team = OnCallTeam::of(chat, now_ms, webhook.room, webhook.account, group);
+        match problem(&chat.state, now_ms, &webhook, group, team.reaches_nobody()) {
             Some(PagingProblem::NobodyReachable) => health.reaches_nobody = true,
             Some(_) => health.has_broken_webhook = true,
             None => {}
@@ -84,24 +85,25 @@ impl FeatureHandler for GetPaging {
         if !pay_scan(context) {
             return Ok(());
         }
-        let chat = &*context.chat;
+        let state = context.state();
         let user = context.account();
         let now_ms = context.clock_ms();
         let rank = context.chat_rank();
         let mut status = PagingStatus::default();
-        status.ntfy = ntfy::status(chat, user).unwrap_or_default();
+        status.ntfy = ntfy::status(state, context.pushes(), user).unwrap_or_default();
         // Like the list of groups, other people are not shown to external members.
         let is_full_member = rank >= ChatRank::Member;
-        for (webhook, group) in StoredWebhook::ever_paging(&chat.state) {
-            let open = chat.pushes.open_alerts.in_room(webhook.room);
+        for (webhook, group) in StoredWebhook::ever_paging(state) {
+            let open = context.pushes().open_alerts.in_room(webhook.room);
             let open = open.filter(|(message, _)| message.account == webhook.account).count();
-            if open == 0 && webhook.was_revoked(&chat.state) {
+            if open == 0 && webhook.was_revoked(state) {
                 continue;
             }
-            let team = OnCallTeam::of(chat, now_ms, webhook.room, webhook.account, group);
+            let team = context.on_call_team(webhook.room, webhook.account, group);
+            let is_unreachable = team.reaches_nobody();
             let can_read = context.authorize(webhook.room, Permission::Read).is_ok();
             let edits = |group: &str| {
-                chat.state.user_group(group).is_some_and(|(_, editors)| editors.contains(&user))
+                state.user_group(group).is_some_and(|(_, editors)| editors.contains(&user))
             };
             let is_editor =
                 edits(group) || team.fallback.as_ref().is_some_and(|to| edits(&to.group));
@@ -117,26 +119,30 @@ impl FeatureHandler for GetPaging {
                     .iter()
                     .filter(|member| can_read && (is_full_member || member.account == user));
                 shown
-                    .map(|member| OnCall::new(chat.nick_of(member.account), member.reach))
+                    .map(|member| OnCall::new(context.nick_of(member.account), member.reach))
                     .collect()
             });
             let described = PagingWebhookFields {
                 id: webhook.id(),
                 name: if can_read { webhook.name.clone() } else { String::new() },
-                creator: if is_full_member { chat.nick_of(webhook.creator) } else { String::new() },
-                room: chat.state.name(webhook.room).filter(|_| can_read).map(str::to_owned),
+                creator: if is_full_member {
+                    context.nick_of(webhook.creator)
+                } else {
+                    String::new()
+                },
+                room: state.name(webhook.room).filter(|_| can_read).map(str::to_owned),
                 group: group.to_owned(),
                 fallback: team.fallback,
                 members,
                 fallback_members,
                 open_alerts: u32::try_from(open).unwrap_or(u32::MAX),
-                problem: problem(chat, now_ms, &webhook, group),
+                problem: problem(state, now_ms, &webhook, group, is_unreachable),
             };
             status.webhooks.push(described.build());
         }
-        let groups = chat.state.user_group_names().filter(|_| is_full_member);
+        let groups = state.user_group_names().filter(|_| is_full_member);
         for group in groups.into_iter().flatten() {
-            status.fallbacks.extend(chat.state.fallback(group).map(|to| (group.to_owned(), to)));
+            status.fallbacks.extend(state.fallback(group).map(|to| (group.to_owned(), to)));
         }
         context.answer(status.to_item());
         context.done();

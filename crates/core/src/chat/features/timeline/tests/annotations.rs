@@ -4,6 +4,7 @@ mod compare;
 
 use std::sync::Arc;
 
+use crate::chat::author::Author;
 use crate::chat::features::timeline::annotations::{
     ClearReaction, DeleteMessage, EditMessage, React,
 };
@@ -13,7 +14,6 @@ use crate::chat::features::timeline::replies::SendReply;
 use crate::chat::features::timeline::typing::{StartTyping, Typing};
 use crate::chat::features::{Feature, FeatureUpdate, History};
 use crate::chat::registers;
-use crate::chat::sessions::request::write::Author;
 use crate::chat::tests::world::*;
 use crate::config::Limits;
 use crate::types::event::{Identity, TEXT_BYTES_MAX};

@@ -1,5 +1,6 @@
 //! Searches on one server without an index, checked by what clients receive.
 
+use crate::chat::author::Author;
 use crate::chat::features::room::naming::DeleteRoom;
 use crate::chat::features::room::policy::{Door, Listing, SetRoom};
 use crate::chat::features::timeline::annotations::{DeleteMessage, EditMessage};
@@ -7,7 +8,6 @@ use crate::chat::features::timeline::search::{Search, SearchResults};
 use crate::chat::features::{Feature, FeatureUpdate as _, Kick};
 use crate::chat::registers;
 use crate::chat::sessions::delivery::tests::withheld::{RemoteWriter, closed};
-use crate::chat::sessions::request::write::Author;
 use crate::chat::tests::world::*;
 use crate::config::Limits;
 use crate::io::Input;

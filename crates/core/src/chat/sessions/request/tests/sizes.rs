@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::chat::features::admin::census::{Kind, Place, Resident, Seen};
 use crate::chat::features::{Kick, Mark};
-use crate::chat::sessions::delivery::lists::ListEntry;
+use crate::chat::lists::ListEntry;
 use crate::chat::sessions::request::responses::cost_of;
 use crate::chat::sessions::request::size;
 use crate::chat::tests::world::*;

@@ -1,22 +1,70 @@
-//! Context methods for cluster-wide requests: link secrets, the cluster's addresses, and whether a
-//! change is final.
+//! The cluster: its link secrets and addresses, its servers, and which events they have.
 
-use super::context::RequestContext;
+use std::sync::Arc;
+
+use super::RequestContext;
 use crate::chat::features::invite::uses::InvitationUses;
+use crate::config::Members;
 use crate::io::{DiskHealth, Peer};
 use crate::store::register::RegisterKey;
-use crate::types::id::ServerName;
+use crate::types::id::{ClusterId, EventId, ServerName};
 use crate::types::problem::Problem;
+use crate::types::roster::RosterId;
 use crate::types::secret::Secret;
 use crate::types::secret_link::{LinkPurpose, OwnerPass, link};
 use crate::types::time::Key;
 use crate::types::token::TokenKey;
 use crate::types::vector::Vector;
+use crate::wire::session::ServerState;
 
 /// The key derivation context for new secrets.
 const SECRET_CONTEXT: &str = "chatty 1 secrets of links";
 
 impl RequestContext<'_> {
+    pub(crate) fn cluster_id(&self) -> ClusterId {
+        self.node.config.me.cluster
+    }
+
+    pub(crate) fn members(&self) -> &Members {
+        self.node.members()
+    }
+
+    /// The current roster, unless the cluster has none yet.
+    pub(crate) fn roster_id(&self) -> Option<RosterId> {
+        self.node.membership.roster().map(|roster| roster.id)
+    }
+
+    /// How many other servers this one is linked to.
+    pub(crate) fn link_count(&self) -> usize {
+        self.node.links.len()
+    }
+
+    /// Whether this server may lack recent events, because it is still catching up or a link is down.
+    pub(crate) fn may_be_outdated(&self) -> bool {
+        self.node.reported_state() != ServerState::Ready
+            || self.link_count() + 1 < self.members().all.len()
+    }
+
+    /// The events on this server's disk.
+    pub(crate) fn durable(&self) -> &Arc<Vector> {
+        self.node.broadcast.durable()
+    }
+
+    /// Whether a server is known to have an event on its disk.
+    pub(crate) fn is_on_disk_of(&self, server: &ServerName, event: EventId) -> bool {
+        self.node.broadcast.on_disk_of(server, event.log) >= event.seq
+    }
+
+    /// Whether a page of history from this server can be reported as complete.
+    pub(crate) fn is_history_complete(&self) -> bool {
+        self.chat.is_complete(self.node, self.now)
+    }
+
+    /// Whether this server has every event that is replicated.
+    pub(crate) fn has_all_replicated(&self) -> bool {
+        self.chat.has_all_replicated(self.node, self.now)
+    }
+
     /// The key that hashes secrets for storage.
     pub(crate) fn token_key(&self) -> &TokenKey {
         &self.node.config.token_key
@@ -62,6 +110,11 @@ impl RequestContext<'_> {
         self.chat.problems.all()
     }
 
+    /// The findings that are not problems yet.
+    pub(crate) fn warnings(&self) -> Vec<Problem> {
+        self.chat.problems.warnings()
+    }
+
     /// The servers that this one cannot reach.
     pub(crate) fn unreachable(&self) -> Vec<ServerName> {
         self.node.unreachable()
@@ -90,11 +143,10 @@ impl RequestContext<'_> {
     }
 
     /// Whether every server that this one relies on is known to have an event.
-    pub(crate) fn is_everywhere(&self, event: crate::types::id::EventId) -> bool {
+    pub(crate) fn is_everywhere(&self, event: EventId) -> bool {
         let members = self.node.members();
         members.all.iter().all(|server| {
-            !members.relies_on(&server.name)
-                || self.node.broadcast.on_disk_of(&server.name, event.log) >= event.seq
+            !members.relies_on(&server.name) || self.is_on_disk_of(&server.name, event)
         })
     }
 

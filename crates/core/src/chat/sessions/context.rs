@@ -1,0 +1,232 @@
+//! What a handler can do. It has no other access to the server.
+//!
+//! This file has the requester and their permissions, and each file in the folder has one further subject. Operations that
+//! need a session's private state are defined with that state, such as claiming a name in `auth/nick_claims.rs`.
+
+mod apps;
+mod calls;
+mod cluster;
+mod commit;
+mod files;
+mod logins;
+mod messages;
+mod notifications;
+mod people;
+mod reads;
+mod responses;
+mod server;
+mod writes;
+
+pub(crate) use commit::CommitContext;
+
+use std::sync::Arc;
+
+use chatty_protocol::features::Open;
+use serde::Serialize;
+
+use super::request::disk_reads::ReadPurpose;
+use super::request::uncommitted::UncommittedKick;
+use crate::chat::access::{self, BanRemaining, Denied, Permission, Removal, Scope};
+use crate::chat::author::Author;
+use crate::chat::features::admin::audit::{AuditFilter, describe_event};
+use crate::chat::gate::{Audit, Readable, Writable};
+use crate::chat::history::retention::write_cutoff;
+use crate::chat::lists::{ListEntry, split_into_chunks};
+use crate::chat::message_lookup::MessageLookup;
+use crate::chat::presence::Presence;
+use crate::chat::registers::TypedKey;
+use crate::chat::sessions::PAGE_BYTES_MAX;
+use crate::chat::sessions::delivery::pending::PendingResponse;
+use crate::chat::sessions::request::write::RegisterWrite;
+use crate::chat::sessions::rooms::live_access::LiveAccess;
+use crate::chat::state::bans::AddressBan;
+use crate::chat::state::{Refusal, ReplicatedState};
+use crate::chat::{Chat, registers};
+use crate::node::Node;
+use crate::store::register::RegisterKey;
+use crate::store::scheduled::FoundPlans;
+use crate::store::{Query, Selection};
+use crate::text;
+use crate::types::content::Content;
+use crate::types::event::{Body, EncodedBody, Event, Identity, Join, Kick};
+use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, ServerName, SessionId};
+use crate::types::time::{Hlc, Key, Now};
+use crate::types::vector::Vector;
+use crate::wire::session::{ErrorReason, Item, Line, Mode, Plain, Request, id_and_name};
+
+/// A request being executed, and a feature's access to the server.
+pub(crate) struct RequestContext<'a> {
+    pub(super) chat: &'a mut Chat,
+    pub(super) node: &'a mut Node,
+    pub(crate) now: Now,
+    /// The requesting session.
+    pub(crate) id: SessionId,
+    /// The request's ID.
+    pub(crate) request: RequestId,
+    /// The client's ID for the change.
+    pub(crate) mid: Option<Mid>,
+    /// The complete request, kept so that it can be executed again after a disk read.
+    pub(crate) raw_request: &'a Request,
+    /// See [`Self::find_message`].
+    pub(crate) lookup: MessageLookup,
+    pub(crate) audit_filter: AuditFilter,
+}
+
+impl<'a> RequestContext<'a> {
+    /// Continues a request after a disk read. It can't write to the audit log any more.
+    pub(crate) fn resume(
+        chat: &'a mut Chat,
+        node: &'a mut Node,
+        now: Now,
+        id: SessionId,
+        request: RequestId,
+        mid: Option<Mid>,
+        raw_request: &'a Request,
+    ) -> Self {
+        let lookup = MessageLookup::Unknown;
+        let audit_filter = AuditFilter::new(Audit::None);
+        Self { chat, node, now, id, request, mid, raw_request, lookup, audit_filter }
+    }
+}
+
+impl RequestContext<'_> {
+    /// The state of rooms and users on this server's disk.
+    pub(crate) const fn state(&self) -> &ReplicatedState {
+        &self.chat.state
+    }
+
+    /// The requester's account.
+    pub(crate) fn account(&self) -> AccountId {
+        self.chat.sessions.account(self.id)
+    }
+
+    /// The requester's nickname.
+    pub(crate) fn nick(&self) -> String {
+        self.nick_of(self.account())
+    }
+
+    /// An account's nickname.
+    pub(crate) fn nick_of(&self, account: AccountId) -> String {
+        self.chat.nick_of(account)
+    }
+
+    /// Looks up an account by nickname.
+    pub(crate) fn account_named(&self, nick: &str) -> Result<AccountId, Refusal> {
+        let nobody = || {
+            (ErrorReason::NoSuchPerson, text!("no-such-user", "no user is named {nick:?}", nick))
+        };
+        self.state()
+            .account_for(self.account(), nick.strip_prefix('@').unwrap_or(nick))
+            .ok_or_else(nobody)
+    }
+
+    /// Resolves a room name, whether or not the room exists.
+    pub(crate) fn room_of(&mut self, name: &str) -> Result<RoomId, Refusal> {
+        self.chat.room_of(self.node, self.id, name)
+    }
+
+    /// Resolves a request's room reference to an ID and the name given.
+    pub(crate) fn resolve_room<'a>(
+        &mut self,
+        room_ref: &'a str,
+    ) -> Result<(RoomId, &'a str), Refusal> {
+        self.chat.resolve_room(self.node, self.id, room_ref)
+    }
+
+    /// Resolves a room reference, if the requester is allowed to know of the room.
+    pub(crate) fn room(&mut self, room_ref: &str) -> Result<RoomId, Refusal> {
+        let (room, name) = self.resolve_room(room_ref)?;
+        let is_by_name = name == room_ref;
+        let unknown =
+            || if is_by_name { access::no_such_room(name) } else { access::no_such_room_id() };
+        self.state().name(room).ok_or_else(unknown)?;
+        self.check_access(room, Permission::Find).map_err(|denied| match denied {
+            Denied::Unknown => unknown(),
+            denied => denied.to_refusal(name, Permission::Find),
+        })?;
+        Ok(room)
+    }
+
+    /// The name of a room that exists.
+    pub(crate) fn name_of(&self, room: RoomId) -> Result<String, Refusal> {
+        self.state().name(room).map(str::to_string).ok_or_else(access::no_such_room_id)
+    }
+
+    /// Checks the requester's permission in a room given by ID.
+    pub(crate) fn authorize(&self, room: RoomId, permission: Permission) -> Result<(), Refusal> {
+        self.state().name(room).ok_or_else(access::no_such_room_id)?;
+        self.check_access(room, permission)
+            .map_err(|denied| denied.to_refusal_by_id(self.state(), room, permission))
+    }
+
+    /// Resolves a room reference and checks the requester's permission in it.
+    pub(crate) fn authorize_named(
+        &mut self,
+        room_ref: &str,
+        permission: Permission,
+    ) -> Result<RoomId, Refusal> {
+        let room = self.room(room_ref)?;
+        self.check_access(room, permission)
+            .map_err(|denied| denied.to_refusal(id_and_name(room_ref).1, permission))?;
+        Ok(room)
+    }
+
+    fn check_access(&self, room: RoomId, permission: Permission) -> Result<(), Denied> {
+        let account = self.account();
+        self.chat.check_access(self.clock_ms(), account, room, permission)?;
+        let is_allowed = access::role_suffices(self.state(), room, account, permission)
+            || self.actor().scope.is_full();
+        if is_allowed { Ok(()) } else { Err(Denied::LimitedLogin) }
+    }
+
+    /// The access rules, including removals that are not on disk yet.
+    pub(crate) const fn access(&self) -> LiveAccess<'_> {
+        self.chat.access()
+    }
+
+    /// Checks any account's permission in a room, whatever its login.
+    pub(crate) fn check_access_of(
+        &self,
+        account: AccountId,
+        room: RoomId,
+        permission: Permission,
+    ) -> Result<(), Denied> {
+        self.chat.check_access(self.clock_ms(), account, room, permission)
+    }
+
+    /// Checks that the requester may write to a user.
+    pub(crate) fn permit_direct(&self, recipient: AccountId) -> Result<Writable, Refusal> {
+        self.chat.permit_direct(self.account(), recipient)
+    }
+
+    /// Whether the requesting session has a room open.
+    pub(crate) fn has_open(&self, room: RoomId) -> bool {
+        self.chat.sessions.has_open(self.id, room)
+    }
+
+    /// Whether a user is currently banned from a room, by account or by a mask.
+    pub(crate) fn is_banned(&self, room: RoomId, account: AccountId) -> bool {
+        let removal = access::removal_of(self.state(), self.clock_ms(), account, room);
+        removal.is_some_and(|removal| removal.ban.is_some())
+            || access::is_banned_by_mask(self.state(), room, account)
+    }
+
+    /// The address part of a new ban: see [`crate::chat::addresses`].
+    pub(crate) fn new_address_ban(&self, room: RoomId, account: AccountId) -> Option<AddressBan> {
+        self.chat.new_address_ban(self.clock_ms(), room, account)
+    }
+
+    /// Since when an address ban applies to the requester in a room, in Unix milliseconds, even if
+    /// they were admitted since.
+    pub(crate) fn address_banned_since(&self, room: RoomId) -> Option<u64> {
+        self.chat.access().address_banned_since(self.clock_ms(), room, self.account())
+    }
+
+    /// Whether this server has everything that the requester saw elsewhere. If not, the local state
+    /// may be older than what they want to change. Check this before skipping a write as redundant,
+    /// or refusing because something is missing.
+    pub(crate) fn is_caught_up(&self) -> bool {
+        let session = self.chat.sessions.all.get(&self.id);
+        session.is_some_and(|s| self.node.broadcast.durable().covers_all(&s.causal.lacked))
+    }
+}
