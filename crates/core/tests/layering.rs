@@ -136,9 +136,7 @@ fn every_folder_uses_only_those_above_it() {
         for (file, text) in sources.iter().filter(|(file, _)| file != "lib.rs") {
             let module = file.split(['/', '.']).next().unwrap();
             assert!(positions.contains_key(module), "`lib.rs` has no `pub mod {module};`");
-            // The broadcast holds the ledger of files, which the node keeps up to date.
-            let text = text.replace("crate::node::files::FileLedger", "");
-            for name in root_imports(file, &text) {
+            for name in root_imports(file, text) {
                 arrows += 1;
                 match positions.get(&name) {
                     Some(to) if *to <= positions[module] => {}

@@ -31,6 +31,7 @@
 
 mod acks;
 mod feeds;
+pub(crate) mod files;
 mod link;
 mod log;
 mod members;
@@ -62,9 +63,9 @@ use chatty_protocol::types::time::{Hlc, Now, Time};
 use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::frame::{Frame, Logs, SERVER_MINOR};
 
+use crate::broadcast::files::FileLedger;
 use crate::config::{Config, Feeds, InitialPush, Limits, Members, Timing};
 use crate::io::{DiskHealth, Output, Peer};
-use crate::node::files::FileLedger;
 use crate::store::{Entry, LoadedState, NameHolder, RetentionCutoffs, SavedTime};
 
 use initial_feeds::LogKnown;

@@ -11,10 +11,10 @@ use chatty_protocol::types::time::Now;
 
 use super::Node;
 use super::clock::Fence;
-use super::files::FileTotals;
 use super::setting_table::SITE_AWAY_HOURS;
 use super::settings::Settings;
 use super::sites::Traffic;
+use crate::broadcast::files::FileTotals;
 
 /// One server's state at one moment.
 #[derive(Clone, Debug)]

@@ -16,13 +16,15 @@ use chatty_protocol::types::time::Time;
 use chatty_protocol::wire::frame::{FILE_KEYS_MAX, FILES_FROM, FileClaims, FileRange, Frame};
 
 use super::FileLedger;
-use crate::node::Node;
 
 /// The shortest interval between reports of what the fetcher has received.
 const FETCH_REPORT_GAP: Duration = Duration::from_secs(1);
 
 /// How many keys one hash covers, and one frame lists for another site.
 const RANGE_KEYS: usize = 256;
+
+/// The most ranges that a server can have.
+pub(crate) const RANGES_MAX: usize = FILES_LIMIT_MAX as usize / RANGE_KEYS + 1;
 
 fn hash(keys: &[FileKey]) -> u64 {
     chatty_protocol::types::event::first_eight(&blake3::hash(&chatty_protocol::types::to_bytes(
@@ -31,13 +33,47 @@ fn hash(keys: &[FileKey]) -> u64 {
 }
 
 impl FileLedger {
+    /// Starts listing the whole files for a link. Returns false if there are none.
+    pub(crate) fn start_listing(&mut self, link: LinkId) -> bool {
+        let has_files = !self.own.whole.is_empty();
+        if has_files {
+            self.listings.insert(link, Bound::Unbounded);
+        }
+        has_files
+    }
+
+    /// The whole files as hashed ranges, which spare a slow link most of the list. `None` if the list is short anyway.
+    pub(crate) fn whole_ranges(&self) -> Option<Vec<FileRange>> {
+        if self.own.whole.len() < RANGE_KEYS {
+            return None;
+        }
+
+        let keys: Vec<_> = self.own.whole.iter().copied().collect();
+        let ranges = keys.chunks(RANGE_KEYS).filter_map(|keys| {
+            Some(FileRange { first: *keys.first()?, last: *keys.last()?, hash: hash(keys) })
+        });
+        Some(ranges.collect())
+    }
+
+    /// The live files in a peer's range, if they are exactly those that it has hashed.
+    pub(crate) fn matching_files(&self, range: &FileRange) -> Option<Vec<FileKey>> {
+        let live = self.live.range(range.first..).map(|(key, _)| *key);
+        let keys: Vec<_> = live.take_while(|key| *key <= range.last).take(RANGE_KEYS).collect();
+        (hash(&keys) == range.hash).then_some(keys)
+    }
+
+    /// Records the ranges that a peer has confirmed. Its listing leaves them out.
+    pub(crate) fn set_known_ranges(&mut self, link: LinkId, ranges: Vec<FileRange>) {
+        self.known_ranges.insert(link, ranges);
+    }
+
     /// Whether a link still lacks a part of the list of whole files.
     pub(crate) fn is_listing(&self, link: LinkId) -> bool {
         self.listings.contains_key(&link)
     }
 
     /// The next part of a link's list. The newest files are first, since users wait for those.
-    fn next_listed(&mut self, link: LinkId) -> Option<FileClaims> {
+    pub(crate) fn next_listed(&mut self, link: LinkId) -> Option<FileClaims> {
         let below = self.listings.remove(&link)?;
         let known = self.known_ranges.get(&link).map_or(&[][..], Vec::as_slice);
         let is_known = |key: &FileKey| {
@@ -62,7 +98,7 @@ impl FileLedger {
     }
 
     /// What has changed since the last call.
-    fn take_new_claims(&mut self, now: Time) -> Vec<FileClaims> {
+    pub(crate) fn take_new_claims(&mut self, now: Time) -> Vec<FileClaims> {
         let changed: Vec<_> = std::mem::take(&mut self.unannounced).into_iter().collect();
         let mut claims = in_frames(&changed, |keys| {
             let (whole, gone) = keys.into_iter().partition(|key| self.own.whole.contains(key));
@@ -88,83 +124,4 @@ impl FileLedger {
 
 fn in_frames<T: Clone>(items: &[T], frame: impl Fn(Vec<T>) -> FileClaims) -> Vec<FileClaims> {
     items.chunks(FILE_KEYS_MAX).map(|chunk| frame(chunk.to_vec())).collect()
-}
-
-impl Node {
-    /// Starts telling a new link which files this server holds.
-    pub(in crate::node) fn list_files(&mut self, link: LinkId) {
-        let is_remote = self.broadcast.is_remote(link);
-        let ledger = &mut self.broadcast.files;
-        if is_remote {
-            ledger.set_remote(link, false);
-        }
-        if !ledger.own.whole.is_empty()
-            && self.links.get(&link).is_some_and(|peer| peer.minor >= FILES_FROM)
-        {
-            ledger.listings.insert(link, Bound::Unbounded);
-            if !is_remote || ledger.own.whole.len() < RANGE_KEYS {
-                return self.continue_listing(link);
-            }
-            let keys: Vec<_> = ledger.own.whole.iter().copied().collect();
-            let ranges = keys.chunks(RANGE_KEYS).filter_map(|keys| {
-                Some(FileRange { first: *keys.first()?, last: *keys.last()?, hash: hash(keys) })
-            });
-            self.broadcast.send_control(link, Frame::FileRanges(ranges.collect()));
-        }
-    }
-
-    /// Takes the ranges that match the live files as claimed, and confirms them.
-    pub(in crate::node) fn on_file_ranges(
-        &mut self,
-        now: Time,
-        link: LinkId,
-        mut ranges: Vec<FileRange>,
-    ) {
-        ranges.truncate(FILES_LIMIT_MAX as usize / RANGE_KEYS + 1);
-        ranges.retain(|range| {
-            let live = self.broadcast.files.live.range(range.first..).map(|(key, _)| *key);
-            let whole: Vec<_> =
-                live.take_while(|key| *key <= range.last).take(RANGE_KEYS).collect();
-            let matches = hash(&whole) == range.hash;
-            if matches {
-                self.on_file_claims(now, link, &FileClaims { whole, ..FileClaims::default() });
-            }
-            matches
-        });
-        self.broadcast.send_control(link, Frame::KnownFileRanges(ranges));
-    }
-
-    pub(in crate::node) fn on_known_file_ranges(&mut self, link: LinkId, ranges: Vec<FileRange>) {
-        self.broadcast.files.known_ranges.insert(link, ranges);
-        self.continue_listing(link);
-    }
-
-    fn continue_listing(&mut self, link: LinkId) {
-        if let Some(claims) = self.broadcast.files.next_listed(link) {
-            self.broadcast.send_control(link, Frame::Files(claims));
-        }
-    }
-
-    /// Tells all links what has changed.
-    pub(in crate::node) fn send_new_file_claims(&mut self, now: Time) {
-        for claims in self.broadcast.files.take_new_claims(now) {
-            self.membership.on_files_fetched(now, &claims.fetched);
-            for (link, _) in self.links.iter().filter(|(_, peer)| peer.minor >= FILES_FROM) {
-                self.broadcast.send_control(*link, Frame::Files(claims.clone()));
-            }
-        }
-    }
-
-    pub(in crate::node) fn on_file_claims(&mut self, now: Time, link: LinkId, claims: &FileClaims) {
-        let Some(peer) = self.links.get(&link) else { return };
-        self.broadcast.files.receive(now, link, peer, claims);
-        self.membership.on_files_fetched(now, &claims.fetched);
-        if claims.has_more {
-            let request = FileClaims { wants_more: true, ..FileClaims::default() };
-            self.broadcast.send_control(link, Frame::Files(request));
-        }
-        if claims.wants_more {
-            self.continue_listing(link);
-        }
-    }
 }

@@ -1,0 +1,82 @@
+//! Counts the copies of files: when one is replicated, and what a drain waits for.
+
+use std::collections::BTreeSet;
+
+use chatty_protocol::bugs::bug;
+use chatty_protocol::types::event::Identity;
+use chatty_protocol::types::file::{FileKey, FileState};
+use chatty_protocol::types::id::{LinkId, ServerName};
+use chatty_protocol::types::time::Time;
+
+use super::FileLedger;
+use crate::broadcast::Broadcast;
+use crate::io::DiskHealth;
+
+impl Broadcast {
+    /// Whether the named server is known to hold a file whole. As for events, only the newest disk
+    /// of that name counts, and not if it was rolled back, since it is about to be wiped.
+    pub(crate) fn has_file(&self, name: &ServerName, key: FileKey) -> bool {
+        let Some(disk) =
+            self.holders().find(|holder| holder.slot == *name).map(|holder| holder.server)
+        else {
+            return false;
+        };
+        let (is_whole, is_rolled_back) = if disk == self.server() {
+            (self.files.is_whole(key), self.disk_health() == DiskHealth::RolledBack)
+        } else {
+            let mut peers = self.files.peers.values();
+            let is_whole =
+                peers.any(|(peer, held)| peer.server == disk && held.whole.contains(&key));
+            (is_whole, self.is_rolled_back(disk))
+        };
+        is_whole && (!is_rolled_back || bug!(RolledBackHoldsFiles))
+    }
+
+    fn is_file_on_quorum(&self, key: FileKey) -> bool {
+        self.members.is_quorum(|name| self.has_file(name, key))
+    }
+
+    /// How far a message's file has got, and how many reachable servers hold it whole.
+    pub(crate) fn file_state(&self, now: Time, message: &Identity) -> Option<(FileState, usize)> {
+        let ledger = &self.files;
+        let key = FileKey::of(message);
+        let event = ledger.event_of(key)?;
+
+        let own = ledger.is_whole(key).then_some(&self.members.me);
+        let holders: BTreeSet<&ServerName> =
+            ledger.peers_where(|held| held.whole.contains(&key)).chain(own).collect();
+        let is_uploading = ledger.own.is_receiving(now, key)
+            || ledger.peers_where(|held| held.is_receiving(now, key)).next().is_some();
+        let has_quorum = self.is_file_on_quorum(key) || bug!(FileOnMinority);
+        let is_message_replicated =
+            self.replicated_upto(event.log) >= event.seq || bug!(FileBeforeMessage);
+
+        let state = if holders.is_empty() {
+            if is_uploading { FileState::Uploading } else { FileState::Incomplete }
+        } else if has_quorum && is_message_replicated {
+            FileState::Replicated
+        } else {
+            FileState::Stored
+        };
+        Some((state, holders.len()))
+    }
+
+    /// The files that clients have uploaded to this run, and that were not seen on a quorum.
+    pub(crate) fn unreplicated_uploads(&self) -> impl Iterator<Item = FileKey> {
+        self.files.uploaded.iter().copied().filter(|key| !self.is_file_on_quorum(*key))
+    }
+
+    pub(crate) fn forget_replicated_uploads(&mut self) {
+        self.files.uploaded = self.unreplicated_uploads().collect();
+    }
+}
+
+impl FileLedger {
+    /// How many of these files are live and whole here, and not known to be whole on a peer.
+    pub(crate) fn missing_on(&self, link: LinkId, files: &BTreeSet<FileKey>) -> u64 {
+        let none = BTreeSet::new();
+        let held = self.peers.get(&link).map_or(&none, |(_, held)| &held.whole);
+        let is_here = |key: &&FileKey| self.is_whole(**key) && self.live.contains_key(key);
+        files.difference(held).filter(is_here).count() as u64
+    }
+}
