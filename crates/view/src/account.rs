@@ -70,27 +70,10 @@ use crate::model::{
 };
 pub use crate::released::Affair;
 use crate::requests::RequestPurpose;
+use crate::requests::account::Refresh;
 use crate::session::Session;
 use crate::tr;
 use crate::translation::{translate, translate_reason};
-
-/// What to reload after a request succeeds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Refresh {
-    Nothing,
-    Account,
-    People,
-    Rooms,
-    /// The rooms, of which this one was deleted.
-    RoomsWithout(RoomId),
-    Invitations,
-    Credentials(Option<RoomId>),
-    Identities,
-    /// The identities, once all of a mailing's requests are done.
-    Mailing,
-    Restrictions(RoomId),
-    Settings,
-}
 
 /// How a request for a page of a list ended.
 pub(crate) enum LoadResult {

@@ -27,14 +27,13 @@ use crate::account::NO_CONVERSATION;
 use crate::commands::grammar::is_built_in;
 use crate::composer::Composer;
 use crate::conversations::Conversations;
-use crate::conversations::state::room_of;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{
     AppAction, AppButton, AppEntry, AppLauncher, AppSummary, AppSurface, AppsState, Author, Click,
     ConversationId, EntryKind, RequestStatus,
 };
 use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::session::{Session, room_of};
 use crate::tr;
 use crate::translation::translate;
 

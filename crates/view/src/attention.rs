@@ -9,7 +9,6 @@ pub(crate) mod items;
 pub(crate) mod mentions;
 pub(crate) mod panel;
 pub(crate) mod screen;
-pub(crate) mod sending;
 pub(crate) mod threads;
 mod throttle;
 pub(crate) mod urgent;
@@ -23,25 +22,6 @@ use crate::attention::panel::Panel;
 use crate::attention::screen::Screen;
 use crate::attention::threads::Summaries;
 use crate::attention::urgent::SiteChecks;
-
-/// Why a request was sent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum AttentionRequest {
-    /// To subscribe to the unread items.
-    Watch,
-    /// To change flags.
-    Flags,
-    /// To load a page of the panel.
-    Panel,
-    /// To describe threads.
-    Summaries,
-    /// To load the page that starts at the first unread message.
-    FirstUnread,
-    /// To learn which sites lack a message.
-    MissingSites,
-    /// To change the notification preferences.
-    Preferences,
-}
 
 /// The state of all its parts, for one account.
 #[derive(Clone, Debug, Default)]

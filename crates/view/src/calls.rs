@@ -16,14 +16,13 @@ use chatty_protocol::types::call::{
 
 use crate::account::NO_CONVERSATION;
 use crate::conversations::Conversations;
-use crate::conversations::state::room_of;
 use crate::model::{
     Author, CallAction, CallMedia, CallMember, CallOutcome, CallResponse, CallSummary, CallsState,
     ConversationId,
 };
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::session::{Session, room_of};
 use crate::tr;
 use crate::translation::translate;
 

@@ -12,3 +12,4 @@ pub use chatty_protocol::types::strings::nearest;
 pub(crate) mod restrictions;
 pub(crate) mod rooms;
 pub(crate) mod typed;
+pub(crate) mod preferences;

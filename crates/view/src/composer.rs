@@ -2,7 +2,6 @@
 
 pub(crate) mod markup;
 pub(crate) mod modes;
-pub(crate) mod thread_drafts;
 pub(crate) mod type_ahead;
 
 use std::borrow::Cow;

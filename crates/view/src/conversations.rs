@@ -13,12 +13,18 @@ pub(crate) mod sending;
 pub(crate) mod state;
 pub(crate) mod timeline;
 pub(crate) mod topic;
+pub(crate) mod composer_mode;
+pub(crate) mod send_options;
+pub(crate) mod staleness;
+pub(crate) mod thread;
+mod highlights;
+pub(crate) mod imported;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use chatty_protocol::id::RoomId;
 
-use crate::composer::modes;
+use crate::conversations::composer_mode::Mode;
 use crate::conversations::outbox::Outbox;
 use crate::conversations::state::{Conversation, join_drafts};
 use crate::conversations::timeline::ACTIVE_ENTRIES_MAX;
@@ -143,7 +149,7 @@ impl Conversations {
         }
         for replies in saved.replies {
             let conversation = self.get_or_insert(replies.conversation.into(), &replies.name);
-            conversation.composer_mode = replies.reply.map(modes::Mode::Reply);
+            conversation.composer_mode = replies.reply.map(Mode::Reply);
             conversation.thread_drafts = replies.threads;
         }
         if let Some((conv, name)) = saved.active {
@@ -247,3 +253,6 @@ impl Conversations {
         }
     }
 }
+
+/// The number of entries per history page.
+pub(crate) const PAGE: u32 = 50;

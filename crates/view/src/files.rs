@@ -1,14 +1,17 @@
 //! Attachments: [`tickets`] for the files on screen, and the user's [`uploads`].
 
-mod tickets;
 mod uploads;
 
 use chatty_protocol::event::Identity;
+use chatty_protocol::features::timeline::files::GetFileTickets;
 
-use crate::conversations::timeline::RawEntry;
-use crate::files::tickets::Tickets;
+use crate::conversations::Conversations;
+use crate::conversations::timeline::{RawEntry, Timeline};
+use crate::file_tickets::Tickets;
 use crate::files::uploads::Uploads;
 use crate::model::{ConversationId, FileStatus, FileSummary};
+use crate::requests::RequestPurpose;
+use crate::requests::messages::MessageRequest;
 use crate::session::Session;
 pub use uploads::Destination;
 
@@ -48,5 +51,17 @@ impl Files {
             file.state = if has_failed { FileStatus::Incomplete } else { FileStatus::Uploading };
         }
         Some(file)
+    }
+}
+
+impl Files {
+    /// Sends the next request for tickets, if one is due.
+    pub(crate) fn refresh_tickets(
+        &mut self,
+        quoted: impl Iterator<Item = Identity>,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        self.tickets.refresh(self.uploads.messages().chain(quoted), conversations, session);
     }
 }

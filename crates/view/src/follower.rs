@@ -13,19 +13,18 @@ use chatty_protocol::session::ErrorReason;
 use chatty_protocol::types::message_style::Manner;
 use chatty_protocol::types::summary;
 
-use crate::conversations::state::{ConversationStatus, room_of};
+use crate::conversations::state::ConversationStatus;
 use crate::conversations::topic::request_topic_event;
 use crate::conversations::{CONVERSATIONS_MAX, Conversations};
 use crate::model::{ConversationId, EntryKind, author_label};
 use crate::offline::cache::LISTED_BY_CACHE;
+use crate::output::Output;
 use crate::preferences::Preferences;
 use crate::reading::Reading;
 use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::session::{Session, room_of};
 use crate::tr;
-use crate::translation::translate;
-use crate::translation::translate_reason;
-use crate::view::Output;
+use crate::translation::{translate, translate_reason};
 
 /// Follows the account, and keeps the conversation list as the current server reports it.
 #[derive(Clone, Debug, Default)]

@@ -11,37 +11,25 @@ use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::Line;
 use chatty_protocol::types::message::MessageRef;
 
-use crate::conversations::state::ConversationStatus;
-use crate::conversations::{CONVERSATIONS_MAX, Conversations};
 use crate::model::ConversationId;
 
 /// How many conversations with only imported messages the sidebar shows.
-const RECENT_MAX: usize = 10;
+pub(crate) const RECENT_MAX: usize = 10;
 /// The maximum number of messages whose room is remembered.
 const EXCEPTIONS_MAX: usize = 50_000;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ImportedDirects {
     /// Servers send these before the room itself.
-    states: BTreeMap<RoomId, DirectState>,
+    pub(crate) states: BTreeMap<RoomId, DirectState>,
     /// The rooms that are shown as the history with each user.
-    links: BTreeSet<(AccountId, RoomId)>,
+    pub(crate) links: BTreeSet<(AccountId, RoomId)>,
     /// The messages for which the rule in [`Self::room_of`] fails: those of a second import, and those that older
     /// clients sent to an imported room.
     exceptions: BTreeMap<MessageRef, RoomId>,
 }
 
 impl ImportedDirects {
-    pub(crate) fn on_update(&mut self, update: ImportedDirect, conversations: &Conversations) {
-        if self.states.len() >= 2 * CONVERSATIONS_MAX {
-            self.states.retain(|room, _| conversations.contains_key(&ConversationId::Room(*room)));
-        }
-        match update.state {
-            DirectState::Room => self.states.remove(&update.room),
-            state => self.states.insert(update.room, state),
-        };
-    }
-
     pub(crate) fn rooms(&self) -> impl Iterator<Item = RoomId> {
         self.states.keys().copied()
     }
@@ -110,37 +98,4 @@ impl ImportedDirects {
         }
         holders
     }
-
-    /// Links the rooms that the user is in, and returns the direct conversations that have gained or lost one.
-    pub(crate) fn relink(&mut self, conversations: &Conversations) -> BTreeSet<ConversationId> {
-        let links = self.states.iter().filter_map(|(room, state)| match state {
-            DirectState::History { peer, .. } if is_member(*room, conversations) => {
-                Some((*peer, *room))
-            }
-            _ => None,
-        });
-        let before = std::mem::replace(&mut self.links, links.collect());
-        let changed = before.symmetric_difference(&self.links);
-        changed.map(|(peer, _)| ConversationId::Person(*peer)).collect()
-    }
-
-    /// The conversations that have only imported messages, apart from the most recent and those that the user opened.
-    pub(crate) fn dormant(&self, conversations: &Conversations) -> BTreeSet<ConversationId> {
-        let idle = self.rooms().filter_map(|room| {
-            let conv = self.conversation_of(room);
-            let shown = conversations.get(&conv)?;
-            let newest = shown.counts.newest;
-            let is_idle = [newest, shown.last].iter().flatten().all(|key| key.origin.is_import());
-            is_idle.then_some((Reverse(newest), conv, shown.visited))
-        });
-        let older = idle.collect::<BTreeSet<_>>().into_iter().skip(RECENT_MAX);
-        older.filter(|(.., visited)| *visited == 0).map(|(_, conv, _)| conv).collect()
-    }
-}
-
-pub(crate) fn is_member(room: RoomId, conversations: &Conversations) -> bool {
-    conversations.get(&ConversationId::Room(room)).is_some_and(|conversation| {
-        conversation.listed_at.is_some()
-            && !matches!(conversation.status, ConversationStatus::Removed(_))
-    })
 }

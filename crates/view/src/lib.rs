@@ -10,28 +10,36 @@
 //! parameters. Only [`view`] sees them all: it routes inputs, runs the steps that span many parts, and assembles the
 //! snapshot. A new feature is one more part; `typing` is a small example.
 //!
-//! The modules are listed in reading order.
+//! Each module up to `messages` uses only those before it. The later ones also use each other.
 
 pub mod translation;
 pub mod model;
-pub mod view;
-mod session;
-mod requests;
+pub mod emoji;
+mod output;
 pub mod connection;
+mod requests;
+mod thread_drafts;
+mod saved_state;
+mod change_queue;
+mod imported;
+mod session;
+mod preferences;
 mod conversations;
+mod file_tickets;
+mod messages;
+
+pub mod view;
+mod copies;
+mod delivery;
 mod follower;
 mod navigation;
 mod reading;
 mod composer;
-mod saved_state;
 mod shared_drafts;
-mod preferences;
 pub mod account;
-mod messages;
 mod files;
 mod attention;
 mod rooms;
-mod imported;
 mod paging;
 mod people;
 mod search;
@@ -48,14 +56,14 @@ mod unread;
 pub mod offline;
 pub mod commands;
 
-pub mod emoji;
 pub mod released;
 
 pub use chatty_protocol::types::text::{self, Span};
 
+pub use crate::output::Output;
 pub use files::Destination;
 pub use model::*;
-pub use view::{Capability, Config, Input, Output, View};
+pub use view::{Capability, Config, Input, View};
 
 // The paths of the released types.
 pub use released as screen;

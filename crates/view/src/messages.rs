@@ -1,11 +1,10 @@
 //! What happens to messages after they are sent: edits, deletions, reactions, replies and threads, and links to them.
 //!
-//! A message can be held in several places at once. [`copies`] applies each change to all of them, and [`refresh`]
+//! A message can be held in several places at once. `copies` applies each change to all of them, and [`refresh`]
 //! reads them again when changes may have been missed.
 
 pub(crate) mod actions;
-pub(crate) mod copies;
-
+pub(crate) mod entries;
 pub(crate) mod refresh;
 pub(crate) mod thread;
 
@@ -15,37 +14,17 @@ use chatty_protocol::time::Key;
 use chatty_protocol::types::message::MessageRef;
 pub(crate) use chatty_protocol::types::message_link as link;
 
-use crate::messages::copies::Deleted;
+use crate::messages::entries::Deleted;
 use crate::messages::refresh::Refresher;
 use crate::model::ConversationId;
 use crate::requests::RequestPurpose;
+use crate::requests::messages::MessageRequest;
 use crate::session::Session;
-
-/// Why a request about messages was sent.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum MessageRequest {
-    /// To change this message.
-    Change(MessageRef, actions::Change),
-    /// To read the current state of these messages.
-    Refresh(Vec<MessageRef>),
-    /// To load this thread's replies before a key, or its newest.
-    Replies(MessageRef, Option<Key>),
-    /// To find the message of a link.
-    Jump,
-    /// To load the messages after this key.
-    Newer(Key),
-    /// To load a page of search hits.
-    Search,
-    /// To fetch tickets for files.
-    FileTickets,
-    /// To learn whether a file of this size is within the limits.
-    CheckUpload(u64),
-}
 
 /// Keeps the loaded messages current, and knows which of them the user can change.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Messages {
-    deleted: Deleted,
+    pub(crate) deleted: Deleted,
     pub(crate) refresher: Refresher,
     /// The imported identities whose messages are the user's own.
     own_identities: Vec<AccountId>,

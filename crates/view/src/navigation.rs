@@ -2,6 +2,7 @@
 
 mod first_unread;
 pub(crate) mod jump;
+mod paging;
 
 use chatty_protocol::id::RoomId;
 

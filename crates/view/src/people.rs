@@ -21,32 +21,17 @@ use self::directory::{Searches, acquaintances};
 use self::images::Images;
 use self::profiles::Profiles;
 use crate::conversations::Conversations;
-use crate::messages::refresh::is_temporary;
-use crate::model::MemberList;
-use crate::model::{ConversationId, EntryKind, PeopleAction, PeopleState, Profile, ProfileStatus};
+use crate::model::{
+    ConversationId, EntryKind, MemberList, PeopleAction, PeopleState, Profile, ProfileStatus,
+};
 use crate::preferences::Preferences;
-use crate::requests::RequestPurpose;
+use crate::requests::{PeopleRequest, RequestPurpose, is_temporary};
 use crate::session::Session;
 
 /// The delay before a read that timed out is sent again.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 /// The longest timer, because a status can end at any time.
 const TIMER_MAX: Duration = Duration::from_secs(6 * 3600);
-
-/// Why a request about people was sent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum PeopleRequest {
-    /// To load a batch of profiles.
-    Profiles,
-    /// To show this user's profile in the timeline.
-    Whois(AccountId),
-    /// To load a page of the directory.
-    Search,
-    /// To load the custom emoji or the image ticket.
-    Images,
-    /// To make a change.
-    Change,
-}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct People {

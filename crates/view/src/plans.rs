@@ -13,16 +13,14 @@ use chatty_protocol::features::{Feature, FeatureUpdate};
 use chatty_protocol::session::{EXTENSIONS_SINCE, RawUpdate, Target, by_id};
 use chatty_protocol::time::Time;
 
-use crate::conversations::Conversations;
-use crate::messages::Messages;
-use crate::messages::actions::Change;
+use crate::conversations::{Conversations, entry_text};
+use crate::messages::{Messages, link};
 use crate::preferences::Preferences;
+use crate::requests::messages::Change;
 use crate::session::Session;
 
 use crate::account::NO_CONVERSATION;
 use crate::commands::grammar::password_at;
-use crate::conversations::entry_text;
-use crate::messages::link;
 use crate::model::{
     ConversationId, DraftItem, EntryId, Notification, PlansState, ReminderItem, RequestStatus,
     ScheduledItem,

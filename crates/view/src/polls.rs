@@ -11,10 +11,11 @@ use chatty_protocol::types::text::{MentionMatcher, spans};
 use crate::commands::messages::choose;
 use crate::conversations::Conversations;
 use crate::conversations::timeline::RawEntry;
-use crate::messages::actions::{Change, change, pending_changes};
+use crate::messages::actions::{change, pending_changes};
 use crate::model::{Author, ConversationId, PollAction, PollOption, PollSummary, TimelineEntry};
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
+use crate::requests::messages::Change;
 use crate::session::Session;
 use crate::tr;
 

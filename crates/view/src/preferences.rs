@@ -1,6 +1,5 @@
 //! The account's notification settings: muted conversations, ignored users and highlight words.
 
-pub(crate) mod commands;
 pub(crate) mod notifications;
 
 use std::collections::BTreeMap;
@@ -11,16 +10,11 @@ use chatty_protocol::features::account::settings::{SETTINGS_MAX, Setting, Settin
 use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::RawUpdate;
 
-use crate::conversations::state::room_of;
-use crate::conversations::{Conversations, timeline};
+use crate::conversations::timeline;
 use crate::model::ConversationId;
 use crate::preferences::notifications::Notifications;
-use crate::session::Session;
+use crate::session::{Session, room_of};
 use crate::text::{MentionMatcher, Span, mentions_me, spans};
-
-/// The maximum number of names highlighted in texts, which is the size of the active room's member
-/// list.
-const NAMES_MAX: usize = 100;
 
 /// The settings as the servers last sent them.
 #[derive(Clone, Debug, Default)]
@@ -113,39 +107,7 @@ impl Preferences {
                 .any(has_at)
     }
 
-    /// Whether a conversation's timeline shows an entry.
-    pub(crate) fn is_wanted(&self, entry: &timeline::RawEntry) -> bool {
-        self.is_unblocked(entry) && !(self.hides_thread_replies && entry.attention.is_thread_only)
-    }
-
     pub(crate) fn is_unblocked(&self, entry: &timeline::RawEntry) -> bool {
         entry.who.as_ref().is_none_or(|(account, _)| !self.is_ignored(*account))
-    }
-
-    /// The names to highlight in a conversation's texts.
-    pub(crate) fn highlight_names(
-        &self,
-        conv: ConversationId,
-        conversations: &Conversations,
-        session: &Session,
-    ) -> MentionMatcher {
-        self.highlight_names_and(&[], conv, conversations, session)
-    }
-
-    /// The same, with the names of user groups.
-    pub(crate) fn highlight_names_and(
-        &self,
-        groups: &[String],
-        conv: ConversationId,
-        conversations: &Conversations,
-        session: &Session,
-    ) -> MentionMatcher {
-        let members = conversations.get(&conv).map(|c| c.members.people.as_slice());
-        let people = members.unwrap_or_default().iter().take(NAMES_MAX);
-        MentionMatcher::new(
-            session.my_name(),
-            self.highlight_words(),
-            people.map(|person| &person.nick).chain(groups).map(String::as_str),
-        )
     }
 }

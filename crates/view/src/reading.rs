@@ -12,14 +12,13 @@ use chatty_protocol::time::{Key, Time};
 
 use crate::conversations::Conversations;
 use crate::conversations::divider::first_unread_in;
-use crate::conversations::state::room_of;
 use crate::conversations::timeline::EntryLocation;
 use crate::model::{ConversationId, EntryId, Notification, Visibility};
 use crate::navigation::Navigation;
+use crate::output::Output;
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
-use crate::session::Session;
-use crate::view::Output;
+use crate::session::{Session, room_of};
 
 /// The delay for batching read markers.
 const MARK_AFTER: Duration = Duration::from_millis(300);

@@ -1,18 +1,17 @@
 //! What is remembered about a pending request.
 
+pub(crate) mod account;
+pub(crate) mod messages;
+
 use chatty_protocol::time::Key;
 
-use crate::account::Refresh;
-use crate::account::cluster_rooms::ClusterRoomAction;
-use crate::account::directory::NewRoom;
-use crate::account::user_commands::AccountCommand;
-use crate::attention::AttentionRequest;
-use crate::messages::MessageRequest;
-use crate::people::PeopleRequest;
-use crate::preferences::commands::IgnoreListLookup;
-use crate::rooms::RoomRequest;
+use crate::requests::account::{AccountCommand, ClusterRoomAction, NewRoom, Refresh};
+use crate::requests::messages::MessageRequest;
+use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::plans::ScheduleMessage;
+use chatty_protocol::id::{AccountId, RoomId};
+use chatty_protocol::session::Code;
 
 /// Why a request was sent, which determines how its response is handled.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -183,4 +182,66 @@ pub(crate) enum PlanRequest {
     CancelReplaced,
     /// To cancel a message. Another may then be sent at once.
     Cancel(Option<Box<ScheduleMessage>>),
+}
+
+/// Whether the same request may succeed soon.
+pub(crate) fn is_temporary(failure: &Failure) -> bool {
+    matches!(failure, Failure::TimedOut | Failure::Refused(Code::Busy, _))
+}
+
+/// Why a request was sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AttentionRequest {
+    /// To subscribe to the unread items.
+    Watch,
+    /// To change flags.
+    Flags,
+    /// To load a page of the panel.
+    Panel,
+    /// To describe threads.
+    Summaries,
+    /// To load the page that starts at the first unread message.
+    FirstUnread,
+    /// To learn which sites lack a message.
+    MissingSites,
+    /// To change the notification preferences.
+    Preferences,
+}
+
+/// Why a request about people was sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PeopleRequest {
+    /// To load a batch of profiles.
+    Profiles,
+    /// To show this user's profile in the timeline.
+    Whois(AccountId),
+    /// To load a page of the directory.
+    Search,
+    /// To load the custom emoji or the image ticket.
+    Images,
+    /// To make a change.
+    Change,
+}
+
+/// Why a request about rooms was sent.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum RoomRequest {
+    /// For a form, which shows the status.
+    Form,
+    /// To add the user with this nickname to a room, and show the result in the conversation.
+    Add(RoomId, String),
+    /// To change a favourite.
+    Favourite,
+    /// To load the panel.
+    Panel,
+}
+
+/// The list of ignored users, while their current names are being looked up.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct IgnoreListLookup {
+    /// The accounts still to look up.
+    pub(crate) left: Vec<AccountId>,
+    pub(crate) names: Vec<String>,
+    /// How many more are ignored than are listed.
+    pub(crate) more: usize,
 }

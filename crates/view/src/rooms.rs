@@ -19,28 +19,13 @@ use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::RawUpdate;
 use chatty_protocol::types::strings::name::fold;
 
-use crate::conversations::state::room_of;
 use crate::conversations::{CONVERSATIONS_MAX, Conversations};
-use crate::model::group_title;
-use crate::model::{Author, ConversationId, RequestStatus, RoomsState};
-use crate::requests::RequestPurpose;
+use crate::model::{Author, ConversationId, RequestStatus, RoomsState, group_title};
+use crate::requests::{RequestPurpose, RoomRequest};
 use crate::rooms::adding::Offer;
 use crate::rooms::panel::Panel;
-use crate::session::Session;
+use crate::session::{Session, room_of};
 use crate::translation::translate;
-
-/// Why a request about rooms was sent.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum RoomRequest {
-    /// For a form, which shows the status.
-    Form,
-    /// To add the user with this nickname to a room, and show the result in the conversation.
-    Add(RoomId, String),
-    /// To change a favourite.
-    Favourite,
-    /// To load the panel.
-    Panel,
-}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rooms {

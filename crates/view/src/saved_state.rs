@@ -9,8 +9,8 @@ use chatty_protocol::id::{AccountId, Mid, RoomId};
 use chatty_protocol::types::message::Reply;
 use serde::{Deserialize, Serialize};
 
-use crate::composer::thread_drafts::ThreadDrafts;
 use crate::model::ConversationId;
+use crate::thread_drafts::ThreadDrafts;
 
 /// The first byte of the saved state. Any other value means another version, which is ignored.
 const VERSION: u8 = 1;

@@ -12,14 +12,14 @@ use chatty_protocol::session::Target;
 use chatty_protocol::time::Key;
 use chatty_protocol::types::message::Annotations;
 
-use crate::conversations::Conversations;
-use crate::conversations::entry_text;
 use crate::conversations::timeline::RawEntry;
-use crate::messages::copies::Deleted;
-use crate::messages::{MessageRequest, Messages, link};
+use crate::conversations::{Conversations, entry_text};
+use crate::messages::entries::Deleted;
+use crate::messages::{Messages, link};
 use crate::model::{ConversationId, EntryId, RequestStatus, SearchMatch, SearchState, TextSpan};
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
+use crate::requests::messages::MessageRequest;
 use crate::session::Session;
 use crate::text::plain;
 use crate::translation::translate;

@@ -9,22 +9,18 @@ use chatty_protocol::features::Feature;
 use chatty_protocol::features::admin::server_list::ServerReachability;
 use chatty_protocol::features::room::imported_direct::ReadDirectHistory;
 use chatty_protocol::features::timeline::read_messages::{ReadMessages, Selection};
-use chatty_protocol::id::{AccountId, Mid};
+use chatty_protocol::id::{AccountId, Mid, RoomId};
 use chatty_protocol::session::{ACTIVITY_SINCE, ANNOTATIONS_SINCE, Item, Level, Target};
 use chatty_protocol::time::Time;
 use chatty_protocol::types::message::{Extras, MessageRef};
 
 use crate::connection::ConnectionTracker;
-use crate::conversations::state::room_of;
-use crate::conversations::timeline;
 use crate::imported::ImportedDirects;
 use crate::tr;
 use crate::translation::{translate_event, translate_failure};
 
-use crate::model::{
-    Author, ConnectionState, ConversationId, DeliveryState, ExternalTerms, ServerStatus, SiteAway,
-};
-use crate::offline::changes::ChangeQueue;
+use crate::change_queue::ChangeQueue;
+use crate::model::{ConnectionState, ConversationId, ExternalTerms, ServerStatus, SiteAway};
 use crate::requests::RequestPurpose;
 
 /// The first of the view's own tickets. Programs that use the client directly stay below it.
@@ -377,15 +373,6 @@ impl Session {
         self.servers.iter().map(seen).collect()
     }
 
-    pub(crate) fn author_of(&self, entry: &timeline::RawEntry) -> Option<Author> {
-        entry.who.as_ref().map(|(account, nick)| {
-            // An outgoing message is the user's own, even before a server has confirmed the
-            // account.
-            let is_me = Some(*account) == self.account() || entry.state == DeliveryState::Sending;
-            Author::new(self.account().filter(|_| is_me).unwrap_or(*account), nick, is_me)
-        })
-    }
-
     pub(crate) const fn ticket(&mut self) -> Ticket {
         self.last_ticket += 1;
         Ticket(self.last_ticket)
@@ -469,5 +456,13 @@ impl Session {
 
     fn server(&self) -> Option<ServerSession> {
         self.server.filter(|_| self.client.server().is_some())
+    }
+}
+
+/// The room ID under which a conversation is stored.
+pub(crate) fn room_of(conv: ConversationId, me: AccountId) -> RoomId {
+    match conv {
+        ConversationId::Room(room) => room,
+        ConversationId::Person(other) => RoomId::direct(me, other),
     }
 }

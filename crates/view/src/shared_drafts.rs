@@ -2,15 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_protocol::types::message::MessageRef;
-use chatty_protocol::types::message::Reply;
+use chatty_protocol::types::message::{MessageRef, Reply};
 use serde::{Deserialize, Serialize};
 
-use crate::composer::thread_drafts::ThreadDraft;
 use crate::conversations::Conversations;
 use crate::conversations::state::join_drafts;
 use crate::model::ConversationId;
 use crate::saved_state::{SavedConversationId, SavedState};
+use crate::thread_drafts::ThreadDraft;
 
 /// The first byte of a record.
 const VERSION: u8 = 1;

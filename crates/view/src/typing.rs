@@ -8,13 +8,13 @@ use chatty_protocol::time::Time;
 use chatty_protocol::types::strings::invisible::is_invisible;
 
 use crate::composer::Composer;
-use crate::composer::modes::Mode;
 use crate::conversations::Conversations;
-use crate::conversations::state::{ConversationStatus, room_of};
+use crate::conversations::composer_mode::Mode;
+use crate::conversations::state::ConversationStatus;
 use crate::model::ConversationId;
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::session::{Session, room_of};
 
 /// The maximum number of indicators in all conversations.
 const TYPISTS_MAX: usize = 256;

@@ -6,10 +6,10 @@ use chatty_protocol::features::timeline::read_messages::Selection;
 use chatty_protocol::time::Key;
 
 use crate::attention::items::Items;
-use crate::conversations::state::{Conversation, room_of};
+use crate::conversations::state::Conversation;
 use crate::conversations::timeline::RawEntry;
 use crate::model::ConversationId;
-use crate::session::Session;
+use crate::session::{Session, room_of};
 
 /// The most conversations whose messages are fetched.
 const PREVIEWS_MAX: usize = 100;

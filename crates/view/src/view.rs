@@ -44,8 +44,7 @@ use crate::calls::Calls;
 use crate::composer::Composer;
 pub use crate::composer::Composers;
 use crate::conversations::Conversations;
-use crate::files::Destination;
-use crate::files::Files;
+use crate::files::{Destination, Files};
 use crate::follower::Follower;
 use crate::messages::{Messages, link};
 use crate::model::{
@@ -54,8 +53,9 @@ use crate::model::{
 };
 use crate::navigation::Navigation;
 use crate::offline::cache::Cache;
+pub use crate::output::Output;
 use crate::paging::Paging;
-use crate::people::{People, PeopleRequest};
+use crate::people::People;
 use crate::plans::Plans;
 use crate::polls::Polls;
 use crate::preferences::Preferences;
@@ -65,7 +65,7 @@ use crate::quotations::Quotations;
 use crate::reading::Reading;
 pub use crate::released::{Call, Sees};
 use crate::reports::Reports;
-use crate::requests::RequestPurpose;
+use crate::requests::{PeopleRequest, RequestPurpose};
 use crate::rooms::Rooms;
 use crate::saved_state::SavedState;
 use crate::search::Searcher;
@@ -76,9 +76,6 @@ use crate::typing::Typists;
 use crate::unread::UnreadPage;
 pub use capabilities::Capability;
 
-/// The number of entries per history page.
-pub(crate) const PAGE: u32 = 50;
-
 /// An input to the view.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Input {
@@ -88,22 +85,6 @@ pub enum Input {
     Action(Action),
     /// The front end became visible or hidden.
     Visibility(Visibility),
-}
-
-/// An output that the front end must handle, in order.
-#[derive(Clone, Debug, PartialEq)]
-#[must_use]
-pub enum Output {
-    /// An output for the network. Client events are included for programs that store the account;
-    /// the view has already processed them.
-    Net(client::Output),
-    /// Save these bytes for the next start, replacing the previous ones. They hold the drafts and
-    /// the active conversation.
-    Keep(Vec<u8>),
-    /// The snapshot has changed.
-    Changed,
-    /// Notify the user of a mention or direct message.
-    Notify(Notification),
 }
 
 /// The configuration of a new view.

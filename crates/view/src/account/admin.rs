@@ -15,13 +15,13 @@ use chatty_protocol::types::secret_link::{LinkPurpose, parts};
 
 use crate::account::Account;
 use crate::account::claim::{CONFIRMATION, accept};
-use crate::account::cluster_rooms::ClusterRoomAction;
 use crate::account::invitations::new_invitation;
 use crate::commands::format::listed;
 use crate::commands::grammar::ParsedInput;
 use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind, Presence, Role, UserSummary};
 use crate::requests::RequestPurpose;
+use crate::requests::account::ClusterRoomAction;
 use crate::session::Session;
 use crate::tr;
 

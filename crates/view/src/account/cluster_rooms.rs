@@ -15,19 +15,9 @@ use crate::commands::format::listed;
 use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind, RoomSummary};
 use crate::requests::RequestPurpose;
+use crate::requests::account::ClusterRoomAction;
 use crate::session::Session;
 use crate::tr;
-
-/// What to do with the room list, which arrives in chunks.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum ClusterRoomAction {
-    /// List them all.
-    List,
-    /// Make this user a moderator of the named room.
-    Appoint(Participant, String),
-    /// Delete the named room.
-    Delete(String),
-}
 
 impl ClusterRoomAction {
     /// The name of the room being searched for.

@@ -12,9 +12,10 @@ use chatty_protocol::features::room::webhooks::{
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::RawUpdate;
 
-use crate::account::{Account, NO_CONVERSATION, Refresh};
+use crate::account::{Account, NO_CONVERSATION};
 use crate::model::{AccountState, CredentialList, CredentialSummary, NewCredential, RequestStatus};
 use crate::requests::RequestPurpose;
+use crate::requests::account::Refresh;
 use crate::session::Session;
 use crate::tr;
 use crate::translation::translate_reason;

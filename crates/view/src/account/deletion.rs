@@ -7,18 +7,9 @@ use crate::commands::grammar::required_nick;
 use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
+pub use crate::requests::account::Deletion;
 use crate::session::Session;
 use crate::tr;
-
-/// A request to delete an account.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Deletion {
-    /// Whose account, or `None` for the user's own.
-    pub nick: Option<String>,
-    /// Whether its messages and reactions are deleted too.
-    pub messages: bool,
-}
 
 impl Deletion {
     /// Creates a request.

@@ -13,19 +13,12 @@ use chatty_protocol::types::strings::name::composed;
 use crate::account::{Account, NO_CONVERSATION};
 use crate::composer::Composer;
 use crate::conversations::Conversations;
-use crate::model::{ConversationId, Directory, DirectoryRoom, RequestStatus};
+use crate::model::{Directory, DirectoryRoom, RequestStatus};
 use crate::requests::RequestPurpose;
+use crate::requests::account::NewRoom;
 use crate::session::Session;
 use crate::tr;
 use crate::translation::translate;
-
-/// A room that is being created.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct NewRoom {
-    pub(crate) name: String,
-    /// The active conversation and its draft at the time of the request.
-    pub(crate) origin: (Option<ConversationId>, String),
-}
 
 impl Account {
     pub(super) fn load_directory(&mut self, session: &mut Session) {

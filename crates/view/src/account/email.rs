@@ -11,9 +11,10 @@ use chatty_protocol::id::AccountId;
 use chatty_protocol::session::RawUpdate;
 
 use crate::account::invitations::expiry_ms;
-use crate::account::{Account, NO_CONVERSATION, Refresh};
+use crate::account::{Account, NO_CONVERSATION};
 use crate::model::{AccountState, EmailAction, EmailState};
 use crate::requests::RequestPurpose;
+use crate::requests::account::Refresh;
 use crate::session::Session;
 
 /// The progress of [`EmailAction::InviteIdentities`]. Each batch first gets its invitations, and then its emails.

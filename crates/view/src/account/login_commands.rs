@@ -6,12 +6,12 @@ use chatty_protocol::features::account::login::{Login, LoginWithCode};
 use chatty_protocol::session::{ErrorReason, RawUpdate};
 use chatty_protocol::types::secret::Secret;
 
-use crate::account::user_commands::AccountCommand;
 use crate::commands::grammar::ParsedInput;
 use crate::composer::Composer;
 use crate::conversations::Conversations;
 use crate::model::{ConversationId, EntryKind};
 use crate::requests::RequestPurpose;
+use crate::requests::account::AccountCommand;
 use crate::session::Session;
 use crate::tr;
 use crate::translation::translate;

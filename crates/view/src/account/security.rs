@@ -13,13 +13,14 @@ use chatty_protocol::session::{Code, ErrorReason, RawUpdate};
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::types::strings::hex;
 
-use crate::account::{Account, Refresh};
+use crate::account::Account;
 use crate::composer::Composer;
 use crate::conversations::Conversations;
 use crate::model::{
     LoginRefusal, LoginSummary, NewFactor, ProviderAccount, Renewal, RequestStatus, SecurityAction,
     SecurityChange, SecurityState,
 };
+use crate::requests::account::Refresh;
 use crate::session::Session;
 use crate::translation::translate;
 

@@ -16,53 +16,23 @@ use chatty_protocol::session::Participant;
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::types::translatable::Arg;
 
-use crate::account::Account;
 use crate::account::admin::set_cluster_role;
-use crate::account::cluster_rooms::{ClusterRoomAction, appoint};
-use crate::account::deletion::{self, Deletion};
+use crate::account::cluster_rooms::appoint;
 use crate::account::login_commands::LoginStep;
+use crate::account::{Account, deletion};
 use crate::commands::format::{listed, people};
 use crate::commands::grammar::{incomplete, optional_target, required_nick, split};
 use crate::composer::Composer;
 use crate::conversations::Conversations;
-use crate::model::PasswordChange;
-use crate::model::{ConversationId, DeviceSummary, EntryKind, Presence};
+use crate::model::{ConversationId, DeviceSummary, EntryKind, PasswordChange, Presence};
 use crate::requests::RequestPurpose;
+pub use crate::requests::account::AccountCommand;
+use crate::requests::account::{ClusterRoomAction, Deletion};
 use crate::session::Session;
 use crate::tr;
 use crate::translation::translate;
 
 const DAY_MS: u64 = 86_400_000;
-
-/// A command about a user or an account.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum AccountCommand {
-    /// One step of a password change: the current password, then the new one twice. `None` shows
-    /// instructions.
-    Password(Option<Secret>),
-    /// List the devices that are logged in.
-    Devices,
-    /// Log out this device, or list the devices if empty.
-    LogOut(String),
-    /// Show who a user is and where they are connected.
-    Whois(String),
-    /// End a user's suspension.
-    Unsuspend(String),
-    /// Make a link with which a user sets a new password.
-    ResetPassword(String),
-    /// Release the name of a guest who does not return.
-    FreeName(String),
-    /// Appoint a moderator for the active or named room, if it has none left.
-    Appoint(String, Option<String>),
-    /// Set a user's cluster role: owner, inviter or neither.
-    ClusterRole(String, Rank),
-    /// Delete an account.
-    Delete(Deletion),
-    /// Finish a login with a second factor's code. `None` shows instructions.
-    Verify(Option<Secret>),
-    /// Look up the device that shows this code, or approve it with `yes`.
-    Approve(String),
-}
 
 /// Parses a command of this group with its arguments, or returns an error message.
 pub(crate) fn parse_command(command: &str, rest: &str) -> Result<AccountCommand, String> {

@@ -8,11 +8,9 @@ use chatty_protocol::features::timeline::flags::{CHANGES_MAX, FlagChange, SetFla
 use chatty_protocol::id::RoomId;
 use chatty_protocol::time::Time;
 
-use crate::attention::AttentionRequest;
 use crate::attention::throttle::Throttle;
-use crate::messages::refresh::is_temporary;
 use crate::model::ConversationId;
-use crate::requests::RequestPurpose;
+use crate::requests::{AttentionRequest, RequestPurpose, is_temporary};
 use crate::session::Session;
 
 /// The maximum number of changes that are held. Beyond it the oldest is dropped, which at worst leaves an item unread.

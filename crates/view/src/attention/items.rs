@@ -11,13 +11,11 @@ use chatty_protocol::id::RoomId;
 use chatty_protocol::time::Key;
 use chatty_protocol::types::message::MessageRef;
 
-use crate::attention::AttentionRequest;
 use crate::attention::flags::Flags;
 use crate::conversations::CONVERSATIONS_MAX;
-use crate::conversations::state::room_of;
 use crate::model::ConversationId;
-use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::requests::{AttentionRequest, RequestPurpose};
+use crate::session::{Session, room_of};
 
 /// The state of all conversations in which something needs attention.
 #[derive(Clone, Debug, Default)]

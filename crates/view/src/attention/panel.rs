@@ -12,19 +12,17 @@ use chatty_protocol::id::RoomId;
 use chatty_protocol::session::Line;
 use chatty_protocol::time::{Key, Time};
 
-use crate::attention::AttentionRequest;
 use crate::attention::items::Items;
 use crate::attention::throttle::Throttle;
 use crate::conversations::{Conversations, entry_text};
-use crate::messages::copies::Deleted;
+use crate::messages::entries::Deleted;
 use crate::messages::link;
-use crate::messages::refresh::is_temporary;
 use crate::model::{
     ActivityFilter, ActivityItem, ActivityKind, ActivityPanel, ConversationId, EntryId,
     RequestStatus,
 };
 use crate::preferences::Preferences;
-use crate::requests::RequestPurpose;
+use crate::requests::{AttentionRequest, RequestPurpose, is_temporary};
 use crate::session::Session;
 use crate::text::spans;
 use crate::tr;

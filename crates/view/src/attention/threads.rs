@@ -7,20 +7,18 @@ use chatty_protocol::id::RoomId;
 use chatty_protocol::time::{Key, Time};
 use chatty_protocol::types::message::MessageRef;
 
-use crate::attention::AttentionRequest;
 use crate::attention::items::Items;
 use crate::attention::screen::Screen;
 use crate::attention::throttle::Throttle;
-use crate::conversations::Conversations;
 use crate::conversations::state::Conversation;
+use crate::conversations::thread::{REPLIES_MAX, Stage, ThreadPosition};
 use crate::conversations::timeline::{EntryLocation, OlderEntries, RawEntry};
-use crate::messages::refresh::is_temporary;
-use crate::messages::thread::{REPLIES_MAX, load_older_replies};
+use crate::conversations::{Conversations, PAGE};
+use crate::messages::thread::load_older_replies;
 use crate::model::{ConversationId, Focus};
 use crate::preferences::Preferences;
-use crate::requests::RequestPurpose;
+use crate::requests::{AttentionRequest, RequestPurpose, is_temporary};
 use crate::session::Session;
-use crate::view::PAGE;
 
 /// The maximum number of summaries. The one that was needed first is dropped first.
 const SUMMARIES_MAX: usize = 500;
@@ -128,31 +126,6 @@ impl Summaries {
             known.freshness = if retries { Freshness::Stale } else { Freshness::Fresh };
         }
     }
-}
-
-/// Where the open thread is scrolled to.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ThreadPosition {
-    stage: Stage,
-    /// The first reply that was unread when it was opened.
-    pub(crate) divider: Option<Key>,
-    pub(crate) focus: Option<Focus>,
-}
-
-#[derive(Clone, Debug, Default)]
-enum Stage {
-    /// It has just been opened.
-    #[default]
-    Opened,
-    /// Waiting for its summary, which names the first unread reply.
-    Summary,
-    /// Loading replies back to the divider.
-    FirstUnread,
-    /// Loading replies back to this one.
-    Reply(Box<RawEntry>),
-    /// Waiting for the front end to show the focus.
-    Scrolling,
-    Settled,
 }
 
 impl ThreadPosition {

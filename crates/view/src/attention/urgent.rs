@@ -7,10 +7,9 @@ use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::time::{Key, Time};
 use chatty_protocol::types::attention::ACKNOWLEDGEMENT;
 
-use crate::attention::AttentionRequest;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{Author, ConversationId, Urgency};
-use crate::requests::RequestPurpose;
+use crate::requests::{AttentionRequest, RequestPurpose};
 use crate::session::Session;
 
 /// For how many messages the sites are remembered.

@@ -6,20 +6,19 @@
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::room::policy::Door;
 
-use crate::account::user_commands::AccountCommand;
 use crate::commands::grammar::{ParsedInput, parse};
 use crate::commands::messages::{MessageCommand, message_to_delete};
 use crate::commands::moderation::{ModerationCommand, RoomSetting};
 use crate::composer::Composer;
-use crate::conversations::Conversations;
 use crate::conversations::sending::message_count;
 use crate::conversations::state::{Conversation, ConversationStatus};
+use crate::conversations::{Conversations, PAGE};
 use crate::messages::Messages;
 use crate::model::{ConversationId, EntryKind, HistoryState};
 use crate::preferences::Preferences;
+use crate::requests::account::AccountCommand;
 use crate::session::Session;
 use crate::tr;
-use crate::view::PAGE;
 
 /// The most messages that one text becomes without a question.
 const UNCONFIRMED_MESSAGES_MAX: usize = 3;

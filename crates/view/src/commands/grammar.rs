@@ -9,11 +9,12 @@ use chatty_protocol::types::message_style::Manner;
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::types::strings::invisible::is_invisible;
 
-use crate::account::user_commands::{self, AccountCommand};
+use crate::account::user_commands;
 use crate::commands::attention::{self, AttentionCommand};
 use crate::commands::messages::{self, MessageCommand};
 use crate::commands::moderation::{self, ModerationCommand};
 use crate::commands::nearest::nearest;
+use crate::requests::account::AccountCommand;
 use crate::tr;
 pub(crate) use table::{ALSO, MESSAGES, OPS, OWNER, rows_of, takes_room, unknown_command};
 pub use table::{COMMANDS, Command, commands};

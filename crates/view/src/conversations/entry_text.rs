@@ -12,11 +12,15 @@ use chatty_protocol::types::message::{Annotations, MessageRef};
 use chatty_protocol::types::message_style::Manner;
 use chatty_protocol::types::summary::{shorten, summarize};
 
-use crate::attention::sending::SendOptions;
+use super::send_options::SendOptions;
 use crate::conversations::timeline::RawEntry;
 use crate::translation::translate;
 
-use crate::model::{DeliveryState, EntryId, EntryKind, MembershipChange, author_label, author_tag};
+use crate::conversations::timeline;
+use crate::model::{
+    Author, DeliveryState, EntryId, EntryKind, MembershipChange, author_label, author_tag,
+};
+use crate::session::Session;
 use crate::tr;
 
 /// The maximum length of a preview, in characters.
@@ -320,6 +324,17 @@ pub(crate) fn describe_retention(keep: Retention) -> String {
         (Some(days), Some(messages)) => {
             tr!("view-retention-both", "{days}, and {messages}", days, messages)
         }
+    }
+}
+
+impl Session {
+    pub(crate) fn author_of(&self, entry: &timeline::RawEntry) -> Option<Author> {
+        entry.who.as_ref().map(|(account, nick)| {
+            // An outgoing message is the user's own, even before a server has confirmed the
+            // account.
+            let is_me = Some(*account) == self.account() || entry.state == DeliveryState::Sending;
+            Author::new(self.account().filter(|_| is_me).unwrap_or(*account), nick, is_me)
+        })
     }
 }
 

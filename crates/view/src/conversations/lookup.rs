@@ -9,11 +9,11 @@ use chatty_protocol::types::message::{MessageRef, Reply};
 use chatty_protocol::types::strings::name::fold;
 
 use crate::conversations::Conversations;
-use crate::conversations::state::{Conversation, ConversationStatus, room_of};
+use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::conversations::timeline::RawEntry;
 use crate::model::{ConversationId, EntryId, author_tag};
 use crate::preferences::Preferences;
-use crate::session::Session;
+use crate::session::{Session, room_of};
 use crate::tr;
 
 /// A room's name until the server has opened it.

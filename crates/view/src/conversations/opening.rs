@@ -3,13 +3,13 @@
 use chatty_protocol::client::ClientRequest;
 use chatty_protocol::session::CloseMode;
 
+use super::PAGE;
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, INACTIVE_ENTRIES_MAX, KeepEnd};
 use crate::conversations::{CONVERSATIONS_MAX, Conversations};
 use crate::model::{ConversationId, EntryId};
 use crate::requests::RequestPurpose;
 use crate::session::Session;
-use crate::view::PAGE;
 
 /// The maximum number of rooms open for live events. For the others, the conversation list provides
 /// unread counts.

@@ -11,15 +11,14 @@ use chatty_protocol::session::{Mode, by_id};
 use chatty_protocol::time::{Key, Time};
 use chatty_protocol::types::message::MessageRef;
 
-use crate::composer::modes;
-use crate::composer::thread_drafts::ThreadDrafts;
+use super::staleness::Staleness;
+use super::thread::OpenThread;
+use crate::conversations::composer_mode;
 use crate::conversations::divider::Divider;
-use crate::conversations::timeline::{INACTIVE_ENTRIES_MAX, Timeline};
+use crate::conversations::timeline::{INACTIVE_ENTRIES_MAX, RawEntry, Timeline};
 use crate::conversations::topic::RoomTopic;
-use crate::messages::copies::Referenced;
-use crate::messages::refresh::Staleness;
-use crate::messages::thread::OpenThread;
-use crate::model::{ConversationId, EntryId, MemberList};
+use crate::model::{EntryId, MemberList};
+use crate::thread_drafts::ThreadDrafts;
 
 /// For how many logs a read position is remembered.
 const READ_LOGS_MAX: usize = 256;
@@ -55,7 +54,7 @@ pub(crate) struct Conversation {
     pub(crate) is_confirming: bool,
     /// The message whose deletion they were asked to confirm.
     pub(crate) confirming_deletion: Option<MessageRef>,
-    pub(crate) composer_mode: Option<modes::Mode>,
+    pub(crate) composer_mode: Option<composer_mode::Mode>,
     pub(crate) thread_drafts: ThreadDrafts,
     /// Whether the next message from its composer is urgent.
     pub(crate) is_draft_urgent: bool,
@@ -239,10 +238,37 @@ pub(crate) fn join_drafts(existing: String, more: String) -> String {
     existing + gap + &more
 }
 
-/// The room ID under which a conversation is stored.
-pub(crate) fn room_of(conv: ConversationId, me: AccountId) -> RoomId {
-    match conv {
-        ConversationId::Room(room) => room,
-        ConversationId::Person(other) => RoomId::direct(me, other),
+/// The messages that a conversation refers to but has in neither its timeline nor its thread. `None` means that the
+/// server did not have it. Messages that nothing refers to any longer are dropped.
+pub(crate) type Referenced = BTreeMap<MessageRef, Option<RawEntry>>;
+
+impl Conversation {
+    /// Its timeline, and that of its open thread.
+    pub(crate) fn timelines(&self) -> impl Iterator<Item = &Timeline> {
+        [&self.timeline].into_iter().chain(self.thread.as_ref().map(|thread| &thread.replies))
+    }
+
+    pub(crate) fn timelines_mut(&mut self) -> impl Iterator<Item = &mut Timeline> {
+        [&mut self.timeline]
+            .into_iter()
+            .chain(self.thread.as_mut().map(|thread| &mut thread.replies))
+    }
+
+    /// Any copy of a message.
+    pub(crate) fn message(&self, message: MessageRef) -> Option<&RawEntry> {
+        let loaded = self.timelines().find_map(|timeline| timeline.message(message));
+        loaded.or_else(|| self.referenced.get(&message)?.as_ref())
+    }
+
+    /// The entry that a front end refers to.
+    pub(crate) fn entry(&self, id: EntryId) -> Option<&RawEntry> {
+        let loaded = self.timelines().find_map(|timeline| timeline.get(id));
+        loaded.or_else(|| self.referenced.values().flatten().find(|entry| entry.id == id))
+    }
+
+    /// All stored messages of which it has a copy.
+    pub(crate) fn held(&self) -> BTreeSet<MessageRef> {
+        let loaded = self.timelines().flat_map(Timeline::newest_first);
+        loaded.filter_map(RawEntry::message).chain(self.referenced.keys().copied()).collect()
     }
 }

@@ -9,17 +9,18 @@ use chatty_protocol::session::Code;
 use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::strings::hex;
 
-use crate::attention::sending::SendOptions;
 use crate::conversations::Conversations;
+use crate::conversations::send_options::SendOptions;
 use crate::conversations::timeline::RawEntry;
 use crate::files::Files;
-use crate::messages::actions::{Change, change_in};
-use crate::messages::{MessageRequest, Messages, link};
+use crate::messages::actions::change_in;
+use crate::messages::{Messages, link};
 use crate::model::{
     ConversationId, EntryId, EntryKind, FileStatus, PreparedFile, RequestStatus, Upload,
     UploadCheck, UploadId, UploadReport,
 };
 use crate::requests::RequestPurpose;
+use crate::requests::messages::{Change, MessageRequest};
 use crate::session::Session;
 use crate::tr;
 use crate::translation::translate;

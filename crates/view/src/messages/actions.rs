@@ -13,38 +13,18 @@ use chatty_protocol::types::annotation::check_reaction;
 use chatty_protocol::types::message::MessageRef;
 use serde::{Deserialize, Serialize};
 
+use crate::change_queue::{ChangeQueue, QUEUED_MAX};
 use crate::conversations::Conversations;
-use crate::emoji;
-use crate::messages::{MessageRequest, Messages, link};
+use crate::messages::{Messages, link};
 use crate::model::{ConversationId, EntryId, EntryKind};
-use crate::offline::changes::{ChangeQueue, QUEUED_MAX};
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
+use crate::requests::messages::{Change, MessageRequest};
 use crate::session::Session;
-use crate::tr;
+use crate::{emoji, tr};
 
 /// How long a reminder may take to reach a server.
 const REMINDER_LEAD_MS: u64 = 5000;
-
-/// A change to a message. Browsers store it, so add new variants last.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Change {
-    /// Its new text.
-    Edit(String),
-    Delete,
-    React {
-        emoji: String,
-        add: bool,
-    },
-    /// The chosen options, one bit each.
-    Vote {
-        choices: u16,
-    },
-    /// `None` removes the reminder.
-    Remind {
-        at_ms: Option<u64>,
-    },
-}
 
 impl Messages {
     fn is_own(&self, message: MessageRef, session: &Session) -> bool {

@@ -12,16 +12,17 @@ use chatty_protocol::session::{Code, Page};
 use chatty_protocol::time::Time;
 use chatty_protocol::types::message::MessageRef;
 
-use crate::composer::modes::Mode;
 use crate::conversations::Conversations;
+use crate::conversations::composer_mode::Mode;
+use crate::conversations::staleness::Staleness;
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::conversations::timeline::{RawEntry, Timeline};
-use crate::files::Files;
+use crate::file_tickets::Tickets;
 use crate::messages::thread::load_replies;
-use crate::messages::{MessageRequest, Messages, read_messages};
+use crate::messages::{Messages, read_messages};
 use crate::model::ConversationId;
-use crate::navigation::Navigation;
-use crate::search::Searcher;
+use crate::requests::is_temporary;
+use crate::requests::messages::MessageRequest;
 use crate::session::Session;
 
 /// The delay before a read is repeated, and the time that the echo of an acknowledged message has to arrive.
@@ -59,28 +60,6 @@ impl Refresher {
     }
 }
 
-/// Which of a conversation's messages may be outdated. Each check drops those that it no longer holds.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Staleness {
-    /// Whether all are that it holds at the next check.
-    is_all: bool,
-    messages: BTreeSet<MessageRef>,
-    /// Those that the current server lacks. It sends them if it gets them, and the next server is asked again.
-    unanswered: BTreeSet<MessageRef>,
-}
-
-impl Staleness {
-    pub(crate) fn insert(&mut self, message: MessageRef) {
-        self.messages.insert(message);
-    }
-
-    /// Records that the server has sent a message's current state.
-    pub(crate) fn settle(&mut self, message: MessageRef) {
-        self.messages.remove(&message);
-        self.unanswered.remove(&message);
-    }
-}
-
 impl Conversation {
     /// The messages that it shows as a quote, a thread's root, a pin or in the panel, and that are in neither timeline.
     fn needed(&self) -> BTreeSet<MessageRef> {
@@ -109,26 +88,7 @@ impl Conversation {
 }
 
 impl Messages {
-    pub(crate) fn on_stale(
-        &mut self,
-        stale: MessagesStale,
-        navigation: &mut Navigation,
-        search: &mut Searcher,
-        conversations: &mut Conversations,
-        session: &mut Session,
-    ) {
-        if let Some(account) = stale.erased {
-            self.on_erased(account, navigation, search, conversations, session);
-        }
-        let affected = match stale.room {
-            Some(room) => conversations.in_room(room, session).into_iter().collect::<Vec<_>>(),
-            None => conversations.iter().map(|(conv, _)| *conv).collect(),
-        };
-        affected.into_iter().for_each(|conv| self.mark_all_stale(conv, conversations));
-        search.repeat(stale.room, session);
-    }
-
-    pub(super) fn mark_all_stale(
+    pub(crate) fn mark_all_stale(
         &mut self,
         conv: ConversationId,
         conversations: &mut Conversations,
@@ -226,7 +186,7 @@ impl Messages {
         conv: ConversationId,
         requested: &[MessageRef],
         page: Result<&Page, Option<&Failure>>,
-        files: &mut Files,
+        tickets: &mut Tickets,
         conversations: &mut Conversations,
         session: &Session,
     ) {
@@ -235,7 +195,7 @@ impl Messages {
             return self.refresher.check_later(session.now(), conv);
         }
         let lines = page.map_or(&[][..], |page| page.lines.as_slice());
-        let entries = self.entries_of(conv, lines, files, conversations, session);
+        let entries = self.entries_of(conv, lines, tickets, conversations, session);
         let Some(conversation) = conversations.get_mut(&conv) else { return };
         let mut missing: BTreeSet<_> = requested.iter().copied().collect();
         for (_, entry) in entries {
@@ -264,9 +224,4 @@ impl Messages {
             }
         }
     }
-}
-
-/// Whether the same request may succeed soon.
-pub(crate) fn is_temporary(failure: &Failure) -> bool {
-    matches!(failure, Failure::TimedOut | Failure::Refused(Code::Busy, _))
 }

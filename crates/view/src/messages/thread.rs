@@ -1,54 +1,17 @@
-//! The open thread: a second timeline, which holds only the replies that follow from one message.
+//! Opens a thread, and loads its replies.
 
 use chatty_protocol::features::timeline::read_messages::Selection;
 use chatty_protocol::time::Key;
 use chatty_protocol::types::message::MessageRef;
 
-use crate::attention::threads::ThreadPosition;
-use crate::conversations::Conversations;
-use crate::conversations::state::Conversation;
-use crate::conversations::timeline::{KeepEnd, OlderEntries, RawEntry, Timeline};
-use crate::messages::{MessageRequest, Messages, read_messages};
+use crate::conversations::thread::{OpenThread, REPLIES_MAX, ThreadPosition};
+use crate::conversations::timeline::{OlderEntries, Timeline};
+use crate::conversations::{Conversations, PAGE};
+use crate::messages::{Messages, read_messages};
 use crate::model::{ConversationId, EntryId, EntryKind};
+use crate::requests::messages::MessageRequest;
 use crate::session::Session;
 use crate::tr;
-use crate::view::PAGE;
-
-/// The maximum number of loaded replies. Beyond it, loading older ones evicts the newest.
-pub(crate) const REPLIES_MAX: usize = 1000;
-
-/// The thread that the user has open.
-#[derive(Clone, Debug)]
-pub(crate) struct OpenThread {
-    pub(crate) root: MessageRef,
-    pub(crate) replies: Timeline,
-    /// Whether its newest page must be read again, because replies may have been missed.
-    pub(crate) is_stale: bool,
-    /// The notes after this entry answer what was last submitted in the thread's composer.
-    pub(crate) notes_after: Option<EntryId>,
-    /// Whether the next reply from its composer also appears in the conversation's timeline.
-    pub(crate) also_sends_to_room: bool,
-    pub(crate) position: ThreadPosition,
-}
-
-impl OpenThread {
-    /// Whether it shows this entry.
-    pub(crate) fn has(&self, entry: &RawEntry) -> bool {
-        entry.message() == Some(self.root) || self.replies.get(entry.id).is_some()
-    }
-}
-
-impl Conversation {
-    /// Adds a new message to the open thread, if it belongs there.
-    pub(crate) fn add_to_thread(&mut self, key: Key, entry: &RawEntry) {
-        if let Some(thread) = &mut self.thread
-            && entry.reply.is_some_and(|reply| reply.root == thread.root)
-        {
-            thread.replies.insert_live(key, entry.clone());
-            thread.replies.trim(REPLIES_MAX, KeepEnd::Newest);
-        }
-    }
-}
 
 impl Messages {
     pub(crate) fn open_thread(

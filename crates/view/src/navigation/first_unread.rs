@@ -9,22 +9,19 @@ use chatty_protocol::features::timeline::read_messages::Selection;
 use chatty_protocol::time::Key;
 use chatty_protocol::types::message::MessageRef;
 
-use crate::attention::AttentionRequest;
 use crate::attention::items::Items;
 use crate::attention::screen::Screen;
-use crate::conversations::Conversations;
 use crate::conversations::divider::{Divider, first_unread_in};
-use crate::conversations::state::{Conversation, ConversationStatus, room_of};
+use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::conversations::timeline::{EntryLocation, NewerEntries, OlderEntries, RawEntry};
+use crate::conversations::{Conversations, PAGE};
 use crate::follower::Follower;
-use crate::messages::refresh::is_temporary;
 use crate::model::{EntryId, Focus};
 use crate::navigation::Navigation;
 use crate::preferences::Preferences;
 use crate::reading::send_marks;
-use crate::requests::RequestPurpose;
-use crate::session::Session;
-use crate::view::PAGE;
+use crate::requests::{AttentionRequest, RequestPurpose, is_temporary};
+use crate::session::{Session, room_of};
 
 /// The way to the active conversation's first unread message.
 #[derive(Clone, Copy, Debug, Default)]

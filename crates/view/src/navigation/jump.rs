@@ -9,16 +9,16 @@ use chatty_protocol::features::timeline::read_messages::Selection;
 use chatty_protocol::session::{Line, Page};
 use chatty_protocol::types::message::MessageRef;
 
-use crate::conversations::Conversations;
-use crate::conversations::entry_text;
 use crate::conversations::state::ConversationStatus;
 use crate::conversations::timeline::{NewerEntries, OlderEntries, RawEntry};
+use crate::conversations::{Conversations, entry_text};
 use crate::follower::Follower;
-use crate::messages::refresh::is_temporary;
-use crate::messages::{MessageRequest, Messages, link, read_messages};
+use crate::messages::{Messages, link, read_messages};
 use crate::model::{ConversationId, EntryKind, Focus};
 use crate::navigation::Navigation;
 use crate::preferences::Preferences;
+use crate::requests::is_temporary;
+use crate::requests::messages::MessageRequest;
 use crate::session::Session;
 use crate::tr;
 

@@ -20,15 +20,13 @@ use chatty_protocol::session::{Line, Target};
 use chatty_protocol::time::{Key, Time};
 use chatty_protocol::types::message::MessageUpdate;
 
-use crate::conversations::Conversations;
-use crate::conversations::state::{Conversation, room_of};
-use crate::messages::refresh::is_temporary;
+use crate::conversations::state::Conversation;
+use crate::conversations::{Conversations, PAGE};
 use crate::model::ConversationId;
 use crate::offline::cache::Change;
 use crate::offline::records::Extent;
-use crate::requests::RequestPurpose;
-use crate::session::Session;
-use crate::view::PAGE;
+use crate::requests::{RequestPurpose, is_temporary};
+use crate::session::{Session, room_of};
 
 /// The most messages of one conversation: a page of the room, and as many replies that stay in their threads.
 const MESSAGES_MAX: usize = 2 * PAGE as usize;

@@ -7,9 +7,9 @@ use chatty_protocol::features::profiles::{
 };
 use chatty_protocol::session::{ErrorReason, Named};
 
-use super::PeopleRequest::Change;
 use super::send;
 use crate::model::{ConversationId, PeopleChange, ProfileStatus, RequestStatus};
+use crate::requests::PeopleRequest::Change;
 use crate::requests::RequestPurpose;
 use crate::session::Session;
 use crate::tr;

@@ -8,12 +8,12 @@ use chatty_protocol::features::profiles::{
 use chatty_protocol::time::Time;
 
 use super::profiles::Profiles;
-use super::{PeopleRequest, render_profile, send};
-use crate::conversations::Conversations;
+use super::{render_profile, send};
+use crate::conversations::{Conversations, PAGE};
 use crate::model::{ConversationId, PeopleSearch, RequestStatus, author_tag};
+use crate::requests::PeopleRequest;
 use crate::session::Session;
 use crate::tr;
-use crate::view::PAGE;
 
 /// The most searches that are open at once, and the most results of each.
 const SEARCHES_MAX: usize = 4;

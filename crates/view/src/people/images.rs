@@ -9,8 +9,9 @@ use chatty_protocol::features::profiles::{
 use chatty_protocol::session::RawUpdate;
 use chatty_protocol::time::Time;
 
-use super::{PeopleRequest, RETRY_DELAY, TIMER_MAX, send};
+use super::{RETRY_DELAY, TIMER_MAX, send};
 use crate::model::CustomEmoji;
+use crate::requests::PeopleRequest;
 use crate::session::Session;
 
 #[derive(Clone, Debug, Default)]

@@ -10,7 +10,8 @@ use chatty_protocol::id::AccountId;
 use chatty_protocol::time::Time;
 use serde::{Deserialize, Serialize};
 
-use super::{PeopleRequest, send};
+use super::send;
+use crate::requests::PeopleRequest;
 use crate::session::Session;
 
 /// The most accounts and nicknames that count as shown.

@@ -8,9 +8,8 @@ use chatty_protocol::features::account::notifications::{
 };
 use chatty_protocol::time::Time;
 
-use crate::attention::AttentionRequest;
 use crate::model::{ConversationId, DoNotDisturb, NotificationSettings};
-use crate::requests::RequestPurpose;
+use crate::requests::{AttentionRequest, RequestPurpose};
 use crate::session::Session;
 
 /// The longest timer, because a pause can end at any time.

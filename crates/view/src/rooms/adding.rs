@@ -12,8 +12,8 @@ use chatty_protocol::session::{ACTIVITY_SINCE, RawUpdate};
 use crate::conversations::Conversations;
 use crate::conversations::state::Conversation;
 use crate::model::{Author, ConversationId, RequestStatus};
-use crate::requests::RequestPurpose;
-use crate::rooms::{RoomRequest, Rooms, other_user};
+use crate::requests::{RequestPurpose, RoomRequest};
+use crate::rooms::{Rooms, other_user};
 use crate::session::Session;
 use crate::tr;
 

@@ -13,14 +13,13 @@ use chatty_protocol::session::{Line, RawUpdate};
 use chatty_protocol::types::message::MessageRef;
 
 use crate::conversations::Conversations;
-use crate::conversations::state::{ConversationStatus, room_of};
+use crate::conversations::state::ConversationStatus;
 use crate::conversations::timeline::{RawEntry, Timeline};
 use crate::messages::refresh::Refresher;
 use crate::model::{ConversationId, PanelTab, RequestStatus};
-use crate::requests::RequestPurpose;
-use crate::rooms::RoomRequest;
+use crate::requests::{RequestPurpose, RoomRequest};
 use crate::rooms::adding::is_server_too_old;
-use crate::session::Session;
+use crate::session::{Session, room_of};
 use crate::translation::translate;
 
 /// The maximum number of files listed. Older ones can be found by searching.

@@ -18,14 +18,15 @@ use chatty_protocol::id::RoomId;
 use chatty_protocol::session::{Line, RawUpdate};
 use chatty_protocol::types::message::{MessageRef, MessageUpdate};
 
-use crate::attention::AttentionRequest;
 use crate::attention::panel::Panel;
 use crate::attention::threads::position_thread;
-use crate::conversations::state::room_of;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{ConversationId, Visibility};
+use crate::output::Output;
+use crate::requests::AttentionRequest;
+use crate::session::room_of;
 use crate::tr;
-use crate::view::{Output, View};
+use crate::view::View;
 
 /// After an outage this long, the user returns to the first unread message as if they had opened the conversation.
 const LONG_OUTAGE: Duration = Duration::from_secs(60);
@@ -312,7 +313,7 @@ impl View {
                     self.messages.entries_of(
                         conv,
                         &page.lines,
-                        &mut self.files,
+                        &mut self.files.tickets,
                         &mut self.conversations,
                         &self.session,
                     )

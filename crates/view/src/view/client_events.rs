@@ -208,7 +208,7 @@ impl View {
         let Some(mut entry) = self.messages.entry_of(
             conv.unwrap_or_default(),
             line,
-            &mut self.files,
+            &mut self.files.tickets,
             &mut self.conversations,
             &self.session,
         ) else {

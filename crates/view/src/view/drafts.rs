@@ -6,7 +6,7 @@ use crate::shared_drafts::{Drafts, adopt, take_drafts};
 
 impl View {
     /// Takes all of the account's stored drafts, at the start and whenever another view has changed any. From the first call on,
-    /// drafts come from [`Self::poll_draft_write`] instead of being part of [`Output::Keep`](super::Output::Keep).
+    /// drafts come from [`Self::poll_draft_write`] instead of being part of [`Output::Keep`](crate::output::Output::Keep).
     pub fn merge_drafts(&mut self, records: &[Vec<u8>]) {
         let own = self.own_drafts();
         self.shared_drafts.get_or_insert_default().merge(records, &own, &mut self.conversations);

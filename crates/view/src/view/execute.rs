@@ -14,23 +14,22 @@ use chatty_protocol::types::message_style::Manner;
 use chatty_protocol::types::summary::Title;
 
 use crate::account::invitations::run_invitations;
-use crate::account::user_commands::AccountCommand;
-use crate::attention::sending::SendOptions;
 use crate::commands::grammar::{self, ParsedInput};
 use crate::commands::moderation::run_moderation;
 use crate::commands::rooms::{rename_room, run_new_room};
 use crate::commands::{help, restrictions, typed};
+use crate::conversations::send_options::SendOptions;
 use crate::messages::actions::{delete_entry, pin_entry, pinned_text, react, show_link};
 use crate::messages::thread::load_older_replies;
-use crate::quotations;
+use crate::requests::account::AccountCommand;
+use crate::{quotations, tr};
 
+use crate::commands::preferences::highlight;
 use crate::model::{
     Action, ConversationId, EntryKind, LinkAction, PollAction, Request, group_title,
 };
-use crate::preferences::commands::highlight;
 use crate::reading::send_marks;
 use crate::requests::RequestPurpose;
-use crate::tr;
 use crate::view::View;
 
 impl View {

@@ -3,8 +3,8 @@
 use chatty_protocol::features::room::imported_direct::DirectState;
 use chatty_protocol::id::RoomId;
 
+use crate::conversations::imported::is_member;
 use crate::conversations::state::{Conversation, ConversationStatus, join_drafts};
-use crate::imported::is_member;
 use crate::model::ConversationId;
 use crate::tr;
 use crate::view::View;

@@ -6,6 +6,7 @@ use chatty_protocol::session::{CloseMode, Line, Mode, validate_room};
 
 #[cfg(chatty_bugs)]
 use crate::composer::take_draft_along;
+use crate::conversations::PAGE;
 use crate::conversations::removal::advice_after_leaving;
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::follower::Following;
@@ -15,7 +16,7 @@ use crate::reading::send_marks;
 use crate::requests::RequestPurpose;
 use crate::tr;
 use crate::translation::translate;
-use crate::view::{PAGE, View};
+use crate::view::View;
 
 impl View {
     /// Switches to a listed conversation, or to a known user. That may be the user, for their notes.
@@ -342,7 +343,7 @@ impl View {
         let entry = self.messages.entry_of(
             conv,
             line,
-            &mut self.files,
+            &mut self.files.tickets,
             &mut self.conversations,
             &self.session,
         );

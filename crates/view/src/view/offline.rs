@@ -6,11 +6,11 @@ use chatty_protocol::client::{Failure, Journal, Ticket};
 use chatty_protocol::session::Line;
 use chatty_protocol::time::{Key, Time};
 
+use crate::change_queue::ChangeQueue;
 use crate::conversations::state::ConversationStatus;
 use crate::conversations::timeline::{OlderEntries, RawEntry, Timeline};
 use crate::model::ConversationId;
 use crate::offline::cache::Cache;
-use crate::offline::changes::ChangeQueue;
 use crate::offline::{CacheWrite, OfflineData};
 use crate::view::View;
 
@@ -174,7 +174,13 @@ impl View {
             let conversations = &mut self.conversations;
             Some((
                 line.key(),
-                self.messages.entry_of(conv, line, files, conversations, &self.session)?,
+                self.messages.entry_of(
+                    conv,
+                    line,
+                    &mut files.tickets,
+                    conversations,
+                    &self.session,
+                )?,
             ))
         });
         Some((entries.collect(), has_older))

@@ -4,8 +4,8 @@ use chatty_protocol::types::content::{Kind, forward_text};
 use chatty_protocol::types::poll::Poll;
 
 use super::View;
-use crate::attention::sending::SendOptions;
 use crate::composer::markup;
+use crate::conversations::send_options::SendOptions;
 use crate::emoji;
 use crate::messages::link;
 use crate::model::{ConversationId, EntryId, EntryKind};

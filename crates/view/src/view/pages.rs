@@ -5,14 +5,16 @@ use chatty_protocol::session::{Mode, Page, RoomOpened};
 use chatty_protocol::time::Key;
 use chatty_protocol::types::message::MessageRef;
 
+use crate::conversations::PAGE;
 use crate::conversations::state::ConversationStatus;
+use crate::conversations::thread::REPLIES_MAX;
 use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, KeepEnd, NewerEntries, OlderEntries};
-use crate::messages::refresh::is_temporary;
-use crate::messages::thread::{REPLIES_MAX, load_replies};
+use crate::messages::thread::load_replies;
 use crate::model::{ConversationId, EntryKind};
+use crate::requests::is_temporary;
 use crate::tr;
 use crate::translation::translate;
-use crate::view::{PAGE, View};
+use crate::view::View;
 
 /// A page can be short because it reached the size limit. Such a page has more bytes than this.
 const LONG_BYTES: usize = 256 * 1024;
@@ -23,7 +25,7 @@ impl View {
         let entries = self.messages.entries_of(
             conv,
             &opened.lines,
-            &mut self.files,
+            &mut self.files.tickets,
             &mut self.conversations,
             &self.session,
         );
@@ -60,7 +62,7 @@ impl View {
         let entries = self.messages.entries_of(
             conv,
             &page.lines,
-            &mut self.files,
+            &mut self.files.tickets,
             &mut self.conversations,
             &self.session,
         );
@@ -109,7 +111,7 @@ impl View {
         let entries = self.messages.entries_of(
             conv,
             page.map_or(&[][..], |page| page.lines.as_slice()),
-            &mut self.files,
+            &mut self.files.tickets,
             &mut self.conversations,
             &self.session,
         );
@@ -164,7 +166,7 @@ impl View {
         let entries = self.messages.entries_of(
             conv,
             page.map_or(&[][..], |page| page.lines.as_slice()),
-            &mut self.files,
+            &mut self.files.tickets,
             &mut self.conversations,
             &self.session,
         );

@@ -13,7 +13,7 @@ impl View {
     }
 
     /// The results of [`PeopleAction`](crate::PeopleAction)s. Read them after each one, and after
-    /// [`Output::Changed`](super::Output::Changed).
+    /// [`Output::Changed`](crate::output::Output::Changed).
     pub fn people(&self) -> PeopleState {
         let can_administer = self.account.state().chat.can_administer;
         self.people.render(can_administer, &self.preferences, &self.conversations, &self.session)

@@ -6,14 +6,15 @@ use chatty_protocol::session::RawUpdate;
 
 use super::View;
 use crate::account::NO_CONVERSATION;
-use crate::attention::sending::SendOptions;
 use crate::commands::grammar::ParsedInput;
-use crate::composer::modes::Mode;
-use crate::messages::actions::{Change, change_in};
+use crate::conversations::composer_mode::Mode;
+use crate::conversations::send_options::SendOptions;
+use crate::messages::actions::change_in;
 use crate::messages::link;
 use crate::model::{ConversationId, EntryKind, PlanAction};
 use crate::plans::{marked, target_of};
 use crate::requests::PlanRequest;
+use crate::requests::messages::Change;
 use crate::tr;
 use crate::translation::translate;
 

@@ -6,10 +6,10 @@ use chatty_protocol::client::{Failure, Ticket};
 use chatty_protocol::session::Code;
 
 use super::View;
-use crate::messages::refresh::is_temporary;
 use crate::model::{Action, CallAction, ConversationId, EntryKind, PromptAction};
 use crate::offline::table::{Offline, Subject};
 use crate::prompts::{Attempt, command_failure, offline_text};
+use crate::requests::is_temporary;
 use crate::tr;
 use crate::translation::translate;
 

@@ -6,8 +6,8 @@ use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message::MessageRef;
 
 use super::View;
-use crate::attention::sending::SendOptions;
 use crate::conversations::entry_text;
+use crate::conversations::send_options::SendOptions;
 use crate::model::{ConversationId, DeliveryState, EntryKind};
 use crate::saved_state::RefusedMessage;
 use crate::tr;

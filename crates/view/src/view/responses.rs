@@ -5,23 +5,19 @@ use chatty_protocol::features::TopicLine;
 use chatty_protocol::session::{ErrorReason, Page, Participant, TopicIs};
 use chatty_protocol::types::message::MessageRef;
 
+use crate::account::LoadResult;
 use crate::account::admin::suspend;
-use crate::account::cluster_rooms::ClusterRoomAction;
-use crate::account::directory::NewRoom;
-use crate::account::user_commands::AccountCommand;
-use crate::account::{LoadResult, Refresh};
+use crate::commands::preferences::{ignore, on_ignored};
 use crate::commands::rooms::unlisted;
 use crate::commands::{format, restrictions};
 use crate::composer::type_ahead::TypeAhead;
 use crate::conversations::state::{ConversationStatus, join_drafts};
 use crate::conversations::topic::request_topic_event;
 use crate::follower::Following;
-use crate::messages::MessageRequest;
-use crate::messages::actions::Change;
-use crate::messages::refresh::is_temporary;
 use crate::model::{ConversationId, EntryKind};
-use crate::preferences::commands::{ignore, on_ignored};
-use crate::requests::RequestPurpose;
+use crate::requests::account::{AccountCommand, ClusterRoomAction, NewRoom, Refresh};
+use crate::requests::messages::{Change, MessageRequest};
+use crate::requests::{RequestPurpose, is_temporary};
 use crate::tr;
 use crate::translation::translate;
 use crate::view::View;
@@ -164,7 +160,7 @@ impl View {
                 conv,
                 &messages,
                 page,
-                &mut self.files,
+                &mut self.files.tickets,
                 &mut self.conversations,
                 &self.session,
             ),
@@ -427,7 +423,7 @@ impl View {
             (RequestPurpose::Pins, Answer::Page(page)) => self.messages.show_pins(
                 conv,
                 &page.lines,
-                &mut self.files,
+                &mut self.files.tickets,
                 &mut self.conversations,
                 &self.session,
             ),

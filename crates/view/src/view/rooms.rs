@@ -9,8 +9,7 @@ use chatty_protocol::session::ErrorReason;
 
 use crate::messages::link;
 use crate::model::{ConversationId, EntryKind, RoomAction};
-use crate::requests::RequestPurpose;
-use crate::rooms::RoomRequest;
+use crate::requests::{RequestPurpose, RoomRequest};
 use crate::rooms::adding::{Offer, admit};
 use crate::tr;
 use crate::translation::translate;

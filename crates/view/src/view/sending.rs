@@ -9,9 +9,9 @@ use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::message::{Extras, Reply};
 use chatty_protocol::types::message_style::Manner;
 
-use crate::attention::sending::{SendOptions, needs_recipients};
 use crate::commands::grammar::ParsedInput;
 use crate::conversations::entry_text;
+use crate::conversations::send_options::{SendOptions, needs_recipients};
 use crate::conversations::sending::{PARTS_MAX, split_message};
 use crate::conversations::timeline::RawEntry;
 use crate::files::Destination;

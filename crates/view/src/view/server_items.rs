@@ -31,7 +31,7 @@ impl View {
                     for line in lines_in(item) {
                         self.messages.absorb(
                             line,
-                            &mut self.files,
+                            &mut self.files.tickets,
                             &mut self.search,
                             &mut self.conversations,
                             &self.session,
@@ -82,7 +82,7 @@ impl View {
         let is_outgoing = self.session.client().ticket_of(message.mid).is_some();
         let Some(entry) = self
             .messages
-            .entry_of(conv, line, &mut self.files, &mut self.conversations, &self.session)
+            .entry_of(conv, line, &mut self.files.tickets, &mut self.conversations, &self.session)
             .filter(|_| !is_outgoing)
         else {
             return;

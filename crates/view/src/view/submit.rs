@@ -3,17 +3,16 @@
 use crate::commands::confirm::{is_confirmed, warning};
 use crate::commands::grammar::{ParsedInput, password_at};
 use crate::commands::messages::MessageCommand;
-use crate::composer::modes::Mode;
-use crate::composer::thread_drafts::ThreadDraft;
 use crate::composer::type_ahead::TypeAhead;
+use crate::conversations::composer_mode::Mode;
 use crate::messages::actions::edit_message;
 use crate::model::{Action, ConversationId, EntryKind};
 use crate::prompts::Question;
 use crate::requests::RequestPurpose;
+use crate::thread_drafts::ThreadDraft;
 use crate::tr;
 use crate::view::View;
-use chatty_protocol::features::profiles::UpdateProfile;
-use chatty_protocol::features::profiles::UserStatus;
+use chatty_protocol::features::profiles::{UpdateProfile, UserStatus};
 use chatty_protocol::types::annotation::check_reaction;
 
 impl View {

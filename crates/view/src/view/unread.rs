@@ -60,7 +60,7 @@ impl View {
             self.messages.entry_of(
                 conv,
                 line,
-                &mut self.files,
+                &mut self.files.tickets,
                 &mut self.conversations,
                 &self.session,
             )

@@ -6,7 +6,7 @@ use chatty_protocol::event::TEXT_BYTES_MAX;
 use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message::MessageRef;
 
-use crate::composer::modes::Mode;
+use crate::conversations::composer_mode::Mode;
 use crate::conversations::entry_text;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{EntryId, EntryKind};

@@ -9,14 +9,13 @@ use chatty_protocol::types::message::MessageRef;
 
 use crate::attention::items::capped;
 use crate::attention::panel::Panel;
-use crate::attention::sending::SendOptions;
 use crate::commands::attention::{AttentionCommand, describe, parse_hours};
 use crate::commands::grammar::{incomplete, split};
 use crate::commands::messages::choose;
 use crate::commands::moderation::parse_duration_ms;
-use crate::composer::modes::Mode;
+use crate::conversations::composer_mode::Mode;
 use crate::conversations::divider::Divider;
-use crate::conversations::state::room_of;
+use crate::conversations::send_options::SendOptions;
 use crate::conversations::timeline::RawEntry;
 use crate::messages::actions::react;
 use crate::messages::thread::jump_to_latest_reply;
@@ -26,6 +25,7 @@ use crate::model::{
 };
 use crate::prompts::offline_text;
 use crate::requests::RequestPurpose;
+use crate::session::room_of;
 use crate::tr;
 use crate::view::View;
 

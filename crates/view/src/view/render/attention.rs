@@ -4,10 +4,11 @@ use chatty_protocol::types::attention::RoomMention;
 
 use crate::attention::mentions::{retain_highlights, room_names};
 use crate::attention::panel::title;
-use crate::conversations::state::{Conversation, room_of};
+use crate::conversations::state::Conversation;
+use crate::conversations::thread::OpenThread;
 use crate::conversations::timeline::RawEntry;
-use crate::messages::thread::OpenThread;
 use crate::model::{ActivityState, Author, ConversationId, ThreadPreview, TimelineEntry};
+use crate::session::room_of;
 use crate::text::{MentionMatcher, spans};
 use crate::view::View;
 

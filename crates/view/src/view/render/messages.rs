@@ -5,7 +5,7 @@ use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message::{MessageRef, Reaction};
 
 use crate::commands::grammar::password_at;
-use crate::composer::modes::Mode;
+use crate::conversations::composer_mode::Mode;
 use crate::conversations::state::Conversation;
 use crate::conversations::timeline::{EntryLocation, RawEntry};
 use crate::messages::link;

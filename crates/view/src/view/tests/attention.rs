@@ -16,8 +16,7 @@ use std::time::Duration;
 
 use chatty_core::io;
 use chatty_core::kit::{self, Disk, Servers};
-use chatty_protocol::client::Journal;
-use chatty_protocol::client::{self, Conn};
+use chatty_protocol::client::{self, Conn, Journal};
 use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::timeline::urgent::MissingSites;
 use chatty_protocol::id::SessionId;
@@ -29,7 +28,8 @@ use crate::model::{
     Notification, Snapshot, Thread, TimelineEntry, Viewport, Visibility,
 };
 use crate::offline::OfflineData;
-use crate::view::{Config, Input, Output, View};
+use crate::output::Output;
+use crate::view::{Config, Input, View};
 
 const ANN: usize = 0;
 const BOB: usize = 1;
@@ -110,7 +110,7 @@ impl Team {
     }
 
     fn start(&mut self, nick: &str, token: Vec<u8>, has_activity: bool, kept: Vec<u8>) -> usize {
-        let server = |n| ServerAddr { name: kit::slot(n), addr: format!("s{n}:1") };
+        let server = |n| ServerAddr { name: kit::nth_name(n), addr: format!("s{n}:1") };
         let client = client::Config {
             servers: (1..=3).map(server).collect(),
             nick: token.is_empty().then(|| nick.to_owned()),

@@ -19,7 +19,13 @@ fn edit_and_deletion_reach_timeline_quote_thread_and_pins() {
     front_end.act(Action::OpenThread(front_end.entry("which?").id));
     front_end.reads_back(std::slice::from_ref(&reply), false);
     let View { messages, files, conversations, session, .. } = &mut front_end.view;
-    messages.show_pins(room("deck"), std::slice::from_ref(&root), files, conversations, session);
+    messages.show_pins(
+        room("deck"),
+        std::slice::from_ref(&root),
+        &mut files.tickets,
+        conversations,
+        session,
+    );
 
     front_end.updates(&root, edited(2, "**pea** soup"));
     front_end.updates(&reply, edited(2, "good"));

@@ -16,8 +16,8 @@ use chatty_protocol::features::timeline::annotations::{
 use chatty_protocol::session::{ACTIVITY_SINCE, RawRequest};
 
 use super::*;
+use crate::change_queue::QUEUED_MAX;
 use crate::model::PendingChange;
-use crate::offline::changes::QUEUED_MAX;
 use crate::offline::{CacheWrite, OfflineData};
 use crate::view::tests::outsiders::external_status;
 use crate::view::tests::people::{profile, show};
@@ -390,7 +390,7 @@ fn changes_outlast_a_revocation_but_are_not_sent_as_another_account() {
 fn full_queue_refuses_an_edit_and_leaves_it_in_the_composer() {
     let mut device = Device::filled(&[message(1, ME, "tea", None)]).restart();
     for line in numbered(2..=1 + QUEUED_MAX as u64) {
-        let change = crate::messages::actions::Change::Delete;
+        let change = crate::requests::messages::Change::Delete;
         let session = &mut device.app.view.session;
         crate::messages::actions::change_in(room("deck"), id(&line), change, session);
     }

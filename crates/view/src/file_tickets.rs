@@ -13,10 +13,9 @@ use chatty_protocol::types::file::FileState;
 
 use crate::conversations::Conversations;
 use crate::conversations::timeline::Timeline;
-use crate::files::Files;
-use crate::messages::MessageRequest;
 use crate::model::{ConversationId, FileStatus};
 use crate::requests::RequestPurpose;
+use crate::requests::messages::MessageRequest;
 use crate::session::Session;
 
 /// The delay before a file's state is first read again. It doubles every time.
@@ -50,6 +49,42 @@ struct KnownFile {
 }
 
 impl Tickets {
+    /// Sends the next request, if one is due. It covers the active conversation's files, and those of `elsewhere`.
+    pub(crate) fn refresh(
+        &mut self,
+        elsewhere: impl Iterator<Item = Identity>,
+        conversations: &Conversations,
+        session: &mut Session,
+    ) {
+        let active = conversations.active_id().unwrap_or_default();
+        let now = session.now();
+        if self.check_at.take_if(|at| *at <= now).is_some() {
+            self.check();
+        }
+        if self.checked == Some(active) || self.is_requesting || !session.has_annotations() {
+            return;
+        }
+
+        let mut wanted: Vec<_> = elsewhere.collect();
+        if let Some(conversation) = conversations.get(&active) {
+            let loaded = conversation.timelines().flat_map(Timeline::newest_first);
+            let all = loaded.chain(conversation.referenced.values().flatten());
+            let files =
+                all.filter(|entry| entry.file.is_some()).filter_map(|entry| entry.message());
+            wanted.extend(files.map(|message| session.identity(active, message)));
+        }
+
+        self.checked = Some(active);
+        self.check_at = None;
+        let batch = self.next_batch(now, &wanted);
+        if let Some(room) = batch.first().map(|message| message.room) {
+            self.is_requesting = true;
+            let request = GetFileTickets::new(room, batch.into_iter().map(Into::into).collect());
+            let purpose = RequestPurpose::Messages(MessageRequest::FileTickets);
+            session.request_feature(active, purpose, &request);
+        }
+    }
+
     fn position(&self, message: Identity) -> Result<usize, usize> {
         self.files.binary_search_by(|(other, _)| other.cmp(&message))
     }
@@ -146,42 +181,5 @@ impl Tickets {
             }
         }
         batch
-    }
-}
-
-impl Files {
-    /// Sends the next request for tickets, if one is due.
-    pub(crate) fn refresh_tickets(
-        &mut self,
-        quoted: impl Iterator<Item = Identity>,
-        conversations: &Conversations,
-        session: &mut Session,
-    ) {
-        let active = conversations.active_id().unwrap_or_default();
-        let now = session.now();
-        if self.tickets.check_at.take_if(|at| *at <= now).is_some() {
-            self.tickets.check();
-        }
-        let tickets = &self.tickets;
-        if tickets.checked == Some(active) || tickets.is_requesting || !session.has_annotations() {
-            return;
-        }
-        let mut wanted: Vec<_> = self.uploads.messages().chain(quoted).collect();
-        if let Some(conversation) = conversations.get(&active) {
-            let loaded = conversation.timelines().flat_map(Timeline::newest_first);
-            let all = loaded.chain(conversation.referenced.values().flatten());
-            let files =
-                all.filter(|entry| entry.file.is_some()).filter_map(|entry| entry.message());
-            wanted.extend(files.map(|message| session.identity(active, message)));
-        }
-        self.tickets.checked = Some(active);
-        self.tickets.check_at = None;
-        let batch = self.tickets.next_batch(now, &wanted);
-        if let Some(room) = batch.first().map(|message| message.room) {
-            self.tickets.is_requesting = true;
-            let request = GetFileTickets::new(room, batch.into_iter().map(Into::into).collect());
-            let purpose = RequestPurpose::Messages(MessageRequest::FileTickets);
-            session.request_feature(active, purpose, &request);
-        }
     }
 }

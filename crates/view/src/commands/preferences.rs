@@ -9,25 +9,14 @@ use chatty_protocol::session::Participant;
 
 use crate::commands::rooms::unlisted;
 use crate::conversations::Conversations;
-use crate::conversations::state::room_of;
 use crate::model::{ConversationId, EntryKind};
 use crate::preferences::Preferences;
-use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::requests::{IgnoreListLookup, RequestPurpose};
+use crate::session::{Session, room_of};
 use crate::tr;
 
 /// The maximum number of ignored users listed by name. Each takes a request to the server.
 const NAMED_MAX: usize = 50;
-
-/// The list of ignored users, while their current names are being looked up.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct IgnoreListLookup {
-    /// The accounts still to look up.
-    left: Vec<AccountId>,
-    names: Vec<String>,
-    /// How many more are ignored than are listed.
-    more: usize,
-}
 
 impl Preferences {
     pub(crate) fn mute(
