@@ -281,7 +281,7 @@ impl World {
     pub(crate) fn server_names(&self) -> Vec<(String, bool)> {
         let name = |(n, server): (usize, &Server)| {
             let is_copy = n >= self.swarm.servers;
-            (format!("{}{}", server.slot, if is_copy { " (copy)" } else { "" }), is_copy)
+            (format!("{}{}", server.server_name, if is_copy { " (copy)" } else { "" }), is_copy)
         };
         self.servers.iter().enumerate().map(name).collect()
     }

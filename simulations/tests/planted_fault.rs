@@ -29,7 +29,7 @@ fn lying_disk_is_detected_shrunk_replayed_and_rendered() {
     assert!(shrunk.schedule.injections() >= 1, "without a crash no disk loses anything");
 
     let fails = Some(shrunk.failure.kind());
-    let written = ScheduleFile { schedule: shrunk.schedule, why: "a test".into(), fails };
+    let written = ScheduleFile { schedule: shrunk.schedule, reason: "a test".into(), fails };
     let read = ScheduleFile::parse(&written.write()).expect("a file of our own");
     assert_eq!(read.fails, written.fails);
     let mut world = World::of(&read.schedule);

@@ -29,7 +29,7 @@ use chatty_net::frame::FrameError;
 use chatty_net::{Endpoint, RawFrame, Trust};
 use chatty_protocol::client::{Client, Command, Config, Conn, Failure, Input, Output, Ticket};
 use chatty_protocol::features::account::login::Login;
-use chatty_protocol::features::{Feature, FeatureUpdate};
+use chatty_protocol::features::{Feature, FeatureUpdate, Response};
 use chatty_protocol::session::{Item, RawUpdate, Request};
 use chatty_protocol::time::Time;
 use chatty_protocol::types::secret::Secret;
@@ -148,12 +148,9 @@ impl Driver {
     }
 
     /// Like [`Self::take_told`], but leaves the updates that don't match.
-    pub(crate) fn take_matching<T: FeatureUpdate>(
-        &mut self,
-        matches: impl Fn(&T) -> bool,
-    ) -> Vec<T> {
+    pub(crate) fn take_matching<T: Response>(&mut self, matches: impl Fn(&T) -> bool) -> Vec<T> {
         let mut taken = Vec::new();
-        self.updates.retain(|update| match T::read(update).filter(&matches) {
+        self.updates.retain(|update| match T::from_update(update).filter(&matches) {
             Some(output) => {
                 taken.push(output);
                 false

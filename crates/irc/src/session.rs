@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use chatty_protocol::features::account::gateway::Synchronize;
 use chatty_protocol::features::refusal_detail::RefusalDetail;
-use chatty_protocol::features::{Feature, FeatureUpdate};
+use chatty_protocol::features::{Feature, FeatureUpdate, Query, Response as _};
 use chatty_protocol::id::{Mid, RequestId};
 use chatty_protocol::session::{ErrorReason, Item, RawRequest, RawUpdate, Refused, Request};
 use chatty_protocol::types::to_bytes;
@@ -59,21 +59,6 @@ pub(crate) struct Response(pub(crate) Vec<Received>);
 impl Response {
     pub(crate) fn items(&self) -> impl Iterator<Item = &Item> {
         self.0.iter().map(|received| &received.item)
-    }
-
-    /// Its updates of one type.
-    pub(crate) fn updates<T: FeatureUpdate>(&self) -> impl Iterator<Item = T> {
-        self.items().filter_map(|item| match item {
-            Item::Fact(update) => T::read(update),
-            _ => None,
-        })
-    }
-
-    /// The update that the request is answered by.
-    pub(crate) fn update<T: FeatureUpdate>(&self) -> Outcome<T> {
-        self.updates()
-            .next()
-            .ok_or_else(|| Error::Closing("The server's response is incomplete".into()))
     }
 }
 
@@ -276,6 +261,20 @@ impl<H: Host> Connection<H> {
         let what = to_bytes(feature);
         self.call(|request| Request::Feature(RawRequest { request, mid, number: F::NUMBER, what }))
             .await
+    }
+
+    /// Sends a request, and returns the response that it declares.
+    pub(crate) async fn query<R: Query + Sync>(&mut self, request: &R) -> Outcome<R::Response> {
+        let response = R::response_among(self.request(request).await?.items());
+        response.ok_or_else(|| Error::Closing("The server's response is incomplete".into()))
+    }
+
+    /// Like [`Self::query`], for a response that may come in several parts, or not at all.
+    pub(crate) async fn query_all<R: Query + Sync>(
+        &mut self,
+        request: &R,
+    ) -> Outcome<Vec<R::Response>> {
+        Ok(self.request(request).await?.items().filter_map(R::Response::from_item).collect())
     }
 
     /// Like [`Self::request`], for a request whose effects other users see.

@@ -1,7 +1,8 @@
 //! The declarations of features: the requests that users can make, and the updates that they receive.
 //!
 //! A request is a type with the attribute `#[request(NUMBER, EFFECT)]`, and an update one with `#[update(NUMBER)]`. A
-//! number is never reused. The core has a handler for each request, in a file of the same name.
+//! number is never reused. A request that is answered with data also declares its `response`: see [`Query`].
+//! The core has a handler for each request, in a file of the same name.
 //!
 //! Messages and requests about the session or server (attach, ping) are not features. They are in [`crate::wire`].
 
@@ -25,6 +26,7 @@ pub mod cause;
 pub mod fixed_texts;
 pub mod user_ref;
 mod legacy;
+mod response;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -37,6 +39,7 @@ pub use legacy::{LegacyRequest, request_id, unread};
 pub use members::who::Who;
 pub use moderation::kick::Kick;
 pub use moderation::roles::Role;
+pub use response::{AlsoAnsweredBy, Query, Response};
 pub use room::directory::ListRooms;
 pub use room::open::{Close, Open};
 pub use room::set_retention::Keep;

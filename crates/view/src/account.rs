@@ -52,7 +52,7 @@ use chatty_protocol::features::moderation::quiet::{self, GetReadOnly};
 use chatty_protocol::features::room::directory::DirectoryMarks;
 use chatty_protocol::features::room::modes::{RoomMode, RoomModes};
 use chatty_protocol::features::room::naming::DeleteRoom;
-use chatty_protocol::features::{Feature, FeatureUpdate as _};
+use chatty_protocol::features::{Feature, FeatureUpdate as _, Query as _};
 use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::RawUpdate;
 use chatty_protocol::types::secret::Secret;
@@ -71,7 +71,7 @@ use crate::model::{
 pub use crate::released::Affair;
 use crate::requests::RequestPurpose;
 use crate::requests::account::Refresh;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 use crate::tr;
 use crate::translation::{translate, translate_reason};
 
@@ -94,9 +94,6 @@ struct Administration {
     /// The external members in the list of accounts or identities that arrives next.
     external: BTreeMap<AccountId, External>,
 }
-
-/// The conversation ID for requests that belong to no conversation.
-pub(crate) const NO_CONVERSATION: ConversationId = ConversationId::Room(RoomId::cluster());
 
 /// The user's account, and what they have loaded about it and the cluster.
 #[derive(Clone, Debug, Default)]
@@ -336,11 +333,7 @@ impl Account {
             }
             AccountAction::LoadReadOnly { room, account } => {
                 self.state.read_only = None;
-                session.request_feature(
-                    NO_CONVERSATION,
-                    RequestPurpose::Background,
-                    &GetReadOnly { room, account },
-                );
+                session.load(&GetReadOnly { room, account });
             }
             AccountAction::LoadSettings => {
                 self.send_request(&ListClusterSettings {}, Refresh::Nothing, session)
@@ -496,7 +489,7 @@ impl Account {
         {
             return;
         }
-        if let Some(DeviceList { devices }) = DeviceList::read(update) {
+        if let Some(DeviceList { devices }) = ListDevices::response_in(update) {
             state.devices = devices.into_iter().map(Into::into).collect();
         } else if let Some(info) = ChatInfo::read(update) {
             state.chat = info.into();
@@ -517,7 +510,7 @@ impl Account {
             self.claim.on_offer(offer);
         } else if let Some(chunk) = IdentityList::read(update) {
             self.store_identities(chunk, session);
-        } else if let Some(list) = ClusterSettingList::read(update) {
+        } else if let Some(list) = ListClusterSettings::response_in(update) {
             state.settings = list.settings.into_iter().map(Into::into).collect();
         } else if let Some(warning) = ErasureWarning::read(update) {
             state.setting_warning = Some(translate_reason(session.client(), &warning.text, None));
@@ -528,7 +521,7 @@ impl Account {
         } else if let Some(status) = quiet::ReadOnlyStatus::read(update) {
             let quiet::ReadOnlyStatus { room, account, is_read_only } = status;
             state.read_only = Some(ReadOnlyStatus { room, account, is_read_only });
-        } else if let Some(CensusPage { people, rooms }) = CensusPage::read(update) {
+        } else if let Some(CensusPage { people, rooms }) = GetCensus::response_in(update) {
             let mut people: Vec<UserSummary> = people.into_iter().map(Into::into).collect();
             for reason in people.iter_mut().filter_map(|user| user.suspended.as_mut()) {
                 *reason = translate_reason(session.client(), reason, None);
@@ -552,11 +545,7 @@ fn refresh(what: Refresh, conversations: &Conversations, session: &mut Session) 
     match what {
         Refresh::Nothing => {}
         Refresh::Settings => {
-            session.request_feature(
-                NO_CONVERSATION,
-                RequestPurpose::Background,
-                &ListClusterSettings {},
-            );
+            session.load(&ListClusterSettings {});
         }
         Refresh::Credentials(room) => credentials::load(room, RequestPurpose::Background, session),
         Refresh::Restrictions(room) => {
@@ -564,30 +553,22 @@ fn refresh(what: Refresh, conversations: &Conversations, session: &mut Session) 
         }
         Refresh::Identities | Refresh::Mailing => identities::load(AccountId::new(0), session),
         Refresh::Invitations => {
-            session.request_feature(
-                NO_CONVERSATION,
-                RequestPurpose::Background,
-                &ListInvitations {},
-            );
+            session.load(&ListInvitations {});
         }
         Refresh::Account => {
-            session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &ListDevices {});
-            session.request_feature(
-                NO_CONVERSATION,
-                RequestPurpose::Background,
-                &GetLoginStatus {},
-            );
+            session.load(&ListDevices {});
+            session.load(&GetLoginStatus {});
             // No user follows the last account, so the answer is empty or a refusal.
             let nobody = GetCensus::People(AccountId::new(u128::MAX));
             session.request_feature(NO_CONVERSATION, RequestPurpose::Owner, &nobody);
         }
         Refresh::People => {
             let first = GetCensus::People(AccountId::new(0));
-            session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &first);
+            session.load(&first);
         }
         Refresh::Rooms | Refresh::RoomsWithout(_) => {
             let first = GetCensus::Rooms(RoomId::new(0));
-            session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &first);
+            session.load(&first);
         }
     }
 }

@@ -16,14 +16,13 @@ use chatty_protocol::features::apps::{
 };
 use chatty_protocol::features::room::add::AddMember;
 use chatty_protocol::features::user_ref::UserRef;
-use chatty_protocol::features::{Feature, FeatureUpdate};
+use chatty_protocol::features::{Feature, FeatureUpdate, Query as _};
 use chatty_protocol::id::{AccountId, Mid};
 use chatty_protocol::session::RawUpdate;
 use chatty_protocol::time::Time;
 use chatty_protocol::types::text::MentionMatcher;
 use interactions::{Origin, Sent};
 
-use crate::account::NO_CONVERSATION;
 use crate::commands::grammar::is_built_in;
 use crate::composer::Composer;
 use crate::conversations::Conversations;
@@ -33,7 +32,7 @@ use crate::model::{
     ConversationId, EntryKind, RequestStatus,
 };
 use crate::requests::RequestPurpose;
-use crate::session::{Session, room_of};
+use crate::session::{NO_CONVERSATION, Session, room_of};
 use crate::tr;
 use crate::translation::translate;
 
@@ -184,11 +183,7 @@ impl Apps {
 
     pub(crate) fn load(&mut self, session: &mut Session) {
         if self.is_wanted && session.server_minor() >= Some(APPS_SINCE) {
-            session.request_feature(
-                NO_CONVERSATION,
-                RequestPurpose::Background,
-                &ListApps::default(),
-            );
+            session.load(&ListApps::default());
         }
     }
 
@@ -199,7 +194,7 @@ impl Apps {
         conversations: &mut Conversations,
         session: &Session,
     ) -> bool {
-        if let Some(list) = AppList::read(update) {
+        if let Some(list) = ListApps::response_in(update) {
             self.all = list.apps;
             self.surfaces = list.surfaces;
         } else if let Some(credentials) = AppCredentials::read(update) {

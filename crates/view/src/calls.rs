@@ -14,7 +14,6 @@ use chatty_protocol::types::call::{
     CALLS_SINCE, CallEnd, Sending, Throttle, Track, Viewing, announcement,
 };
 
-use crate::account::NO_CONVERSATION;
 use crate::conversations::Conversations;
 use crate::model::{
     Author, CallAction, CallMedia, CallMember, CallOutcome, CallResponse, CallSummary, CallsState,
@@ -22,7 +21,7 @@ use crate::model::{
 };
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
-use crate::session::{Session, room_of};
+use crate::session::{NO_CONVERSATION, Session, room_of};
 use crate::tr;
 use crate::translation::translate;
 

@@ -5,13 +5,12 @@ use chatty_protocol::features::account::ntfy::{Ntfy, NtfyStatus, SetNtfy, TestPa
 use chatty_protocol::features::room::paging::{
     AcknowledgeAlerts, GetPaging, PagingStatus, RevokePagingWebhook, SetFallback,
 };
-use chatty_protocol::features::{Feature, FeatureUpdate as _};
+use chatty_protocol::features::{Feature, FeatureUpdate as _, Query as _};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::RawUpdate;
 use chatty_protocol::time::Key;
 use chatty_protocol::types::alert::{PAGES_FOR_MS, State, acknowledgers};
 
-use crate::account::NO_CONVERSATION;
 use crate::conversations::Conversations;
 use crate::conversations::timeline::{NewerEntries, RawEntry};
 use crate::model::{
@@ -19,7 +18,7 @@ use crate::model::{
     TimelineEntry, Urgency,
 };
 use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 use crate::translation::translate;
 
 #[derive(Clone, Debug, Default)]
@@ -32,7 +31,7 @@ impl Paging {
     pub(crate) fn on_update(&mut self, update: &RawUpdate) -> bool {
         if let Some(ntfy) = NtfyStatus::read(update) {
             self.state.ntfy = ntfy;
-        } else if let Some(status) = PagingStatus::read(update) {
+        } else if let Some(status) = GetPaging::response_in(update) {
             self.state.webhooks = status.webhooks;
             self.state.fallbacks = status.fallbacks;
             self.state.ntfy = status.ntfy;
@@ -92,7 +91,7 @@ impl Paging {
 
     fn load(&mut self, status: RequestStatus, session: &mut Session) {
         self.state.status = status;
-        session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &GetPaging::default());
+        session.load(&GetPaging::default());
     }
 }
 

@@ -17,9 +17,8 @@ use crate::conversations::{Conversations, entry_text};
 use crate::messages::{Messages, link};
 use crate::preferences::Preferences;
 use crate::requests::messages::Change;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 
-use crate::account::NO_CONVERSATION;
 use crate::commands::grammar::password_at;
 use crate::model::{
     ConversationId, DraftItem, EntryId, Notification, PlansState, ReminderItem, RequestStatus,

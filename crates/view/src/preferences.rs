@@ -10,7 +10,6 @@ use chatty_protocol::features::account::settings::{SETTINGS_MAX, Setting, Settin
 use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::RawUpdate;
 
-use crate::conversations::timeline;
 use crate::model::ConversationId;
 use crate::preferences::notifications::Notifications;
 use crate::session::{Session, room_of};
@@ -105,9 +104,5 @@ impl Preferences {
             || spans(text, &MentionMatcher::new(session.client().called(), [], []))
                 .iter()
                 .any(has_at)
-    }
-
-    pub(crate) fn is_unblocked(&self, entry: &timeline::RawEntry) -> bool {
-        entry.who.as_ref().is_none_or(|(account, _)| !self.is_ignored(*account))
     }
 }

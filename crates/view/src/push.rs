@@ -10,10 +10,9 @@ use chatty_protocol::types::push::Subscription;
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::types::strings::hex;
 
-use crate::account::NO_CONVERSATION;
 use crate::model::{PushState, RequestStatus};
 use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 use crate::translation::translate;
 
 /// What the front end has asked for, and how far it has got.

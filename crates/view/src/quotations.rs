@@ -15,20 +15,17 @@ use chatty_protocol::types::message::MessageUpdate;
 use chatty_protocol::types::summary::summarize;
 use chatty_protocol::types::text::url_of;
 
-use crate::account::NO_CONVERSATION;
-use crate::conversations::Conversations;
-use crate::conversations::entry_text;
 use crate::conversations::timeline::RawEntry;
+use crate::conversations::{Conversations, entry_text};
 use crate::files::Files;
-use crate::messages::Messages;
-use crate::messages::link;
+use crate::messages::{Messages, link};
 use crate::model::{
     Author, ConversationId, EntryId, PagePreviewCard, Quotation, TextSpan, TimelineEntry,
 };
 use crate::people::People;
 use crate::preferences::Preferences;
 use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 use crate::tr;
 use crate::translation::translate;
 

@@ -15,15 +15,13 @@ use chatty_protocol::features::timeline::annotations::DeleteMessage;
 use chatty_protocol::session::{RawUpdate, by_id};
 use chatty_protocol::types::summary::from_english;
 
-use crate::account::NO_CONVERSATION;
-use crate::messages::Messages;
-use crate::messages::link;
+use crate::messages::{Messages, link};
 use crate::model::{
     Author, ReportAction, ReportRecipients, ReportSummary, ReportedMessage, ReportsState,
     RequestStatus,
 };
 use crate::requests::{ReportRequest, RequestPurpose};
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 use crate::translation::translate;
 
 const RECIPIENTS: [(Recipients, ReportRecipients); 3] = [

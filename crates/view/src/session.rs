@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use chatty_protocol::client::{self, Client, Command, Conn, Failure, Ticket};
 use chatty_protocol::event::{Body, Identity};
-use chatty_protocol::features::Feature;
 use chatty_protocol::features::admin::server_list::ServerReachability;
 use chatty_protocol::features::room::imported_direct::ReadDirectHistory;
 use chatty_protocol::features::timeline::read_messages::{ReadMessages, Selection};
+use chatty_protocol::features::{Feature, FeatureUpdate as _, Query};
 use chatty_protocol::id::{AccountId, Mid, RoomId};
 use chatty_protocol::session::{ACTIVITY_SINCE, ANNOTATIONS_SINCE, Item, Level, Target};
 use chatty_protocol::time::Time;
@@ -402,6 +402,12 @@ impl Session {
         self.client.handle(self.now, client::Input::Command(Command::Ask { ticket, ask: request }));
     }
 
+    /// Requests data for a dialog. Nobody waits for it: the dialog takes the response from the updates with
+    /// [`Query::response_in`], and keeps what it has if the request fails.
+    pub(crate) fn load(&mut self, query: &impl Query) {
+        self.request_feature(NO_CONVERSATION, RequestPurpose::Background, query);
+    }
+
     /// Sends a numbered feature request on behalf of a conversation.
     pub(crate) fn request_feature<F>(
         &mut self,
@@ -466,3 +472,6 @@ pub(crate) fn room_of(conv: ConversationId, me: AccountId) -> RoomId {
         ConversationId::Person(other) => RoomId::direct(me, other),
     }
 }
+
+/// The conversation ID for requests that belong to no conversation.
+pub(crate) const NO_CONVERSATION: ConversationId = ConversationId::Room(RoomId::cluster());

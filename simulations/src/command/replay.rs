@@ -56,7 +56,7 @@ impl Command {
             print!("{}", world.history());
         }
         match (result, written.fails) {
-            (Ok(_), None) => Ok(format!("keeps all rules ({})", written.why)),
+            (Ok(_), None) => Ok(format!("keeps all rules ({})", written.reason)),
             (Ok(_), Some(kind)) => Err(format!("keeps all rules, and was to fail: {kind}")),
             (Err(failure), Some(kind)) if failure.kind() == kind => {
                 Ok(format!("fails as it says, {}", describe_failure(&failure)))

@@ -176,7 +176,7 @@ impl World {
     fn distribution(&self, since: Time) -> ClientDistribution {
         let at = |n: usize| {
             let here = |user: &&crate::user::SimUser| {
-                user.client().server() == Some(&self.servers[n].slot)
+                user.client().server() == Some(&self.servers[n].server_name)
             };
             self.users.iter().filter(here).count()
         };

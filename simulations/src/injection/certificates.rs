@@ -85,7 +85,7 @@ impl World {
         if *server.outside_from.get_or_insert(next) != next {
             return Err(format!(
                 "{} is alone, its certificate has ended by its clock, and it took a write",
-                server.slot
+                server.server_name
             ));
         }
         Ok(())

@@ -23,7 +23,7 @@ use super::{Outcome, Team};
 use crate::http_request;
 
 const CHECKLIST: &str = "📊 Release status\n☐ build\n☐ deploy";
-const PHOTO: &[u8] = include_bytes!("../../recording/fog.jpg");
+const PHOTO: &[u8] = include_bytes!("../../compatibility/scenarios/fog.jpg");
 const WEEK_MS: u64 = 7 * 86_400_000;
 
 /// Every kind of message. Each arm names the next kind, so a new one doesn't compile until it has its place.

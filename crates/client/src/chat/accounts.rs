@@ -90,8 +90,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn reset_link(&self, nick: &str) -> Result<ResetLink, Failure> {
         let account = self.account_of(nick).await?;
-        let updates = self.query_updates(MakeResetLink { account }).await?;
-        updates.into_iter().next_back().ok_or_else(unexpected_answer)
+        self.query(MakeResetLink { account }).await
     }
 
     /// The reset links that still work. Only the cluster's owner can list them.
@@ -99,7 +98,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn reset_links(&self) -> Result<Vec<ResetLinkInfo>, Failure> {
-        self.query_updates(ListResetLinks::default()).await
+        self.query_all(ListResetLinks::default()).await
     }
 
     /// Revokes a user's reset link. Only the cluster's owner can do this.
@@ -115,8 +114,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn password_resets(&self) -> Result<Vec<PasswordReset>, Failure> {
-        let updates: Vec<PasswordResets> = self.query_updates(ListDevices {}).await?;
-        Ok(updates.into_iter().next_back().map(|updates| updates.resets).unwrap_or_default())
+        let list: Option<PasswordResets> = self.query_extra(ListDevices {}).await?;
+        Ok(list.map(|list| list.resets).unwrap_or_default())
     }
 
     /// The warning that someone recently gave the account's password with a wrong code, if they did.
@@ -124,8 +123,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn wrong_codes(&self) -> Result<Option<WrongCodes>, Failure> {
-        let mut updates: Vec<WrongCodes> = self.query_updates(ListDevices {}).await?;
-        Ok(updates.pop())
+        self.query_extra(ListDevices {}).await
     }
 
     /// Registers the account with a name and a password. If it is already registered, this renames
@@ -155,8 +153,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn devices(&self) -> Result<Vec<Device>, Failure> {
-        let updates: Vec<DeviceList> = self.query_updates(ListDevices {}).await?;
-        updates.into_iter().next_back().map(|updates| updates.devices).ok_or_else(unexpected_answer)
+        Ok(self.query(ListDevices {}).await?.devices)
     }
 
     /// Revokes a device, which then needs the password to log in again.

@@ -12,7 +12,7 @@ use chatty_protocol::features::admin::suspend::{Suspend, Term};
 use chatty_protocol::features::invite::{InvitationIs, UseInvitation};
 use chatty_protocol::features::members::authors::FindAuthors;
 use chatty_protocol::id::{AccountId, RoomId};
-use chatty_protocol::session::RoomOpened;
+use chatty_protocol::session::{Participants, RoomOpened};
 use chatty_protocol::types::secret::Secret;
 use chatty_protocol::types::strings::name::fold;
 
@@ -87,7 +87,7 @@ impl Chat {
         let mut all = Vec::<T>::new();
         let mut request = first;
         loop {
-            let updates: Vec<CensusPage> = self.query_updates(request).await?;
+            let updates = self.query_all(request).await?;
             let before = all.len();
             all.extend(updates.into_iter().flat_map(read));
             match all.last() {
@@ -153,9 +153,7 @@ impl Chat {
 
     /// Like [`Self::account_of`], but also for webhooks, and for imported and departed users.
     pub(super) async fn author_named(&self, name: &str) -> Result<AccountId, Failure> {
-        let Answer::Who(found) = self.request_feature(FindAuthors::one(name)).await? else {
-            return Err(unexpected_answer());
-        };
+        let found = self.query(FindAuthors::one(name)).await?;
         found.people.first().map(|author| author.account).ok_or_else(unexpected_answer)
     }
 
@@ -165,11 +163,8 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn account_of(&self, nick: &str) -> Result<AccountId, Failure> {
-        match self.request(ClientRequest::Who { room: format!("@{nick}") }).await? {
-            Answer::Who(who) => {
-                who.people.first().map(|who| who.account).ok_or_else(unexpected_answer)
-            }
-            _ => Err(unexpected_answer()),
-        }
+        let found: Participants =
+            self.query_legacy(ClientRequest::Who { room: format!("@{nick}") }).await?;
+        found.people.first().map(|user| user.account).ok_or_else(unexpected_answer)
     }
 }

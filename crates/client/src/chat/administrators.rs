@@ -51,9 +51,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn list_accounts(&self, request: ListAccounts) -> Result<AccountPage, Failure> {
-        let pages =
-            self.query_matching(request.clone(), move |page: &AccountPage| page.request == request);
-        pages.await?.pop().ok_or_else(unexpected_answer)
+        self.query(request).await
     }
 
     /// Reads a page of the audit log. Only the owner and administrators can do this.
@@ -61,7 +59,6 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn audit_log(&self, request: ReadAuditLog) -> Result<AuditPage, Failure> {
-        let pages = self.query_matching(request, move |page: &AuditPage| page.request == request);
-        pages.await?.pop().ok_or_else(unexpected_answer)
+        self.query(request).await
     }
 }

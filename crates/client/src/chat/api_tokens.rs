@@ -15,10 +15,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn create_api_token(&self, name: &str) -> Result<CreatedApiToken, Failure> {
-        let request = CreateApiToken::new(name.to_owned());
-        let name = name.to_owned();
-        let is_ours = move |created: &CreatedApiToken| created.info.name == name;
-        self.query_matching(request, is_ours).await?.pop().ok_or_else(unexpected_answer)
+        self.query(CreateApiToken::new(name.to_owned())).await
     }
 
     /// The account's working API tokens, newest first.
@@ -26,8 +23,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn api_tokens(&self) -> Result<Vec<ApiToken>, Failure> {
-        let mut lists: Vec<ApiTokenList> = self.query_updates(ListApiTokens::default()).await?;
-        lists.pop().map(|list| list.tokens).ok_or_else(unexpected_answer)
+        Ok(self.query(ListApiTokens::default()).await?.tokens)
     }
 
     /// Revokes an API token on all servers.

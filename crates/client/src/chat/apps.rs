@@ -17,10 +17,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn create_app(&self, name: &str, setup: AppSetup) -> Result<AppCredentials, Failure> {
-        self.query_updates(CreateApp::new(name.to_owned(), setup))
-            .await?
-            .pop()
-            .ok_or_else(unexpected_answer)
+        self.query(CreateApp::new(name.to_owned(), setup)).await
     }
 
     /// The apps, by name.
@@ -28,8 +25,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn apps(&self) -> Result<Vec<AppInfo>, Failure> {
-        let list: Option<AppList> = self.query_updates(ListApps::default()).await?.pop();
-        Ok(list.ok_or_else(unexpected_answer)?.apps)
+        Ok(self.query(ListApps::default()).await?.apps)
     }
 
     /// Replaces the commands and the request URL of one's own app.
@@ -55,7 +51,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn replace_app_tokens(&self, app: AccountId) -> Result<AppCredentials, Failure> {
-        self.query_updates(ReplaceAppTokens::new(app)).await?.pop().ok_or_else(unexpected_answer)
+        self.query(ReplaceAppTokens::new(app)).await
     }
 
     /// Removes an app, as an administrator.

@@ -56,11 +56,8 @@ impl Chat {
             let id = self.ticket().0;
             let before = list.next;
             let wanted = (limit - list.entries.len()).min(ITEMS_MAX) as u32;
-            let request = ListActivity::new(id, filter, before, wanted);
-            let is_ours = move |page: &ActivityPage| page.id == id;
-            // A server that was lost may have sent a page too.
-            let page = self.query_matching(request, is_ours).await?.pop();
-            let page = page.ok_or_else(unexpected_answer)?;
+            let page = self.query(ListActivity::new(id, filter, before, wanted)).await?;
+
             let me = self.state.borrow().account.unwrap_or_default();
             list.entries.extend(page.items.into_iter().filter_map(|item| {
                 Some(ActivityEntry {

@@ -22,7 +22,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn export_step(&self, after: Option<RoomId>) -> Result<ExportStep, Failure> {
-        let mut chunks: Vec<ExportStep> = self.query_updates(NextExportStep::new(after)).await?;
+        let mut chunks = self.query_all(NextExportStep::new(after)).await?;
         let mut step = chunks.pop().ok_or_else(unexpected_answer)?;
         // After a failover, the first chunks may be from the previous server.
         chunks.retain(|chunk| chunk.room == step.room);
@@ -37,9 +37,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn export_details(&self, room: RoomId) -> Result<ExportDetails, Failure> {
-        let matches = move |details: &ExportDetails| details.room == room;
-        let mut found = self.query_matching(GetExportDetails::new(room), matches).await?;
-        found.pop().ok_or_else(unexpected_answer)
+        self.query(GetExportDetails::new(room)).await
     }
 
     /// As much of these users' profiles as the account can see. Unknown users are left out.
@@ -49,12 +47,7 @@ impl Chat {
     pub async fn profiles(&self, accounts: &[AccountId]) -> Result<Vec<UserProfile>, Failure> {
         let mut latest: BTreeMap<AccountId, UserProfile> = BTreeMap::new();
         for chunk in accounts.chunks(PROFILES_MAX) {
-            let request = GetProfiles::new(chunk.to_vec(), Vec::new());
-            let wanted = chunk.to_vec();
-            let matches = move |list: &ProfileList| {
-                list.profiles.iter().any(|profile| wanted.contains(&profile.account))
-            };
-            let lists = self.query_matching(request, matches).await?;
+            let lists = self.query_all(GetProfiles::new(chunk.to_vec(), Vec::new())).await?;
             latest.extend(
                 lists
                     .into_iter()
@@ -70,8 +63,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn custom_emoji(&self) -> Result<Vec<CustomEmoji>, Failure> {
-        let mut lists: Vec<EmojiList> = self.query_updates(WatchEmoji).await?;
-        Ok(lists.pop().ok_or_else(unexpected_answer)?.emoji)
+        Ok(self.query(WatchEmoji).await?.emoji)
     }
 
     /// A photo or a custom emoji, if it is current and the account can see it.
@@ -79,8 +71,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn image(&self, id: ImageId) -> Result<Option<Vec<u8>>, Failure> {
-        let matches = move |image: &ImageData| image.id == id;
-        Ok(self.query_matching(ReadImage::new(id), matches).await?.pop().map(|image| image.bytes))
+        Ok(self.query_all(ReadImage::new(id)).await?.pop().map(|image| image.bytes))
     }
 
     /// A page of the messages that follow a position, oldest first.

@@ -129,13 +129,9 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn file_access(&self, message: Identity) -> Result<FileAccess, Failure> {
-        let request = GetFileTickets::new(message.room, vec![message.into()]);
-        let is_ours = move |tickets: &FileTickets| {
-            tickets.files.iter().any(|access| access.message.in_room(tickets.room) == message)
-        };
-        let mut responses = self.query_matching(request, is_ours).await?;
-        let access = responses.pop().and_then(|mut tickets| tickets.files.pop());
-        access.ok_or_else(unexpected_answer)
+        let mut tickets =
+            self.query(GetFileTickets::new(message.room, vec![message.into()])).await?;
+        tickets.files.pop().ok_or_else(unexpected_answer)
     }
 
     /// The servers for transfers with a ticket.

@@ -25,7 +25,7 @@ impl Chat {
         loop {
             let after = all.last().map(|last| last.id).unwrap_or_default();
             let before = all.len();
-            let page: Vec<IdentityList> = self.query_updates(ListIdentities::new(after)).await?;
+            let page = self.query_all(ListIdentities::new(after)).await?;
             all.extend(page.into_iter().flat_map(|chunk| chunk.identities));
             if all.len() - before < LIST_ENTRIES_MAX {
                 return Ok(all);
@@ -46,9 +46,7 @@ impl Chat {
         let mut all = PersonalInvitations::default();
         for batch in identities.chunks(INVITEES_MAX) {
             let request = InviteIdentities::new(batch.to_vec(), until_ms);
-            if let Some(response) =
-                self.query_updates::<_, PersonalInvitations>(request).await?.pop()
-            {
+            if let Some(response) = self.query_all(request).await?.pop() {
                 all.base_urls = response.base_urls;
                 all.invitations.extend(response.invitations);
             }
@@ -61,7 +59,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn identity_offer(&self, secret: Secret) -> Result<Option<IdentityOffer>, Failure> {
-        match self.query_updates(GetIdentityOffer::new(secret)).await {
+        match self.query_all(GetIdentityOffer::new(secret)).await {
             // Older servers have no personal invitations.
             Err(Failure::Refused(Code::Unknown, _)) => Ok(None),
             offers => Ok(offers?.pop()),

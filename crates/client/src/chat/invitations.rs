@@ -24,10 +24,7 @@ impl Chat {
             Some(room) => Some(self.room_id(room).await?),
             None => None,
         };
-        self.query_updates(Invite { room, until_ms, people })
-            .await?
-            .pop()
-            .ok_or_else(unexpected_answer)
+        self.query(Invite { room, until_ms, people }).await
     }
 
     /// Like [`Self::create_invitation`], for external members.
@@ -41,7 +38,7 @@ impl Chat {
         people: u32,
     ) -> Result<CreatedInvitation, Failure> {
         let request = InviteExternal::new(self.room_id(room).await?, until_ms, people);
-        self.query_updates(request).await?.pop().ok_or_else(unexpected_answer)
+        self.query(request).await
     }
 
     /// The active invitations that this user can revoke, newest first: their own, and those to the rooms that they
@@ -50,7 +47,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn invitations(&self) -> Result<Vec<InvitationInfo>, Failure> {
-        let pieces: Vec<InvitationList> = self.query_updates(ListInvitations {}).await?;
+        let pieces = self.query_all(ListInvitations {}).await?;
         // After a failover, the next server sends the list from its start.
         let start = pieces.iter().rposition(|piece| piece.is_first).unwrap_or(0);
         Ok(pieces.into_iter().skip(start).flat_map(|piece| piece.invitations).collect())
@@ -69,7 +66,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn chat_info(&self) -> Result<ChatInfo, Failure> {
-        self.query_updates(GetChatInfo {}).await?.pop().ok_or_else(unexpected_answer)
+        self.query(GetChatInfo {}).await
     }
 
     /// Sets the chat's name, or removes it if `name` is empty. Only the owner can.

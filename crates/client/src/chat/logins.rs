@@ -114,9 +114,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn waiting_device(&self, code: &str) -> Result<String, Failure> {
-        let mut devices: Vec<WaitingDevice> =
-            self.query_updates(FindApproval::new(code.to_owned())).await?;
-        devices.pop().map(|device| device.name).ok_or_else(unexpected_answer)
+        Ok(self.query(FindApproval::new(code.to_owned())).await?.name)
     }
 
     /// Logs the device that shows this code in to this account.
@@ -132,10 +130,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn create_app_password(&self, name: &str) -> Result<AppPassword, Failure> {
-        let name = name.trim().to_owned();
-        let request = CreateAppPassword::new(name.clone());
-        let is_ours = move |created: &AppPassword| created.name == name;
-        self.query_matching(request, is_ours).await?.pop().ok_or_else(unexpected_answer)
+        self.query(CreateAppPassword::new(name.trim().to_owned())).await
     }
 
     /// How this account logs in.
@@ -143,7 +138,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn login_status(&self) -> Result<LoginStatus, Failure> {
-        self.query_updates(GetLoginStatus {}).await?.pop().ok_or_else(unexpected_answer)
+        self.query(GetLoginStatus {}).await
     }
 
     /// Disconnects a user's account from single sign-on. They then need a [reset link](Self::reset_link). Only the owner

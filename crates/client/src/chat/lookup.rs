@@ -173,10 +173,7 @@ impl Chat {
     }
 
     pub(super) async fn select(&self, room: RoomId, selection: Selection) -> Result<Page, Failure> {
-        match self.request_feature(ReadMessages::new(room, selection)).await? {
-            Answer::Page(page) => Ok(page),
-            _ => Err(unexpected_answer()),
-        }
+        self.query(ReadMessages::new(room, selection)).await
     }
 
     /// Finds messages by ID on a released server, which can't select them. The scan starts shortly

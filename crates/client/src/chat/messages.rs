@@ -60,13 +60,7 @@ impl Chat {
     async fn open(&self, room: &str, last: u32, mode: Mode) -> Result<RoomOpened, Failure> {
         check_room_ref(room)?;
         let room = room.to_owned();
-        match self
-            .request(ClientRequest::Open { room, last: last.min(PAGE_LINES_MAX), mode })
-            .await?
-        {
-            Answer::Opened(opened) => Ok(opened),
-            _ => Err(unexpected_answer()),
-        }
+        self.query_legacy(ClientRequest::Open { room, last: last.min(PAGE_LINES_MAX), mode }).await
     }
 
     /// Stops receiving a room's messages in this session, and stays a member.
@@ -305,10 +299,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn page(&self, of: Target, before: Option<Key>, limit: u32) -> Result<Page, Failure> {
-        match self.request(ClientRequest::History { of, before, limit }).await? {
-            Answer::Page(page) => Ok(page),
-            _ => Err(unexpected_answer()),
-        }
+        self.query_legacy(ClientRequest::History { of, before, limit }).await
     }
 
     /// Marks messages as shown. Direct messages are then no longer pending, or pending only for the

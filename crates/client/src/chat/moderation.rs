@@ -14,6 +14,7 @@ use chatty_protocol::features::room::group::CreateGroup;
 use chatty_protocol::features::room::policy::{Door, Listing, SetRoom, Writers};
 use chatty_protocol::features::room::section::SetSection;
 use chatty_protocol::features::user_ref::UserRef;
+use chatty_protocol::session::TopicIs;
 
 use super::rooms_and_nicks::check_room_ref;
 use super::{Chat, unexpected_answer};
@@ -112,10 +113,8 @@ impl Chat {
     /// See [`Failure`].
     pub async fn group(&self, name: Option<&str>, people: &[String]) -> Result<String, Failure> {
         let people = people.iter().map(|nick| by_nick(nick)).collect();
-        match self.request_feature(CreateGroup { name: name.map(str::to_owned), people }).await? {
-            Answer::Opened(opened) => Ok(opened.room.name),
-            _ => Err(unexpected_answer()),
-        }
+        let opened = self.query(CreateGroup { name: name.map(str::to_owned), people }).await?;
+        Ok(opened.room.name)
     }
 
     /// Returns a room's topic, after setting it if `text` is given.
@@ -124,12 +123,9 @@ impl Chat {
     /// See [`Failure`].
     pub async fn topic(&self, room: &str, text: Option<&str>) -> Result<String, Failure> {
         check_room_ref(room)?;
-        let room = room.to_owned();
-        let text = text.map(str::to_owned);
-        match self.request(ClientRequest::Topic { room, text }).await? {
-            Answer::Topic(topic) => Ok(topic.topic),
-            _ => Err(unexpected_answer()),
-        }
+        let request = ClientRequest::Topic { room: room.to_owned(), text: text.map(str::to_owned) };
+        let response: TopicIs = self.query_legacy(request).await?;
+        Ok(response.topic)
     }
 
     /// Who set this topic, and when, in Unix milliseconds. Returns `None` if the room no longer
@@ -143,10 +139,8 @@ impl Chat {
         topic: &str,
     ) -> Result<Option<(String, u64)>, Failure> {
         let room = self.room_id(room).await?;
-        match self.request_feature(TopicLine { room }).await? {
-            Answer::Page(page) => Ok(TopicLine::read(&page.lines, topic)),
-            _ => Err(unexpected_answer()),
-        }
+        let page = self.query(TopicLine { room }).await?;
+        Ok(TopicLine::read(&page.lines, topic))
     }
 
     /// Removes a user from a room. They stay out until they join again.

@@ -24,10 +24,7 @@ impl Chat {
     ) -> Result<CreatedWebhook, Failure> {
         let room = self.room_id(room).await?;
         let webhook = CreateWebhook::new(room, name.to_owned());
-        let name = webhook.name_or_default().to_owned();
-        let is_ours = move |new: &CreatedWebhook| new.room == room && new.info.name == name;
-        let request = CreatePagingWebhook::new(webhook, group.to_owned());
-        self.query_matching(request, is_ours).await?.pop().ok_or_else(unexpected_answer)
+        self.query(CreatePagingWebhook::new(webhook, group.to_owned())).await
     }
 
     /// Revokes a paging webhook of any room, as an administrator.
@@ -55,7 +52,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn paging(&self) -> Result<PagingStatus, Failure> {
-        self.query_updates(GetPaging::default()).await?.pop().ok_or_else(unexpected_answer)
+        self.query(GetPaging::default()).await
     }
 
     /// Acknowledges all open alerts of a room.

@@ -26,9 +26,7 @@ impl Chat {
     pub async fn detailed_pins(&self, room: &str) -> Result<Vec<DetailedMessage>, Failure> {
         let name = self.room_name(room).await?;
         let id = self.room_id(room).await?;
-        let Answer::Page(page) = self.request_feature(ListPins { room: id }).await? else {
-            return Err(unexpected_answer());
-        };
+        let page = self.query(ListPins { room: id }).await?;
         Ok(self.decode(&page.lines, Some(&name)))
     }
 

@@ -29,21 +29,18 @@ impl Chat {
     ) -> Result<Identity, Failure> {
         let request =
             ScheduleMessage::new(to, text.to_owned(), at_ms, extras.reply, extras.is_thread_only);
-        let schedule = |request| {
-            self.query_matching(request, move |answer: &MessageScheduled| {
-                answer.message.mid.unix_ms() == at_ms
-            })
-        };
+
         let answer = match extras.mark_for(text) {
             // A server of 0.4.0 can't read the mark.
-            Some(Kind::Text) => match schedule(request.clone().marked_as_text()).await {
-                Err(Failure::Refused(Code::Invalid | Code::Unknown, _)) => schedule(request).await,
+            Some(Kind::Text) => match self.query(request.clone().marked_as_text()).await {
+                Err(Failure::Refused(Code::Invalid | Code::Unknown, _)) => {
+                    self.query(request).await
+                }
                 answer => answer,
             },
-            _ => schedule(request).await,
+            _ => self.query(request).await,
         };
-        let answer = answer?.pop();
-        Ok(answer.ok_or_else(unexpected_answer)?.message)
+        Ok(answer?.message)
     }
 
     /// What the user has to do for a message to be sent at this time, if their access ends before it.
@@ -51,7 +48,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn schedule_warning(&self, at_ms: u64) -> Result<Option<String>, Failure> {
-        let end: Option<AccessEnd> = self.query_updates(ListPlans::default()).await?.pop();
+        let end: Option<AccessEnd> = self.query_extra(ListPlans::default()).await?;
         Ok(end.and_then(|end| end.warning(at_ms)).map(String::from))
     }
 
@@ -60,8 +57,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn scheduled(&self) -> Result<Vec<Scheduled>, Failure> {
-        let plans: Option<Plans> = self.query_updates(ListPlans::default()).await?.pop();
-        Ok(plans.ok_or_else(unexpected_answer)?.scheduled)
+        Ok(self.query(ListPlans::default()).await?.scheduled)
     }
 
     /// Cancels one of them. Returns false if a server that could send it doesn't have the cancellation yet.
@@ -72,7 +68,7 @@ impl Chat {
         let request = CancelScheduled::new(scheduled.message, scheduled.content.site.clone());
         for pause_ms in CONFIRMATION_PAUSES_MS {
             tokio::time::sleep(Duration::from_millis(pause_ms)).await;
-            let answer: Option<Cancellation> = self.query_updates(request.clone()).await?.pop();
+            let answer = self.query_all(request.clone()).await?.pop();
             if answer.is_some_and(|answer| answer.is_confirmed) {
                 return Ok(true);
             }

@@ -14,9 +14,8 @@ impl Chat {
     /// See [`Failure`].
     pub async fn profile(&self, account: AccountId) -> Result<UserProfile, Failure> {
         let is_theirs = move |profile: &UserProfile| profile.account == account;
-        let request = GetProfiles::new(vec![account], Vec::new());
-        let has_it = move |list: &ProfileList| list.profiles.iter().any(is_theirs);
-        let lists = self.query_matching(request, has_it).await?;
+        let lists = self.query_all(GetProfiles::new(vec![account], Vec::new())).await?;
+
         // Changes since an earlier call come before the response.
         let latest = lists.into_iter().flat_map(|list| list.profiles).rfind(is_theirs);
         latest.ok_or_else(|| Failure::Refused(Code::Unknown, "there is no such account".into()))

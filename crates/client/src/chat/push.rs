@@ -14,8 +14,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn push_key(&self) -> Result<Vec<u8>, Failure> {
-        let updates: Vec<PushKey> = self.query_updates(GetPushKey::default()).await?;
-        updates.into_iter().next_back().map(|update| update.key).ok_or_else(unexpected_answer)
+        Ok(self.query(GetPushKey::default()).await?.key)
     }
 
     /// Sends this account's notifications to a subscription until the device is logged out.

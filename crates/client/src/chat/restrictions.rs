@@ -27,10 +27,7 @@ impl Chat {
         let room = room.to_owned();
         let key = key.to_owned();
         let last = last.min(PAGE_LINES_MAX);
-        match self.request_feature(JoinRoom { room, key, last }).await? {
-            Answer::Opened(opened) => Ok(opened),
-            _ => Err(unexpected_answer()),
-        }
+        self.query(JoinRoom { room, key, last }).await
     }
 
     /// A room's restrictions, as far as the user can know them.
@@ -40,8 +37,8 @@ impl Chat {
     pub async fn restrictions(&self, room: &str) -> Result<RoomRestrictions, Failure> {
         let id = self.room_id(room).await?;
         let is_ours = move |modes: &RoomModes| modes.room == id;
-        let modes = self.query_matching(GetRoomModes(room.to_owned()), is_ours).await?.pop();
-        Ok(modes.ok_or_else(unexpected_answer)?.into())
+        let modes = self.query_matching(GetRoomModes(room.to_owned()), is_ours).await?;
+        Ok(modes.into())
     }
 
     /// Sets or removes the key that users need to join a room.

@@ -6,7 +6,7 @@
 use chatty_protocol::client::{Answer, ClientRequest, Failure};
 use chatty_protocol::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use chatty_protocol::id::RoomId;
-use chatty_protocol::session::{Code, Named, check_nick, check_room, id_and_name};
+use chatty_protocol::session::{Code, Named, TopicIs, check_nick, check_room, id_and_name};
 
 use super::{Chat, invalid, unexpected_answer};
 
@@ -26,11 +26,8 @@ impl Chat {
         if let (Some(room), _) = id_and_name(room) {
             return Ok(room);
         }
-        match self.request_feature(FindRoom { name: room.to_owned() }).await {
-            Ok(Answer::Rooms(list)) => {
-                list.rooms.first().map(|room| room.id).ok_or_else(unexpected_answer)
-            }
-            Ok(_) => Err(unexpected_answer()),
+        match self.query(FindRoom { name: room.to_owned() }).await {
+            Ok(list) => list.rooms.first().map(|room| room.id).ok_or_else(unexpected_answer),
             // Either the room doesn't exist, or the server is of the first release, which uses
             // these IDs for all rooms.
             Err(Failure::Refused(Code::Unknown, _)) => Ok(RoomId::public(room)),
@@ -84,9 +81,8 @@ impl Chat {
     /// See [`Failure`].
     pub async fn find_room(&self, room: &str) -> Result<Option<String>, Failure> {
         check_room_ref(room)?;
-        match self.request(ClientRequest::Topic { room: room.to_owned(), text: None }).await {
-            Ok(Answer::Topic(topic)) => Ok(Some(topic.room)),
-            Ok(_) => Err(unexpected_answer()),
+        match self.query_legacy(ClientRequest::Topic { room: room.to_owned(), text: None }).await {
+            Ok(TopicIs { room, .. }) => Ok(Some(room)),
             Err(Failure::Refused(Code::Unknown, _)) => Ok(None),
             Err(failure) => Err(failure),
         }
@@ -98,10 +94,7 @@ impl Chat {
     /// See [`Failure`].
     pub async fn nick(&self, nick: &str) -> Result<Named, Failure> {
         check_nick(nick).map_err(invalid)?;
-        match self.request(ClientRequest::Nick { nick: nick.to_owned() }).await? {
-            Answer::Named(named) => Ok(named),
-            _ => Err(unexpected_answer()),
-        }
+        self.query_legacy(ClientRequest::Nick { nick: nick.to_owned() }).await
     }
 }
 

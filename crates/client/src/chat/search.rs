@@ -44,10 +44,8 @@ impl Chat {
             search.id = self.ticket().0;
             search.before = found.next;
             search.limit = left.min(HITS_MAX);
-            let results: Vec<SearchResults> = self.query_updates(search.clone()).await?;
-            // A server that was lost may have sent results too.
-            let results = results.into_iter().rfind(|results| results.id == search.id);
-            let results = results.ok_or_else(unexpected_answer)?;
+            let results = self.query(search.clone()).await?;
+
             let me = self.state.borrow().account.unwrap_or_default();
             for hit in results.hits {
                 let message = DetailedMessage::of(&hit.line, false, hit.room_name.as_deref(), me);

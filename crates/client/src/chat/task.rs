@@ -32,7 +32,7 @@ pub(super) const SESSION: Ticket = Ticket(0);
 /// Submits a request to the driver.
 type RequestFn = Box<dyn FnOnce(&mut Driver) + Send>;
 /// Handles the request's success or failure.
-type CompletionFn = Box<dyn FnOnce(&mut Driver, Option<Failure>) + Send>;
+type CompletionFn = Box<dyn FnOnce(&mut Driver, Result<Answer, Failure>) + Send>;
 
 /// A call from the program to its session.
 pub(super) enum Call {
@@ -297,7 +297,8 @@ impl Task {
                     self.set_nick(&named.nick, named.taken.is_none());
                 }
                 if let Some(done) = self.queries.remove(&ticket) {
-                    done(&mut self.driver, None);
+                    done(&mut self.driver, Ok(answer));
+                    return flow;
                 }
                 if let Some(reply) = self.requests.remove(&ticket) {
                     // The caller may have given up.
@@ -323,7 +324,7 @@ impl Task {
                     return flow;
                 }
                 if let Some(done) = self.queries.remove(&ticket) {
-                    done(&mut self.driver, Some(failure));
+                    done(&mut self.driver, Err(failure));
                     return flow;
                 }
                 if let Some(reason) = self.driver.client().refusals().why(ticket, &failure) {

@@ -14,8 +14,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn user_groups(&self) -> Result<Vec<UserGroup>, Failure> {
-        let list: Option<UserGroups> = self.query_updates(ListUserGroups::default()).await?.pop();
-        Ok(list.ok_or_else(unexpected_answer)?.groups)
+        Ok(self.query(ListUserGroups::default()).await?.groups)
     }
 
     /// Creates a group, or replaces the lists of nicknames that are given.

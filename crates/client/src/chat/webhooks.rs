@@ -15,10 +15,7 @@ impl Chat {
     /// See [`Failure`]. Only moderators can do this.
     pub async fn create_webhook(&self, room: &str, name: &str) -> Result<CreatedWebhook, Failure> {
         let room = self.room_id(room).await?;
-        let request = CreateWebhook::new(room, name.to_owned());
-        let name = request.name_or_default().to_owned();
-        let is_ours = move |new: &CreatedWebhook| new.room == room && new.info.name == name;
-        self.query_matching(request, is_ours).await?.pop().ok_or_else(unexpected_answer)
+        self.query(CreateWebhook::new(room, name.to_owned())).await
     }
 
     /// A room's webhooks, oldest first.
@@ -27,9 +24,7 @@ impl Chat {
     /// See [`Failure`]. Only moderators can do this.
     pub async fn webhooks(&self, room: &str) -> Result<Vec<WebhookInfo>, Failure> {
         let room = self.room_id(room).await?;
-        let is_ours = move |list: &WebhookList| list.room == room;
-        let list = self.query_matching(ListWebhooks::new(room), is_ours).await?.pop();
-        Ok(list.ok_or_else(unexpected_answer)?.webhooks)
+        Ok(self.query(ListWebhooks::new(room)).await?.webhooks)
     }
 
     /// Revokes a webhook permanently, by its [`WebhookInfo::id`]. Its messages stay.

@@ -41,6 +41,7 @@ pub use room::policy as doors;
 
 #[doc(hidden)]
 pub use chatty_protocol::features::FeatureUpdate as Tell;
+pub use chatty_protocol::features::{AlsoAnsweredBy, Query, Response};
 pub use chatty_protocol::features::{
     Close, Effect, Feature, FeatureUpdate, History, Keep, Kick, LegacyRequest, ListRooms, Mark,
     Nick, Numbered, Open, Role, Topic, TopicLine, Who, refusal_detail, text_code,
@@ -279,7 +280,12 @@ pub(crate) trait FeatureHandler: Sized {
     const ACCESS: Access<Self>;
 
     /// The tokens that it takes from the account's rate-limit bucket; see [`cost`].
-    fn cost(&self) -> u64;
+    const COST: u64;
+
+    /// Overridden if some requests of this type cost more or less than [`Self::COST`].
+    fn cost(&self) -> u64 {
+        Self::COST
+    }
 
     /// Its text fields, which are validated before the request is queued.
     fn texts(&self) -> Vec<TextField<'_>> {

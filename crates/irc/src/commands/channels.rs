@@ -185,7 +185,7 @@ impl<H: Host> Connection<H> {
     pub(super) async fn invite(&mut self, line: &Line) -> Outcome {
         match &line.params[..] {
             [] => {
-                let InvitedRooms(rooms) = self.request(&ListInvitedRooms).await?.update()?;
+                let InvitedRooms(rooms) = self.query(&ListInvitedRooms).await?;
                 for room in rooms {
                     self.client
                         .out

@@ -155,11 +155,11 @@ impl<H: Host> Connection<H> {
 
     /// Asks for a channel's modes and topic.
     pub(crate) async fn room_modes(&mut self, channel: &str) -> Outcome<RoomModes> {
-        match self.request(&GetRoomModes(self.client.room_reference(channel)?)).await {
+        match self.query(&GetRoomModes(self.client.room_reference(channel)?)).await {
             Err(error) if error.reason() == Some(ErrorReason::Invalid) => {
                 Err(Error::no_such_channel(channel))
             }
-            response => response.map_err(|error| error.about(channel, ""))?.update(),
+            response => response.map_err(|error| error.about(channel, "")),
         }
     }
 }

@@ -25,7 +25,7 @@ const TEXT_BYTES: usize = 390;
 impl<H: Host> Connection<H> {
     /// Sends everything from `RPL_WELCOME` to the end of the message of the day.
     pub(super) async fn greet(&mut self) -> Outcome {
-        let counts = self.request(&CountUsers).await.and_then(|response| response.update());
+        let counts = self.query(&CountUsers).await;
         let settings = self.client.settings.clone();
         let client = &mut self.client;
         let name = &settings.server_name;
@@ -56,7 +56,7 @@ impl<H: Host> Connection<H> {
     }
 
     pub(super) async fn lusers(&mut self, _: &Line) -> Outcome {
-        let counts = self.request(&CountUsers).await?.update()?;
+        let counts = self.query(&CountUsers).await?;
         self.client.show_counts(&counts);
         Ok(())
     }

@@ -136,7 +136,7 @@ impl<H: Host> Connection<H> {
                 "Give a SHA-256 fingerprint, or connect with the certificate.".into()
             }
             _ => {
-                let DeviceList { devices } = self.request(&ListDevices {}).await?.update()?;
+                let DeviceList { devices } = self.query(&ListDevices {}).await?;
                 let listed: Vec<_> = devices
                     .iter()
                     .filter_map(|device| device.name.strip_prefix(DEVICE_PREFIX))

@@ -22,8 +22,8 @@ const USERHOST_NICKS_MAX: usize = 5;
 impl<H: Host> Connection<H> {
     /// Looks up users. What the client is not allowed to see, or can't exist, has none.
     pub(crate) async fn find_users(&mut self, query: FindUsers) -> Outcome<Vec<FoundUser>> {
-        match self.request(&query).await {
-            Ok(response) => Ok(response.updates().flat_map(|list: UserList| list.users).collect()),
+        match self.query_all(&query).await {
+            Ok(lists) => Ok(lists.into_iter().flat_map(|list| list.users).collect()),
             Err(error) if error.reason().is_some_and(|code| code != ErrorReason::Busy) => {
                 Ok(Vec::new())
             }
@@ -144,11 +144,8 @@ impl<H: Host> Connection<H> {
     }
 
     async fn is_external(&mut self, account: AccountId) -> Outcome<bool> {
-        let response = self.request(&GetProfiles::new(vec![account], Vec::new())).await?;
-        Ok(response
-            .updates()
-            .flat_map(|list: ProfileList| list.profiles)
-            .any(|profile| profile.is_external))
+        let lists = self.query_all(&GetProfiles::new(vec![account], Vec::new())).await?;
+        Ok(lists.into_iter().flat_map(|list| list.profiles).any(|profile| profile.is_external))
     }
 
     pub(super) async fn whois(&mut self, line: &Line) -> Outcome {

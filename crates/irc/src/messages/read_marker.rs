@@ -40,10 +40,10 @@ impl ReadMarkers {
 impl<H: Host> Connection<H> {
     /// Loads the user's read times, so that joining a channel can show its own.
     pub(crate) async fn load_read_markers(&mut self) -> Outcome {
-        let times = match self.request(&ReadTime::List).await {
+        let times = match self.query(&ReadTime::List).await {
             // The client can do without them.
             Err(Error::Rejected(_)) => Vec::new(),
-            response => response?.update::<ReadTimes>()?.0,
+            times => times?.0,
         };
         self.client.read_markers = ReadMarkers(Some(times.into_iter().collect()));
         Ok(())

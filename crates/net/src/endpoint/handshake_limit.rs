@@ -36,7 +36,7 @@ struct HandshakeCounts {
 
 /// Permission for one handshake, released on drop.
 pub(super) struct HandshakePermit {
-    slots: HandshakeLimiter,
+    name_holders: HandshakeLimiter,
     kind: PermitKind,
 }
 
@@ -72,7 +72,7 @@ impl HandshakeLimiter {
         let verdict = taken.acquire(from, proved);
         drop(taken);
         match verdict {
-            Ok(kind) => Verdict::Admit(HandshakePermit { slots: self.clone(), kind }),
+            Ok(kind) => Verdict::Admit(HandshakePermit { name_holders: self.clone(), kind }),
             Err(Denied::NotValidated) => Verdict::Retry,
             Err(Denied::Full) => Verdict::Refuse,
         }
@@ -130,7 +130,7 @@ impl HandshakeCounts {
 
 impl Drop for HandshakePermit {
     fn drop(&mut self) {
-        self.slots.0.lock().unwrap_or_else(PoisonError::into_inner).release(&self.kind);
+        self.name_holders.0.lock().unwrap_or_else(PoisonError::into_inner).release(&self.kind);
     }
 }
 

@@ -6,49 +6,111 @@ use quote::{format_ident, quote};
 use syn::parse::{Parse, ParseStream};
 use syn::{Data, DeriveInput, Field, Ident, LitInt, Token, parse_macro_input};
 
-/// The arguments of a declaration: a number and some words.
+/// The arguments of a declaration: a number, some words, and what answers a request.
 struct Arguments {
     number: LitInt,
     words: Vec<Ident>,
+    response: Option<Ident>,
+    also: Vec<Ident>,
+    matches: Option<Tokens>,
 }
 
 impl Parse for Arguments {
     fn parse(input: ParseStream<'_>) -> syn::Result<Self> {
         let number = input.parse()?;
-        let mut words = Vec::new();
+        let mut arguments =
+            Self { number, words: Vec::new(), response: None, also: Vec::new(), matches: None };
+
         while input.parse::<Option<Token![,]>>()?.is_some() {
-            words.push(input.parse()?);
+            let word: Ident = input.parse()?;
+            if input.parse::<Option<Token![=]>>()?.is_none() {
+                arguments.words.push(word);
+                continue;
+            }
+            match word.to_string().as_str() {
+                "response" => arguments.response = Some(input.parse()?),
+                "also" => arguments.also.push(input.parse()?),
+                // A closure has commas of its own, so this takes all remaining tokens.
+                "matches" => arguments.matches = Some(input.parse()?),
+                _ => {
+                    return Err(syn::Error::new(
+                        word.span(),
+                        "expected `response`, `also` or `matches`",
+                    ));
+                }
+            }
         }
-        Ok(Self { number, words })
+        Ok(arguments)
     }
 }
 
-/// Declares a request: `#[request(NUMBER, EFFECT)]`, where the effect is `Reads` or `Changes`. Add `follows_messages` if it
-/// may refer to a message that is still in the client's outbox.
+/// Declares a request: `#[request(NUMBER, EFFECT)]`, where the effect is `Reads` or `Changes`. These may follow:
+///
+/// - `follows_messages`, if it may refer to a message that is still in the client's outbox
+/// - `response = TYPE`, if it is answered with data
+/// - `also = TYPE`, for each other update that may come with the response
+/// - `matches = |request, response| …`, last, if the responses to concurrent requests could be confused
 #[proc_macro_attribute]
 pub fn request(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    let Arguments { number, words } = parse_macro_input!(arguments);
+    let arguments: Arguments = parse_macro_input!(arguments);
     let item: DeriveInput = parse_macro_input!(item);
-    let (effect, follows_messages) = match words.as_slice() {
+    let (effect, follows_messages) = match arguments.words.as_slice() {
         [effect] => (effect, false),
         [effect, option] if option == "follows_messages" => (effect, true),
-        _ => return error(&number, "expected `NUMBER, EFFECT`, and optionally `follows_messages`"),
+        _ => {
+            return error(
+                &arguments.number,
+                "expected `NUMBER, EFFECT`, and optionally `follows_messages`",
+            );
+        }
     };
+    if arguments.matches.is_some() && arguments.response.is_none() {
+        return error(&arguments.number, "`matches` needs a `response`");
+    }
+
     let name = &item.ident;
-    let numbered = numbered(&item, &number);
+    let numbered = numbered(&item, &arguments.number);
+    let responses = responses(name, &arguments);
     TokenStream::from(quote! {
         #numbered
         impl crate::features::Feature for #name {
             const EFFECT: crate::features::Effect = crate::features::Effect::#effect;
             const FOLLOWS_MESSAGES: bool = #follows_messages;
         }
+        #responses
     })
+}
+
+/// The traits that say what answers a request.
+fn responses(name: &Ident, arguments: &Arguments) -> Tokens {
+    let Arguments { response, also, matches, .. } = arguments;
+    let rule = matches.as_ref().map(|matches| {
+        quote! {
+            fn is_answered_by(&self, response: &Self::Response) -> bool {
+                let matches: fn(&Self, &Self::Response) -> bool = #matches;
+                matches(self, response)
+            }
+        }
+    });
+    let query = response.as_ref().map(|response| {
+        quote! {
+            impl crate::features::Query for #name {
+                type Response = #response;
+                #rule
+            }
+        }
+    });
+
+    quote! {
+        #query
+        #(impl crate::features::AlsoAnsweredBy<#also> for #name {})*
+    }
 }
 
 /// Declares an update: `#[update(NUMBER)]`. With `custom_encoding`, the type implements `FeatureUpdate` itself.
 #[proc_macro_attribute]
 pub fn update(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    let Arguments { number, words } = parse_macro_input!(arguments);
+    let Arguments { number, words, .. } = parse_macro_input!(arguments);
     let item: DeriveInput = parse_macro_input!(item);
     let name = &item.ident;
     let numbered = numbered(&item, &number);

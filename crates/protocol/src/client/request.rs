@@ -5,15 +5,15 @@ use std::fmt;
 
 use crate::features::members::authors::FindAuthors;
 use crate::features::{
-    Close, Effect, Feature, History, Keep, Kick, LegacyRequest, ListRooms, Mark, Nick, Open, Role,
-    Topic, Who,
+    Close, Effect, Feature, History, Keep, Kick, LegacyRequest, ListRooms, Mark, Nick, Open,
+    Response, Role, Topic, Who,
 };
 use crate::types::event::{Rank, Retention};
 use crate::types::id::{Mid, RequestId, RoomId};
 use crate::types::time::Key;
 use crate::wire::Wire as _;
 use crate::wire::session::{
-    AUTHORS_SINCE, CLIENT_MINOR, CloseMode, FEATURES_SINCE, JOINS_SINCE, Mode, Named, Page,
+    AUTHORS_SINCE, CLIENT_MINOR, CloseMode, FEATURES_SINCE, Item, JOINS_SINCE, Mode, Named, Page,
     Participants, Plain, RawRequest, Request, RoomList, RoomOpened, Status, Target, TopicIs,
 };
 
@@ -279,7 +279,7 @@ impl ClientRequest {
     }
 }
 
-/// The response to an [`ClientRequest`].
+/// The response to a [`ClientRequest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// The request succeeded.
@@ -301,6 +301,21 @@ pub enum Answer {
 }
 
 impl Answer {
+    /// Its content, if that has this type.
+    pub fn into_response<T: Response>(self) -> Option<T> {
+        let item = match self {
+            Self::Done => return None,
+            Self::Opened(opened) => Item::RoomOpened(opened),
+            Self::Page(page) => Item::Page(page),
+            Self::Rooms(list) => Item::Rooms(list),
+            Self::Who(list) => Item::Participants(list),
+            Self::Named(named) => Item::Named(named),
+            Self::Topic(topic) => Item::TopicIs(topic),
+            Self::Status(status) => Item::Status(*status),
+        };
+        T::from_item(&item)
+    }
+
     /// Appends the next part of a multi-part response.
     pub(super) fn extend(&mut self, part: Self) {
         match (self, part) {

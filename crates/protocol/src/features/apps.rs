@@ -51,7 +51,7 @@ pub struct AppSetup {
 /// Creates an app, for which the requester is responsible.
 ///
 /// - Response: `AppCredentials` (122), then `Done`.
-#[request(182, Changes)]
+#[request(182, Changes, response = AppCredentials)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CreateApp {
@@ -77,7 +77,7 @@ pub struct ChangeApp {
 /// Ends an app's tokens and signing secret, and makes new ones.
 ///
 /// - Response: `AppCredentials` (122), then `Done`.
-#[request(184, Changes)]
+#[request(184, Changes, response = AppCredentials)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ReplaceAppTokens {
@@ -99,7 +99,7 @@ pub struct RemoveApp {
 /// Lists the apps. Only administrators get their details.
 ///
 /// - Response: `AppList` (123), then `Done`.
-#[request(186, Reads)]
+#[request(186, Reads, response = AppList)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ListApps {}

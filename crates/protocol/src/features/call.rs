@@ -9,7 +9,7 @@ use crate::types::id::{AccountId, RoomId};
 /// Subscribes to the calls in the user's conversations and in the session's open rooms.
 ///
 /// - Response: a complete `CallList` (119), then `Done`.
-#[request(176, Reads)]
+#[request(176, Reads, response = CallList)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct WatchCalls {}

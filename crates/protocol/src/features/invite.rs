@@ -24,7 +24,7 @@ pub const PEOPLE_MAX: u32 = 10_000;
 pub const VALIDITY_MS_MAX: u64 = 367 * 86_400_000;
 
 /// Creates an invitation. Answered by [`InvitationIs`], then `Done`.
-#[request(19, Changes)]
+#[request(19, Changes, response = CreatedInvitation)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invite {
     /// The room, or `None` for the cluster only.

@@ -23,7 +23,7 @@ pub struct MajorityStatus {
 }
 
 /// Asks a server before the attach whether it is ready and part of a working majority. Only `Done` means that it is.
-#[request(246, Reads)]
+#[request(246, Reads, response = MajorityStatus)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CheckMajority {

@@ -10,10 +10,10 @@ use chatty_protocol::features::admin::census::GetCensus;
 use chatty_protocol::features::admin::external::External;
 use chatty_protocol::id::AccountId;
 
-use crate::account::{LoadResult, NO_CONVERSATION};
+use crate::account::LoadResult;
 use crate::model::{AccountList, AccountState, ChatRole, ManagedUser, RequestStatus, UserSummary};
 use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 
 /// The most accounts that are listed. Searching finds the others.
 const LISTED_MAX: usize = 5000;

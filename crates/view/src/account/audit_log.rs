@@ -3,10 +3,10 @@
 use chatty_protocol::client::Ticket;
 use chatty_protocol::features::admin::audit::{AuditPage, ReadAuditLog};
 
-use crate::account::{LoadResult, NO_CONVERSATION};
+use crate::account::LoadResult;
 use crate::model::{AuditItem, AuditLog, RequestStatus};
 use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 use crate::tr;
 
 /// The most entries that are stored. Loading older ones then drops the newest.

@@ -1,7 +1,6 @@
 //! Creating, listing and revoking webhooks and API tokens. A request with a room is about its webhooks, and one without
 //! is about the user's tokens.
 
-use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::api_tokens::{
     ApiToken, ApiTokenList, CreateApiToken, CreatedApiToken, ListApiTokens, RevokeApiToken,
 };
@@ -9,14 +8,15 @@ use chatty_protocol::features::room::paging::CreatePagingWebhook;
 use chatty_protocol::features::room::webhooks::{
     CreateWebhook, CreatedWebhook, ListWebhooks, RevokeWebhook, WebhookInfo, WebhookList,
 };
+use chatty_protocol::features::{FeatureUpdate as _, Query as _};
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::RawUpdate;
 
-use crate::account::{Account, NO_CONVERSATION};
+use crate::account::Account;
 use crate::model::{AccountState, CredentialList, CredentialSummary, NewCredential, RequestStatus};
 use crate::requests::RequestPurpose;
 use crate::requests::account::Refresh;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 use crate::tr;
 use crate::translation::translate_reason;
 
@@ -75,10 +75,10 @@ pub(super) fn load(room: Option<RoomId>, purpose: RequestPurpose, session: &mut 
 
 /// Stores an update about credentials. Returns whether it was one.
 pub(super) fn store(state: &mut AccountState, update: &RawUpdate, session: &Session) -> bool {
-    if let Some(WebhookList { room, webhooks, .. }) = WebhookList::read(update) {
+    if let Some(WebhookList { room, webhooks, .. }) = ListWebhooks::response_in(update) {
         let items = webhooks.into_iter().map(of_webhook).collect();
         state.credentials = Some(CredentialList { room: Some(room), items });
-    } else if let Some(ApiTokenList { tokens, .. }) = ApiTokenList::read(update) {
+    } else if let Some(ApiTokenList { tokens, .. }) = ListApiTokens::response_in(update) {
         let items = tokens.into_iter().map(of_token).collect();
         state.credentials = Some(CredentialList { room: None, items });
     } else if let Some(CreatedWebhook { room, info, urls, warning, .. }) =

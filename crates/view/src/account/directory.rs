@@ -10,13 +10,13 @@ use chatty_protocol::id::RoomId;
 use chatty_protocol::session::{ErrorReason, RoomInfo, validate_room};
 use chatty_protocol::types::strings::name::composed;
 
-use crate::account::{Account, NO_CONVERSATION};
+use crate::account::Account;
 use crate::composer::Composer;
 use crate::conversations::Conversations;
 use crate::model::{Directory, DirectoryRoom, RequestStatus};
 use crate::requests::RequestPurpose;
 use crate::requests::account::NewRoom;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 use crate::tr;
 use crate::translation::translate;
 

@@ -10,12 +10,12 @@ use chatty_protocol::features::invite::{INVITEES_MAX, InviteIdentities};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::RawUpdate;
 
+use crate::account::Account;
 use crate::account::invitations::expiry_ms;
-use crate::account::{Account, NO_CONVERSATION};
 use crate::model::{AccountState, EmailAction, EmailState};
 use crate::requests::RequestPurpose;
 use crate::requests::account::Refresh;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 
 /// The progress of [`EmailAction::InviteIdentities`]. Each batch first gets its invitations, and then its emails.
 #[derive(Clone, Debug, Default)]
@@ -74,7 +74,7 @@ pub(super) fn load_addresses(state: &mut AccountState, page: &AccountPage, sessi
     state.email_addresses.retain(|(account, _)| !accounts.contains(account));
     if state.email.is_some() && !accounts.is_empty() {
         let request = GetEmailAddresses::new(accounts);
-        session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &request);
+        session.load(&request);
     }
 }
 

@@ -6,10 +6,10 @@ use chatty_protocol::features::admin::identities::{
 };
 use chatty_protocol::id::AccountId;
 
-use crate::account::{Account, NO_CONVERSATION};
+use crate::account::Account;
 use crate::model::IdentitySummary;
 use crate::requests::RequestPurpose;
-use crate::session::Session;
+use crate::session::{NO_CONVERSATION, Session};
 
 /// The most identities that are stored. Servers import no more than this.
 const IDENTITIES_MAX: usize = 100_000;
@@ -58,9 +58,5 @@ impl Account {
 
 /// Requests the page that follows this identity.
 pub(super) fn load(after: AccountId, session: &mut Session) {
-    session.request_feature(
-        NO_CONVERSATION,
-        RequestPurpose::Background,
-        &ListIdentities::new(after),
-    );
+    session.load(&ListIdentities::new(after));
 }

@@ -1,11 +1,11 @@
 //! Creating, listing and revoking invitations, and the chat's name.
 
-use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::admin::chat_name::SetChatName;
 use chatty_protocol::features::invite::{
     CreatedInvitation, InvitationInfo, InvitationList, Invite, LISTED_MAX, ListInvitations,
     RevokeInvitations,
 };
+use chatty_protocol::features::{FeatureUpdate as _, Query as _};
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::RawUpdate;
 use chatty_protocol::types::secret::Secret;
@@ -43,7 +43,7 @@ pub(crate) fn store(state: &mut AccountState, update: &RawUpdate) -> bool {
         state.links = created.links;
         state.invitation_secret = created.secret;
         state.created_invitation = created.info.as_ref().map(Into::into);
-    } else if let Some(piece) = InvitationList::read(update) {
+    } else if let Some(piece) = ListInvitations::response_in(update) {
         if piece.is_first {
             state.listed.clear();
         }

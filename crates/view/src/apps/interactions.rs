@@ -13,12 +13,11 @@ use chatty_protocol::time::Time;
 
 use super::views::Home;
 use super::{Apps, blocks};
-use crate::account::NO_CONVERSATION;
 use crate::conversations::Conversations;
 use crate::conversations::timeline::RawEntry;
 use crate::model::{AppSurface, Click, ConversationId, EntryId, EntryKind};
 use crate::requests::RequestPurpose;
-use crate::session::{Session, room_of};
+use crate::session::{NO_CONVERSATION, Session, room_of};
 use crate::tr;
 use crate::translation::translate;
 

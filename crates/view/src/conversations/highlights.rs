@@ -45,3 +45,9 @@ impl Preferences {
         )
     }
 }
+
+impl Preferences {
+    pub(crate) fn is_unblocked(&self, entry: &timeline::RawEntry) -> bool {
+        entry.who.as_ref().is_none_or(|(account, _)| !self.is_ignored(*account))
+    }
+}

@@ -55,11 +55,11 @@ impl Outbox {
     }
 
     /// Keeps a copy of a stored message until it is replicated or has failed.
-    pub(super) fn keep_stored(&mut self, ticket: Ticket, entry: RawEntry) {
+    pub(crate) fn keep_stored(&mut self, ticket: Ticket, entry: RawEntry) {
         self.stored.insert(ticket, entry);
     }
 
-    pub(super) fn take_stored(&mut self, ticket: Ticket) -> Option<RawEntry> {
+    pub(crate) fn take_stored(&mut self, ticket: Ticket) -> Option<RawEntry> {
         self.stored.remove(&ticket)
     }
 

@@ -5,7 +5,6 @@ use chatty_protocol::features::timeline::plans::ScheduleMessage;
 use chatty_protocol::session::RawUpdate;
 
 use super::View;
-use crate::account::NO_CONVERSATION;
 use crate::commands::grammar::ParsedInput;
 use crate::conversations::composer_mode::Mode;
 use crate::conversations::send_options::SendOptions;
@@ -15,6 +14,7 @@ use crate::model::{ConversationId, EntryKind, PlanAction};
 use crate::plans::{marked, target_of};
 use crate::requests::PlanRequest;
 use crate::requests::messages::Change;
+use crate::session::NO_CONVERSATION;
 use crate::tr;
 use crate::translation::translate;
 

@@ -5,13 +5,13 @@ use chatty_protocol::features::members::user_groups::{
     ListUserGroups, RemoveUserGroup, SetUserGroup, UserGroupNames, UserGroups,
 };
 use chatty_protocol::features::user_ref::UserRef;
-use chatty_protocol::features::{Feature, FeatureUpdate};
+use chatty_protocol::features::{Feature, FeatureUpdate, Query as _};
 use chatty_protocol::session::RawUpdate;
 
 use super::View;
-use crate::account::NO_CONVERSATION;
 use crate::model::{Author, RequestStatus, UserGroupAction, UserGroupSummary};
 use crate::requests::RequestPurpose;
+use crate::session::NO_CONVERSATION;
 use crate::translation::translate;
 
 impl View {
@@ -23,7 +23,7 @@ impl View {
         };
         if let Some(names) = UserGroupNames::read(update) {
             self.user_groups.names = names.groups;
-        } else if let Some(list) = UserGroups::read(update) {
+        } else if let Some(list) = ListUserGroups::response_in(update) {
             let groups = list.groups.into_iter().map(|group| UserGroupSummary {
                 name: group.name,
                 members: users(group.members),
@@ -65,11 +65,7 @@ impl View {
 
     fn load_user_groups(&mut self, status: RequestStatus) {
         self.user_groups.status = status;
-        self.session.request_feature(
-            NO_CONVERSATION,
-            RequestPurpose::Background,
-            &ListUserGroups::default(),
-        );
+        self.session.load(&ListUserGroups::default());
     }
 
     pub(super) fn complete_user_group(&self, before: &str) -> impl Iterator<Item = String> {

@@ -116,7 +116,7 @@ pub(super) fn upload_continues_elsewhere(context: &mut ScenarioContext<'_>) -> S
     let account = context.account_of_user(0)?;
     let newest = |context: &ScenarioContext<'_>| context.world.files.newest_of(account);
     context.promptly("the file's message is stored", |context| {
-        newest(context).is_some_and(|file| context.state(A, file).is_some())
+        newest(context).is_some_and(|file| context.file_state(A, file).is_some())
     })?;
     let file = newest(context).ok_or(ScenarioStop::Inconclusive)?;
     for _ in 0..2 {

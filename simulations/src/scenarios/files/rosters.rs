@@ -52,7 +52,7 @@ pub(super) fn the_closing_server_lacks_the_message(
     context.hold_back(&[A, B]);
     let file = context.replicate_file(C)?;
     let removal = begin_blocked_removal(context, E)?;
-    context.require("A lacks the message", context.state(A, file).is_none())?;
+    context.require("A lacks the message", context.file_state(A, file).is_none())?;
     context.stall(&[]);
     context.hold_back(&[B]);
     context.finish(removal)
@@ -135,7 +135,7 @@ pub(super) fn a_newcomer_lacks_a_file(context: &mut ScenarioContext<'_>) -> Scen
     context.advance(Duration::from_secs(2))?;
     context.hold_back(&[D]);
     context.admit(D, A)?;
-    context.eventually("D gets the message", |context| context.state(D, file).is_some())?;
+    context.eventually("D gets the message", |context| context.file_state(D, file).is_some())?;
     context.throughout(3, "D is not promoted", |it| {
         it.has_stage(D, Stage::Joining) && !it.is_open(A)
     })?;

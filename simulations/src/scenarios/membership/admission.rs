@@ -86,7 +86,7 @@ pub(super) fn strangers_present_a_newer_era(context: &mut ScenarioContext<'_>) -
         let mut forged = (*stored.view.roster).clone();
         forged.id.era = Era { counter: 1, id: generation };
         forged.members.push(Member {
-            name: server.slot.clone(),
+            name: server.server_name.clone(),
             generation,
             disk: server.id,
             stage: Stage::Full,

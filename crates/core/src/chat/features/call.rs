@@ -39,10 +39,7 @@ fn check_available(context: &RequestContext<'_>) -> Result<(), Refusal> {
 impl FeatureHandler for WatchCalls {
     const ACCESS: Access<Self> =
         Access::new(Scopes::ACCOUNT, Needs::Filtered(Permission::Watch), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.watch_calls();
@@ -57,10 +54,7 @@ impl FeatureHandler for JoinCall {
         Needs::InConversation(Permission::Watch, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         offer_text(&self.offer)
@@ -93,10 +87,7 @@ impl FeatureHandler for JoinCall {
 
 impl FeatureHandler for TestCall {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         offer_text(&self.offer)
@@ -118,10 +109,7 @@ impl FeatureHandler for TestCall {
 impl FeatureHandler for UpdateCall {
     const ACCESS: Access<Self> =
         Access::new(Scopes::ACCOUNT, Needs::Filtered(Permission::Say), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let session = context.id;
@@ -133,10 +121,7 @@ impl FeatureHandler for UpdateCall {
 
 impl FeatureHandler for LeaveCall {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let RequestContext { now, id, .. } = *context;
@@ -152,10 +137,7 @@ impl FeatureHandler for DeclineCall {
         Needs::InConversation(Permission::Watch, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = self.room;

@@ -15,10 +15,7 @@ use crate::wire::session::Item;
 
 impl FeatureHandler for WatchChange {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.watch_change(self.mid, self.key);
@@ -30,10 +27,7 @@ impl FeatureHandler for WatchChange {
 impl FeatureHandler for WatchRestriction {
     // The status must arrive even if the user can no longer read a room, so the rooms are checked one by one.
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let rooms = self.rooms.iter().copied().take(RESTRICTED_ROOMS_MAX);
@@ -52,10 +46,7 @@ impl FeatureHandler for WatchRestriction {
 impl FeatureHandler for ResendRestriction {
     // The server that sealed it has authorized it, and replication would bring it here anyway.
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Secret, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.resend_restriction(&self.sealed)

@@ -228,10 +228,7 @@ impl FeatureHandler for Invite {
         Needs::Rule("Inviter, or the room's moderator", authorize_invitation),
         Audit::One(&[AuditAction::InvitationCreated, AuditAction::RoomInvitationCreated]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         create(self, context, |_, _| Ok(()))
@@ -344,10 +341,7 @@ fn check_not_banned(context: &RequestContext<'_>, id: u128, room: RoomId) -> Res
 impl FeatureHandler for UseInvitation {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Secret, Audit::One(&[AuditAction::InvitationUsed]));
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "link", text: self.secret.reveal(), max: SECRET_BYTES_MAX }]

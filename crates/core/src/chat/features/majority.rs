@@ -9,10 +9,7 @@ use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for CheckMajority {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !context.confirms_majority(&self.needs) && !bug!(MovesUnconfirmed) {

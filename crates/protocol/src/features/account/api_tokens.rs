@@ -62,7 +62,12 @@ pub struct ApiToken {
 /// reachable server.
 ///
 /// - Response: `CreatedApiToken` (39), with the secret, once the linked servers accept it.
-#[request(60, Changes)]
+#[request(
+    60,
+    Changes,
+    response = CreatedApiToken,
+    matches = |request, created| created.info.name == request.name
+)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CreateApiToken {
@@ -84,7 +89,7 @@ pub struct CreatedApiToken {
 /// Requests the account's API tokens. Answered by [`ApiTokenList`], then `Done`.
 ///
 /// - Response: `ApiTokenList` (40).
-#[request(61, Reads)]
+#[request(61, Reads, response = ApiTokenList)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ListApiTokens {}

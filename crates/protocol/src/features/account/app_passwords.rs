@@ -11,7 +11,12 @@ pub const APP_PASSWORD_PREFIX: &str = "App password: ";
 /// Creates an app password. Answered by [`AppPassword`], then done.
 ///
 /// - Response: `AppPassword` (102), then `Done`. It works in a plain `Login`.
-#[request(157, Changes)]
+#[request(
+    157,
+    Changes,
+    response = AppPassword,
+    matches = |request, created| created.name == request.name.trim()
+)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CreateAppPassword {

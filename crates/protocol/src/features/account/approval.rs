@@ -3,6 +3,7 @@
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
+use crate::features::account::login::LoggedIn;
 use crate::types::id::DeviceId;
 use crate::types::secret::Secret;
 use crate::types::{first_sixteen, to_bytes};
@@ -15,7 +16,7 @@ pub const CODE_CHARS: usize = 12;
 /// the device is approved, it is refused with [`ErrorReason::ApprovalPending`](crate::wire::session::ErrorReason::ApprovalPending), and the client repeats it.
 ///
 /// - Response: `LoggedIn`, or `approval-pending`: repeat it every 2 s.
-#[request(154, Reads)]
+#[request(154, Reads, response = LoggedIn)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct AwaitApproval {
     secret: Secret,
@@ -26,7 +27,7 @@ pub struct AwaitApproval {
 /// Asks which device shows a code. Answered by [`WaitingDevice`], then done.
 ///
 /// - Response: `WaitingDevice` (101), then `Done`.
-#[request(155, Reads)]
+#[request(155, Reads, response = WaitingDevice)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct FindApproval {

@@ -3,11 +3,13 @@
 use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
 
+use crate::features::account::reset::PasswordResets;
+use crate::features::account::second_factor::WrongCodes;
 use crate::types::id::DeviceId;
 
 /// Requests the device list. Answered by [`DeviceList`], by [`PasswordResets`](crate::features::account::reset::PasswordResets) if there were any,
 /// then `Done`.
-#[request(16, Reads)]
+#[request(16, Reads, response = DeviceList, also = WrongCodes, also = PasswordResets)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListDevices {}
 

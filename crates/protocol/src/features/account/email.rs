@@ -151,7 +151,7 @@ pub struct EmailInvitation {
 /// addresses. Identities that lack either are skipped. Only the owner can do this.
 ///
 /// - Response: `InvitationsEmailed` (143), then `Done`.
-#[request(226, Changes)]
+#[request(226, Changes, response = InvitationsEmailed)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct EmailPersonalInvitations {
@@ -173,7 +173,7 @@ pub struct InvitationsEmailed {
 /// Asks for the confirmed addresses of accounts. Only the owner and administrators can.
 ///
 /// - Response: `EmailAddresses` (144), then `Done`.
-#[request(227, Reads)]
+#[request(227, Reads, response = EmailAddresses)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GetEmailAddresses {

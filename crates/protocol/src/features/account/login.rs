@@ -16,7 +16,7 @@ pub use with_code::{LoginChange, LoginWithCode};
 
 /// Requests a token. Sent before the attach and answered by [`LoggedIn`].
 /// `chat/sessions/auth/login.rs` handles it.
-#[request(14, Changes)]
+#[request(14, Changes, response = LoggedIn)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Login {
     /// The registered name; with a suffix, exactly that account.

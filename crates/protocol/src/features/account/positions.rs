@@ -11,7 +11,7 @@ use crate::types::vector::Vector;
 ///
 /// - Response: `Cursor` (59), which covers what the session has been sent, then `Done`. `Busy` while entries are
 ///   being dropped.
-#[request(95, Reads)]
+#[request(95, Reads, response = Cursor)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetCursor;
 
@@ -42,7 +42,7 @@ pub struct SaveCursor {
 /// A request about the times up to which the user has read their conversations.
 ///
 /// - Response: `ReadTimes` (60) for a list, then `Done`. The user's gateway sessions get `ReadTimeChanged` (61).
-#[request(97, Reads)]
+#[request(97, Reads, response = ReadTimes)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ReadTime {
     /// Answered by [`ReadTimes`], then done.

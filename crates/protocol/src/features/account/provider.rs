@@ -3,13 +3,14 @@
 use chatty_derive::{New, request};
 use serde::{Deserialize, Serialize};
 
+use crate::features::account::login::LoggedIn;
 use crate::types::id::AccountId;
 use crate::types::secret::Secret;
 
 /// Exchanges a proof for a token. Sent before the attach, and answered by [`LoggedIn`](super::login::LoggedIn).
 ///
 /// - Response: `LoggedIn`, or `no-account-yet`.
-#[request(152, Changes)]
+#[request(152, Changes, response = LoggedIn)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ProviderLogin {

@@ -14,7 +14,7 @@ pub const SUBSCRIPTIONS_MAX: usize = 16;
 /// `Forbidden` if the operator has turned push off.
 ///
 /// - Response: `PushKey` (35), with the cluster's VAPID public key. Refused with `Forbidden` if push is turned off.
-#[request(56, Reads)]
+#[request(56, Reads, response = PushKey)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct GetPushKey {}

@@ -5,6 +5,7 @@ pub mod list;
 use chatty_derive::{Fields, New, request, update};
 use serde::{Deserialize, Serialize};
 
+use crate::features::account::login::LoggedIn;
 use crate::text;
 use crate::types::id::AccountId;
 use crate::types::secret::Secret;
@@ -13,7 +14,7 @@ use crate::types::translatable::{Arg, Text};
 pub use list::{ListResetLinks, ResetLinkInfo, RevokeResetLink};
 
 /// Makes a reset link for an account. Only the owner may. Answered by [`ResetLink`], then done.
-#[request(40, Changes)]
+#[request(40, Changes, response = ResetLink)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MakeResetLink {
     /// Whose password the link resets.
@@ -22,7 +23,7 @@ pub struct MakeResetLink {
 
 /// Sets a new password with a reset link. Like a login, it is sent before the attach and answered by [`LoggedIn`](super::login::LoggedIn). A
 /// retry must use the same change id.
-#[request(41, Changes)]
+#[request(41, Changes, response = LoggedIn)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResetPassword {
     /// The link's secret.

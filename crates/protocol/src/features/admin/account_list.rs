@@ -14,7 +14,7 @@ pub const ACCOUNTS_PER_PAGE: usize = 50;
 /// Requests an [`AccountPage`]. Only the owner and administrators can.
 ///
 /// - Response: `AccountPage` (106), then `Done`.
-#[request(161, Reads)]
+#[request(161, Reads, response = AccountPage, matches = |request, page| page.request == *request)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ListAccounts {

@@ -10,7 +10,7 @@ use crate::types::id::{AccountId, RoomId};
 pub const LIST_ENTRIES_MAX: usize = 5000;
 
 /// Requests users or rooms. Answered by [`CensusPage`] chunks, then `Done`.
-#[request(24, Reads)]
+#[request(24, Reads, response = CensusPage)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GetCensus {
     /// The users after this account; 0 starts at the beginning.

@@ -15,7 +15,7 @@ pub struct SetChatName {
 }
 
 /// Asks for [`ChatInfo`].
-#[request(33, Reads)]
+#[request(33, Reads, response = ChatInfo)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetChatInfo {}
 

@@ -8,7 +8,7 @@ use crate::types::setting_table::Setting;
 /// Asks for the [`ClusterSettingList`]. Only the owner and administrators can.
 ///
 /// - Response: `ClusterSettingList` (65), then `Done`.
-#[request(117, Reads)]
+#[request(117, Reads, response = ClusterSettingList)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListClusterSettings {}
 
@@ -16,7 +16,7 @@ pub struct ListClusterSettings {}
 ///
 /// - Response: `Done`. If it shortens retention and is not confirmed, `ErasureWarning` (66) comes first, and
 ///   nothing changes.
-#[request(118, Changes)]
+#[request(118, Changes, response = ErasureWarning)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct SetClusterSetting {

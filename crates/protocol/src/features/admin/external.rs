@@ -3,6 +3,7 @@
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
+use crate::features::invite::CreatedInvitation;
 use crate::types::id::{AccountId, RoomId};
 
 /// The first version of the client protocol with external members.
@@ -11,7 +12,7 @@ pub const EXTERNAL_SINCE: u16 = 6;
 /// Creates an invitation to a room, whose newcomers become external members. It is refused while anyone can join the chat.
 ///
 /// - Response: `InvitationIs` (8), then `Done`.
-#[request(206, Changes)]
+#[request(206, Changes, response = CreatedInvitation)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct InviteExternal {

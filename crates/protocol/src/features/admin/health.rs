@@ -10,7 +10,7 @@ use crate::wire::session::{RawRequest, Request};
 
 /// Asks for a [`HealthReport`]. Like a server's status, it needs no account, and is answered even
 /// while the server accepts no clients.
-#[request(44, Reads)]
+#[request(44, Reads, response = HealthReport, also = HealthWarnings)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetHealth {}
 

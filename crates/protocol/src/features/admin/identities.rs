@@ -16,7 +16,7 @@ pub const HELD_MAX: usize = 64;
 /// by [`IdentityList`] chunks, then `Done`.
 ///
 /// - Response: `IdentityList` (43) chunks with up to 5,000 identities in all, then `Done`.
-#[request(69, Reads)]
+#[request(69, Reads, response = IdentityList)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ListIdentities {

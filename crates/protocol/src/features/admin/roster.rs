@@ -8,7 +8,7 @@ use crate::types::id::{Mid, RequestId, ServerName};
 use crate::wire::session::{RawRequest, Request, ServerAddr};
 
 /// Asks for a [`ServerRoster`]. Like a server's status, it needs no account.
-#[request(116, Reads)]
+#[request(116, Reads, response = ServerRoster)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetRoster;
 

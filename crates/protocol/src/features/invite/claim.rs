@@ -28,7 +28,7 @@ pub struct IdentityOffer {
 /// invitation, then `Done`.
 ///
 /// - Response: `IdentityOffer` (109) for a valid personal invitation, then `Done`. It also works before the attach.
-#[request(164, Reads)]
+#[request(164, Reads, response = IdentityOffer)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GetIdentityOffer {

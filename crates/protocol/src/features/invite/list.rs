@@ -57,7 +57,7 @@ impl TryFrom<String> for InvitationId {
 }
 
 /// Asks for the active invitations that the user can revoke. Answered by [`InvitationList`] pieces, then `Done`.
-#[request(30, Reads)]
+#[request(30, Reads, response = InvitationList)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListInvitations {}
 

@@ -13,7 +13,7 @@ pub const INVITEES_MAX: usize = 100;
 /// keeps its expiry. Only the owner can do this. Answered by [`PersonalInvitations`], then `Done`.
 ///
 /// - Response: `PersonalInvitations` (108), then `Done`.
-#[request(163, Changes)]
+#[request(163, Changes, response = PersonalInvitations)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct InviteIdentities {

@@ -4,8 +4,10 @@
 use chatty_derive::request;
 use serde::{Deserialize, Serialize};
 
+use crate::wire::session::Participants;
+
 /// Looks up authors. Answered by [`Participants`](crate::wire::session::Participants), with at least one.
-#[request(114, Reads)]
+#[request(114, Reads, response = Participants)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct FindAuthors {

@@ -31,7 +31,7 @@ pub struct User {
 /// Looks up users. Answered by any number of [`UserList`]s, then done.
 ///
 /// - Response: `UserList` (46) chunks, then `Done`.
-#[request(77, Reads)]
+#[request(77, Reads, response = UserList)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FindUsers {
     /// The members of this room. Each entry lists only that room.
@@ -65,7 +65,7 @@ pub struct UserList {
 /// Asks how many users there are. Answered by [`UserCounts`], then done.
 ///
 /// - Response: `UserCounts` (47), then `Done`.
-#[request(78, Reads)]
+#[request(78, Reads, response = UserCounts)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CountUsers;
 

@@ -43,7 +43,7 @@ pub struct RemoveUserGroup {
 /// Lists the groups.
 ///
 /// - Response: `UserGroups` (132), then `Done`.
-#[request(205, Reads)]
+#[request(205, Reads, response = UserGroups)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ListUserGroups {}

@@ -23,7 +23,7 @@ pub struct SetReadOnly {
 }
 
 /// Asks whether someone is read-only in a room. For those who can change that. Answered by [`ReadOnlyStatus`].
-#[request(43, Reads)]
+#[request(43, Reads, response = ReadOnlyStatus)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetReadOnly {
     /// The room.

@@ -32,7 +32,7 @@ pub enum Recipients {
 /// Asks who could receive a report about a message.
 ///
 /// - Response: `ReportRecipients` (137), then `Done`.
-#[request(210, Reads)]
+#[request(210, Reads, response = ReportRecipients)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GetReportRecipients {
@@ -69,7 +69,7 @@ pub struct ReportMessage {
 /// Lists the open reports that the user has received.
 ///
 /// - Response: `Reports` (138), then `Done`.
-#[request(212, Reads)]
+#[request(212, Reads, response = Reports, also = ReportReturned)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ListReports {}

@@ -21,7 +21,7 @@ pub struct DirectoryPosition {
 /// then done. Suspended users are left out.
 ///
 /// - Response: `PeoplePage` (82), then `Done`.
-#[request(131, Reads)]
+#[request(131, Reads, response = PeoplePage)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct SearchPeople {

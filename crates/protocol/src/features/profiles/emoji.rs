@@ -30,7 +30,7 @@ pub struct EmojiList {
 /// Requests the [`EmojiList`], now and whenever it changes.
 ///
 /// - Response: `EmojiList` (84), then `Done`, and a new list after each change.
-#[request(135, Reads)]
+#[request(135, Reads, response = EmojiList)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchEmoji;
 

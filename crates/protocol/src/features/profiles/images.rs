@@ -18,7 +18,7 @@ pub struct SetPhoto {
 /// Requests an [`ImageTicket`].
 ///
 /// - Response: `ImageTicket` (83), then `Done`.
-#[request(134, Reads)]
+#[request(134, Reads, response = ImageTicket)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetImageTicket;
 

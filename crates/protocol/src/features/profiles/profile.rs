@@ -82,7 +82,7 @@ impl UserProfile {
 /// session is sent later changes to the last [`WATCHED_MAX`] profiles that it requested.
 ///
 /// - Response: `ProfileList` (81), then `Done`. Changes to the last 1,000 requested profiles follow.
-#[request(130, Reads)]
+#[request(130, Reads, response = ProfileList, matches = Self::asks_for)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GetProfiles {
@@ -142,3 +142,11 @@ impl From<EncodedList> for ProfileList {
 
 /// The maximum number of profiles whose changes one session is sent.
 pub const WATCHED_MAX: usize = 1000;
+
+impl GetProfiles {
+    /// A list doesn't say by which name a profile was found, so any list may answer a request with names.
+    fn asks_for(&self, list: &ProfileList) -> bool {
+        !self.nicks.is_empty()
+            || list.profiles.iter().any(|profile| self.accounts.contains(&profile.account))
+    }
+}

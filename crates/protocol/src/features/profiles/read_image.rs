@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::types::image::ImageId;
 
 /// Requests an image. Answered by [`ImageData`] if it is current and the user can see it, then `Done`.
-#[request(174, Reads)]
+#[request(174, Reads, response = ImageData, matches = |request, image| image.id == request.id)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ReadImage {

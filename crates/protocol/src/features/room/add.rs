@@ -35,7 +35,7 @@ pub struct AddedBy {
 /// [`MentionedOutsiders`], and then `Done`.
 ///
 /// - Response: `MentionedOutsiders` (91), then `Done`.
-#[request(141, Reads)]
+#[request(141, Reads, response = MentionedOutsiders)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct FindMentionedOutsiders {

@@ -4,6 +4,7 @@ use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::{RequestId, RoomId};
+use crate::wire::session::RoomList;
 
 /// Asks for the rooms that are not archived. Answered by [`RoomList`](crate::wire::session::RoomList).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -15,7 +16,7 @@ pub struct ListRooms {
 /// Like [`ListRooms`], with the archived rooms. Answered by any number of [`DirectoryMarks`], and then [`RoomList`](crate::wire::session::RoomList).
 ///
 /// - Response: `DirectoryMarks` (96), then the `Rooms` list.
-#[request(146, Reads)]
+#[request(146, Reads, response = RoomList, also = DirectoryMarks)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ListAllRooms {}

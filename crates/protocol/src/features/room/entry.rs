@@ -4,11 +4,12 @@ use chatty_derive::{request, update};
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::AccountId;
+use crate::wire::session::RoomOpened;
 
 /// Joins a room, creating it if necessary. Answered like [`Open`](crate::features::Open).
 ///
 /// - Response: `RoomOpened`. An `Open` is a join without a key.
-#[request(84, Changes)]
+#[request(84, Changes, response = RoomOpened)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinRoom {
     /// The room's name.
@@ -48,7 +49,7 @@ pub struct UserInvited {
 /// Asks which rooms the requester is invited to. Answered by [`InvitedRooms`], then done.
 ///
 /// - Response: `InvitedRooms` (53), with up to 200 rooms that moderators have invited the user to, then `Done`.
-#[request(86, Reads)]
+#[request(86, Reads, response = InvitedRooms)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListInvitedRooms;
 

@@ -7,7 +7,7 @@ use crate::types::id::{AccountId, ClusterId, RoomId};
 
 /// Requests the first conversation after this one that the user can both find and read. Answered by
 /// at least one [`ExportStep`], then `Done`.
-#[request(73, Reads)]
+#[request(73, Reads, response = ExportStep)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct NextExportStep {

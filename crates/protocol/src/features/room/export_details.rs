@@ -8,7 +8,12 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::message::MessageRef;
 
 /// Requests the [`ExportDetails`] of a room that the user can read. `Done` follows them.
-#[request(173, Reads)]
+#[request(
+    173,
+    Reads,
+    response = ExportDetails,
+    matches = |request, details| details.room == request.room
+)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GetExportDetails {

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::features::user_ref::UserRef;
 use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::RoomOpened;
 
 /// The maximum number of initial members besides the creator. More can be admitted later.
 pub const GROUP_MAX: usize = 30;
@@ -12,7 +13,7 @@ pub const GROUP_MAX: usize = 30;
 /// Creates a group and responds by opening it for the requester. All users become members
 /// immediately. If the requester already created one with the same name and members, that one is
 /// opened.
-#[request(22, Changes)]
+#[request(22, Changes, response = RoomOpened)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateGroup {
     /// Its name, or `None` to derive one from its members' names.
@@ -23,7 +24,7 @@ pub struct CreateGroup {
 
 /// Opens the group conversation of the requester and these users, and starts it if necessary. Its members are equals and
 /// never change. Until all servers have version 0.4.0, it creates a private room, as [`CreateGroup`] does.
-#[request(175, Changes)]
+#[request(175, Changes, response = RoomOpened)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct OpenGroupConversation {

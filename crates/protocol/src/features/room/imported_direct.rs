@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::features::timeline::read_messages::Selection;
 use crate::types::id::{AccountId, RoomId};
+use crate::wire::session::Page;
 
 /// How to present a room that was imported as a direct conversation. It precedes the room in the conversation list.
 #[update(112)]
@@ -40,7 +41,7 @@ pub enum DirectState {
 
 /// Requests direct messages together with their imported history. Answered by a page, in which each message has its own
 /// room.
-#[request(170, Reads)]
+#[request(170, Reads, response = Page)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ReadDirectHistory {

@@ -70,7 +70,7 @@ pub struct ModeChanged {
 ///
 /// - Response: `RoomModes` (51), then `Done`. A user who can't read the room gets no topic, masks or voiced
 ///   members, and `*` for the key.
-#[request(83, Reads)]
+#[request(83, Reads, response = RoomModes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetRoomModes(pub String);
 

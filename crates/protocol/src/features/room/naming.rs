@@ -4,6 +4,7 @@ use chatty_derive::request;
 use serde::{Deserialize, Serialize};
 
 use crate::types::id::RoomId;
+use crate::wire::session::RoomList;
 
 /// The maximum number of names that a room can ever have besides its original one.
 pub const NAMES_MAX: usize = 64;
@@ -38,7 +39,7 @@ pub struct MakeRoom {
 
 /// Looks up a room by name. Answered by a [`RoomList`](crate::wire::session::RoomList) with one
 /// entry.
-#[request(27, Reads)]
+#[request(27, Reads, response = RoomList)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FindRoom {
     /// The name, in any spelling.

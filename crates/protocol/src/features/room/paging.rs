@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::webhooks::CreateWebhook;
 use crate::features::account::ntfy::NtfyStatus;
+use crate::features::room::webhooks::CreatedWebhook;
 use crate::types::alert::Report;
 pub use crate::types::alert::{FALLBACK_MINUTES, Fallback};
 use crate::types::id::RoomId;
@@ -17,7 +18,12 @@ pub const ALERTS_PER_REQUEST_MAX: usize = 64;
 /// Creates a webhook that pages a user group. It needs format 7 on every server.
 ///
 /// - Response: `CreatedWebhook` (41), then `Done`. A retry returns the same URLs.
-#[request(237, Changes)]
+#[request(
+    237,
+    Changes,
+    response = CreatedWebhook,
+    matches = |request, created| request.webhook.describes(created)
+)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CreatePagingWebhook {
@@ -77,7 +83,7 @@ pub struct SetFallback {
 /// Asks who would be paged now.
 ///
 /// - Response: `PagingStatus` (156), then `Done`.
-#[request(241, Reads)]
+#[request(241, Reads, response = PagingStatus)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct GetPaging {}

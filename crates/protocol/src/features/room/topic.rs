@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::event::Body;
 use crate::types::id::{RequestId, RoomId};
-use crate::wire::session::Line;
+use crate::wire::session::{Line, Page};
 
 /// Asks for (`None`) or sets the topic. Answered by [`TopicIs`](crate::wire::session::TopicIs).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -20,7 +20,7 @@ pub struct Topic {
 
 /// Requests the event that set a room's topic, which alone records who set it and when. Answered by
 /// a page: see [`Self::read`].
-#[request(29, Reads)]
+#[request(29, Reads, response = Page)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TopicLine {
     /// The room.

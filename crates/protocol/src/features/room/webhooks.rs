@@ -21,7 +21,7 @@ pub const WEBHOOKS_PER_ROOM_MAX: usize = 50;
 /// Creates a webhook. Answered by [`CreatedWebhook`], then `Done`.
 ///
 /// - Response: `CreatedWebhook` (41), then `Done`. A retry returns the same URLs.
-#[request(64, Changes)]
+#[request(64, Changes, response = CreatedWebhook, matches = Self::describes)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CreateWebhook {
@@ -34,7 +34,7 @@ pub struct CreateWebhook {
 /// Requests a room's webhooks. Answered by [`WebhookList`], then `Done`.
 ///
 /// - Response: `WebhookList` (42), then `Done`.
-#[request(65, Reads)]
+#[request(65, Reads, response = WebhookList, matches = |request, list| list.room == request.room)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ListWebhooks {
@@ -98,6 +98,11 @@ pub struct WebhookList {
 }
 
 impl CreateWebhook {
+    /// Whether this is the webhook that it asks for.
+    pub(crate) fn describes(&self, created: &CreatedWebhook) -> bool {
+        created.room == self.room && created.info.name == self.name_or_default()
+    }
+
     /// The name that the webhook gets.
     pub fn name_or_default(&self) -> &str {
         if self.name.is_empty() { DEFAULT_NAME } else { &self.name }

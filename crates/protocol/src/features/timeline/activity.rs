@@ -90,7 +90,7 @@ pub struct MarkedUnread {
 /// Lists items with their text, newest first. Answered by [`ActivityPage`], and then `Done`.
 ///
 /// - Response: `ActivityPage` (70), then `Done`.
-#[request(120, Reads)]
+#[request(120, Reads, response = ActivityPage, matches = |request, page| page.id == request.id)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ListActivity {
@@ -150,7 +150,7 @@ impl ActivityItem {
 /// Describes up to [`ITEMS_MAX`] threads. Answered by [`ThreadSummaries`], and then `Done`.
 ///
 /// - Response: `ThreadSummaries` (71), then `Done`.
-#[request(121, Reads)]
+#[request(121, Reads, response = ThreadSummaries)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GetThreads {

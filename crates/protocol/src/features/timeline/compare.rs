@@ -37,7 +37,7 @@ pub struct MessageRange {
 /// Asks which ranges of cached messages differ from the server's. One that the user can't read counts as changed.
 ///
 /// - Response: `ChangedRanges` (159), then `Done`.
-#[request(245, Reads)]
+#[request(245, Reads, response = ChangedRanges)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CompareMessages {

@@ -12,7 +12,7 @@ pub const FILES_PER_PAGE: usize = 30;
 /// Requests a page of a conversation's files. Answered by [`FileList`], and then `Done`.
 ///
 /// - Response: `FileList` (95), which names up to 30 messages for `ReadMessages`, then `Done`.
-#[request(145, Reads)]
+#[request(145, Reads, response = FileList)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ListFiles {

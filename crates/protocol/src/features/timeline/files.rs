@@ -54,7 +54,7 @@ pub struct CheckUpload {
 /// [`FileTickets`].
 ///
 /// - Response: Update 34 with a ticket and a state for each, then `Done`.
-#[request(55, Reads)]
+#[request(55, Reads, response = FileTickets, matches = Self::asks_for)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GetFileTickets {
@@ -96,4 +96,11 @@ pub struct FileAccess {
 pub struct FileSetting {
     /// Whether the size is 0.
     pub is_off: bool,
+}
+
+impl GetFileTickets {
+    fn asks_for(&self, tickets: &FileTickets) -> bool {
+        tickets.room == self.room
+            && tickets.files.iter().any(|file| self.messages.contains(&file.message))
+    }
 }

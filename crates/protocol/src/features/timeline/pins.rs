@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::message::MessageRef;
+use crate::wire::session::Page;
 
 /// The maximum number of messages pinned in a room at once. All of them fit in the one page that
 /// users see on arrival.
@@ -34,7 +35,7 @@ pub enum Place {
 }
 
 /// Requests a room's pinned messages. Answered by a page.
-#[request(2, Reads)]
+#[request(2, Reads, response = Page)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListPins {
     /// The room.

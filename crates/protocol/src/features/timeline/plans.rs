@@ -28,7 +28,14 @@ pub const CONFIRMATION_PAUSES_MS: [u64; 4] = [0, 50, 250, 700];
 /// Has the servers send a message later. To change it, cancel it and schedule another.
 ///
 /// - Response: `MessageScheduled` (127), then `Done`.
-#[request(195, Changes, follows_messages)]
+#[request(
+    195,
+    Changes,
+    follows_messages,
+    response = MessageScheduled,
+    also = AccessEnd,
+    matches = |request, scheduled| scheduled.message.mid.unix_ms() == request.at_ms
+)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ScheduleMessage {
@@ -113,7 +120,7 @@ impl AccessEnd {
 /// learn whether it has been confirmed since.
 ///
 /// - Response: `Cancellation` (128), then `Done`.
-#[request(196, Changes)]
+#[request(196, Changes, response = Cancellation)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct CancelScheduled {
@@ -148,7 +155,7 @@ pub struct SetReminder {
 /// Lists the requester's plans.
 ///
 /// - Response: `Plans` (129), then `Done`.
-#[request(198, Reads)]
+#[request(198, Reads, response = Plans, also = AccessEnd)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ListPlans {}

@@ -37,7 +37,7 @@ pub struct ClosePoll {
 /// Lists who chose each option. A message itself names only the first ten.
 ///
 /// - Response: `Voters` (131), then `Done`.
-#[request(201, Reads)]
+#[request(201, Reads, response = Voters)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ListVoters {

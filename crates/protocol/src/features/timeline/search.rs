@@ -16,7 +16,7 @@ pub const HITS_MAX: u32 = 50;
 /// Finds messages, newest first. Answered by [`SearchResults`], and then `Done`.
 ///
 /// - Response: Update 33, then `Done`.
-#[request(51, Reads)]
+#[request(51, Reads, response = SearchResults, matches = |search, results| results.id == search.id)]
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Search {

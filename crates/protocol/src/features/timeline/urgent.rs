@@ -58,7 +58,7 @@ impl SendMessage {
 /// Asks which sites don't have a message yet. Answered by [`MissingSites`], and then `Done`.
 ///
 /// - Response: `MissingSites` (72), then `Done`.
-#[request(126, Reads)]
+#[request(126, Reads, response = MissingSites)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct GetMissingSites {

@@ -29,11 +29,11 @@ fn equal_digest_replaces_full_vector() {
     world.link(2);
     assert_eq!(world.flush(), ["to s2: digest"]);
     assert_eq!(world.broadcast.links_announced(), 0);
-    assert_eq!(world.broadcast.on_disk_of(&slot(2), log(2)), 0);
+    assert_eq!(world.broadcast.on_disk_of(&nth_name(2), log(2)), 0);
     world.frame(2, digest(&[(1, 1), (2, 4)]));
     assert_eq!(world.flush(), ["to s2: digest"], "it hears so, once");
     assert!(world.broadcast.has_announced(link(2)));
-    assert_eq!(world.broadcast.on_disk_of(&slot(2), log(2)), 4);
+    assert_eq!(world.broadcast.on_disk_of(&nth_name(2), log(2)), 4);
     world.frame(2, digest(&[(1, 1), (2, 4)]));
     assert_eq!(world.flush(), NOTHING);
     world.frame(2, digest(&[(1, 1), (2, 5)]));
@@ -50,7 +50,7 @@ fn digest_matching_older_request_counts_for_that_state() {
     world.frame(2, digest(&[(2, 1)]));
     let sent = world.flush();
     assert!(!sent.iter().any(|line| line.contains("vector")), "{sent:?}");
-    assert_eq!(world.broadcast.on_disk_of(&slot(2), log(2)), 1);
+    assert_eq!(world.broadcast.on_disk_of(&nth_name(2), log(2)), 1);
     // It counts once.
     world.frame(2, digest(&[(2, 1)]));
     assert_eq!(world.flush(), ["to s2: vector s2 2"]);
@@ -77,5 +77,5 @@ fn equal_digest_does_not_report_rollback() {
     });
     assert!(sent.is_some_and(|sent| sent != hash), "another hash brings its whole vector");
     assert!(!world.broadcast.has_announced(link(2)));
-    assert_eq!(world.broadcast.on_disk_of(&slot(2), log(2)), 2);
+    assert_eq!(world.broadcast.on_disk_of(&nth_name(2), log(2)), 2);
 }

@@ -282,7 +282,7 @@ fn pending_digest_can_be_forgotten() {
 fn disk_counts_are_forgotten_where_still_held() {
     let mut world = flooded();
     take(&mut world, &[(2, events(2, 1, 2, 0)), (2, have(&[(2, 2)])), (3, have(&[(2, 1)]))]);
-    let counted = |world: &World| [2, 3].map(|n| world.broadcast.on_disk_of(&slot(n), log(2)));
+    let counted = |world: &World| [2, 3].map(|n| world.broadcast.on_disk_of(&nth_name(n), log(2)));
     assert_eq!(counted(&world), [2, 1]);
     let server = peer(2).server;
     world.broadcast.forget_counted(server, |_, upto| upto < 2);

@@ -119,10 +119,7 @@ pub(crate) fn new_id(context: &RequestContext<'_>) -> ApiTokenId {
 impl FeatureHandler for CreateApiToken {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Nothing, Audit::One(&[AuditAction::TokenCreated]));
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "token name", text: &self.name, max: NAME_BYTES_MAX }]
@@ -172,16 +169,12 @@ impl FeatureHandler for CreateApiToken {
 
 impl FeatureHandler for ListApiTokens {
     const ACCESS: Access<Self> = Access::new(Scopes::FULL, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let mut tokens: Vec<ApiToken> = active(context.state(), context.account()).collect();
         tokens.sort_by_key(|token| (std::cmp::Reverse(token.created_ms), token.id));
-        context.answer(ApiTokenList::new(tokens).to_item());
-        context.done();
+        context.respond::<Self>(&ApiTokenList::new(tokens));
         Ok(())
     }
 }
@@ -189,10 +182,7 @@ impl FeatureHandler for ListApiTokens {
 impl FeatureHandler for RevokeApiToken {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Nothing, Audit::One(&[AuditAction::TokenRevoked]));
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = context.account();

@@ -36,10 +36,7 @@ fn new_password(context: &RequestContext<'_>, login: LoginClaims) -> Secret {
 impl FeatureHandler for CreateAppPassword {
     const ACCESS: Access<Self> =
         Access::new(Scopes::LOGIN, Needs::Nothing, Audit::One(&[AuditAction::AppPasswordCreated]));
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![device_text(&self.name)]

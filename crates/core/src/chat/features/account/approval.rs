@@ -87,10 +87,7 @@ fn waiting_device(context: &RequestContext<'_>, code: &str) -> Result<(DeviceId,
 
 impl FeatureHandler for AwaitApproval {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![device_text(&self.device)]
@@ -124,15 +121,11 @@ impl FeatureHandler for AwaitApproval {
 
 impl FeatureHandler for FindApproval {
     const ACCESS: Access<Self> = Access::new(Scopes::FULL, Needs::Secret, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (_, name) = waiting_device(context, &self.code)?;
-        context.answer(WaitingDevice::new(name).to_item());
-        context.done();
+        context.respond::<Self>(&WaitingDevice::new(name));
         Ok(())
     }
 }
@@ -140,10 +133,7 @@ impl FeatureHandler for FindApproval {
 impl FeatureHandler for ApproveDevice {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Secret, Audit::One(&[AuditAction::DeviceApproved]));
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let login = context.login().unwrap_or(Generation::default().claims(GUEST_DEVICE));

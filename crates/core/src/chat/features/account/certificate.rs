@@ -29,10 +29,7 @@ impl FeatureHandler for AddCertificate {
         Needs::Nothing,
         Audit::One(&[AuditAction::CertificateAdded]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = context.account();
@@ -73,6 +70,6 @@ pub(crate) fn log_in(
     let device = certificate.device();
     state.login_candidates(name).into_iter().find_map(|account| {
         let claims = state.claims_of(account, device)?;
-        Some(logged_in(node, account, claims, DeviceScope::Limited))
+        Some(logged_in(node, account, claims, DeviceScope::App))
     })
 }

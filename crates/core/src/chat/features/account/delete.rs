@@ -36,10 +36,7 @@ impl FeatureHandler for DeleteAccount {
         Needs::Rule("The owner, except for one's own", authorize_deletion),
         Audit::One(&[AuditAction::AccountDeleted, AuditAction::AccountErased]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let state = context.state();

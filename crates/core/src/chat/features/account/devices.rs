@@ -25,10 +25,7 @@ use crate::wire::session::{ErrorReason, Item};
 
 impl FeatureHandler for ListDevices {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -87,7 +84,7 @@ fn authorize_revocation(
 ) -> Result<(), Refusal> {
     let state = context.state();
     let account = context.account();
-    let is_certificate = state.device_scope(account, request.device) == DeviceScope::Limited
+    let is_certificate = state.device_scope(account, request.device) == DeviceScope::App
         && state
             .device(account, request.device)
             .is_some_and(|(_, device)| device.name.starts_with(DEVICE_PREFIX));
@@ -100,10 +97,7 @@ impl FeatureHandler for RevokeDevice {
         Needs::Rule("A full login, except for a certificate", authorize_revocation),
         Audit::One(&[AuditAction::DeviceRevoked, AuditAction::AppPasswordRevoked]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.device() == Some(self.device) {

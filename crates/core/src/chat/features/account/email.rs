@@ -195,10 +195,7 @@ fn link_ended() -> Refusal {
 impl FeatureHandler for SetEmail {
     const ACCESS: Access<Self> =
         Access::new(Scopes::LOGIN, Needs::Secret, Audit::One(&[AuditAction::EmailChanged]));
-
-    fn cost(&self) -> u64 {
-        2 * cost::WRITE
-    }
+    const COST: u64 = 2 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let address = address_text(self.address.as_deref().unwrap_or_default());
@@ -211,8 +208,12 @@ impl FeatureHandler for SetEmail {
         let account = context.account();
         let login = context.require_login()?;
         let address = self.address.as_deref().map(parse_address).transpose()?;
-        let hashes: Vec<_> =
-            context.state().password(account).map(|password| password.hash.to_string()).collect();
+        let hashes: Vec<_> = context
+            .state()
+            .password(account)
+            .map(|password| password.hash.to_string())
+            .into_iter()
+            .collect();
         let work = PasswordWork::Check { given: self.password.clone(), hashes };
         if context.check_password(work)? != PasswordCheck::Correct {
             return Ok(());
@@ -241,10 +242,7 @@ impl FeatureHandler for SetEmail {
 
 impl FeatureHandler for SetEmailPreferences {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![language_text(&self.preferences.language)]
@@ -261,10 +259,7 @@ impl FeatureHandler for SetEmailPreferences {
 impl FeatureHandler for ConfirmEmail {
     const ACCESS: Access<Self> =
         Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::One(&[AuditAction::EmailChanged]));
-
-    fn cost(&self) -> u64 {
-        2 * cost::WRITE
-    }
+    const COST: u64 = 2 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![link_text(&self.secret)]
@@ -292,10 +287,7 @@ impl FeatureHandler for ConfirmEmail {
 
 impl FeatureHandler for UnsubscribeEmail {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![link_text(&self.secret)]
@@ -321,10 +313,7 @@ impl FeatureHandler for UnsubscribeEmail {
 impl FeatureHandler for GetEmailAddresses {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Rank(ChatRank::Administrator), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         require_email(context)?;
@@ -332,8 +321,7 @@ impl FeatureHandler for GetEmailAddresses {
         let addresses = accounts.filter_map(|account| {
             Some((*account, confirmed_address(context.state(), *account)?.address))
         });
-        context.answer(EmailAddresses::new(addresses.collect()).to_item());
-        context.done();
+        context.respond::<Self>(&EmailAddresses::new(addresses.collect()));
         Ok(())
     }
 }

@@ -20,10 +20,7 @@ const SENT_MAX: usize = 4 * FAVOURITES_MAX;
 
 impl FeatureHandler for SetFavourite {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { room, is_favourite, .. } = *self;

@@ -13,10 +13,7 @@ use crate::wire::session::TOPIC_BYTES_MAX;
 
 impl FeatureHandler for StartGateway {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![real_name_text(&self.profile), device_text(&self.device)]
@@ -30,10 +27,7 @@ impl FeatureHandler for StartGateway {
 
 impl FeatureHandler for Synchronize {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.synchronize()
@@ -42,10 +36,7 @@ impl FeatureHandler for Synchronize {
 
 impl FeatureHandler for Quit {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "reason", text: &self.0, max: TOPIC_BYTES_MAX }]

@@ -17,10 +17,7 @@ pub use with_code::{LoginChange, LoginWithCode};
 
 impl FeatureHandler for Login {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name), password_text(&self.password), device_text(&self.device)]

@@ -14,10 +14,7 @@ use crate::wire::session::{ErrorReason, validate_nick};
 
 impl FeatureHandler for Nick {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.nick)]

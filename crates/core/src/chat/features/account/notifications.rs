@@ -63,10 +63,7 @@ fn check_preferences(preferences: &NotificationPreferences) -> Result<(), Refusa
 
 impl FeatureHandler for SetNotificationPreferences {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let text = &self.preferences.time_zone.name;

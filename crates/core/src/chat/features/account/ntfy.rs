@@ -91,10 +91,7 @@ fn check(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
 
 impl FeatureHandler for SetNtfy {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let Some(ntfy) = &self.ntfy else { return Vec::new() };
@@ -122,10 +119,7 @@ impl FeatureHandler for SetNtfy {
 
 impl FeatureHandler for TestPage {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        5 * cost::WRITE
-    }
+    const COST: u64 = 5 * cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let missing = text!("ntfy-not-set-up", "you have no working ntfy topic; set one up first");

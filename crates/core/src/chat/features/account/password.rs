@@ -20,10 +20,7 @@ impl FeatureHandler for ChangePassword {
         }),
         Audit::One(&[AuditAction::PasswordSet]),
     );
-
-    fn cost(&self) -> u64 {
-        2 * cost::WRITE
-    }
+    const COST: u64 = 2 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![password_text(&self.old), password_text(&self.new)]

@@ -26,27 +26,20 @@ use crate::wire::session::{ErrorReason, Item};
 
 impl FeatureHandler for GetCursor {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_gateway()?;
         let busy = || (ErrorReason::Busy, "read the pending messages first".into());
         let cursor = context.delivered_cursor().ok_or_else(busy)?;
-        context.answer(Cursor(cursor).to_item());
-        context.done();
+        context.respond::<Self>(&Cursor(cursor));
         Ok(())
     }
 }
 
 impl FeatureHandler for SaveCursor {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.device)]
@@ -68,10 +61,7 @@ impl FeatureHandler for SaveCursor {
 
 impl FeatureHandler for ReadTime {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         *self == Self::List

@@ -170,10 +170,7 @@ impl FeatureHandler for ProviderLogin {
             AuditAction::AdministratorGroupLeft,
         ]),
     );
-
-    fn cost(&self) -> u64 {
-        4 * cost::WRITE
-    }
+    const COST: u64 = 4 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![device_text(&self.device)]
@@ -210,10 +207,7 @@ impl FeatureHandler for UnlinkProvider {
         Needs::Rank(ChatRank::Owner),
         Audit::One(&[AuditAction::ProviderUnlinked]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn written_for(&self) -> Option<AccountId> {
         Some(self.account)

@@ -116,15 +116,11 @@ pub(super) fn turned_off() -> Refusal {
 
 impl FeatureHandler for GetPushKey {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let key = context.pushes().settings.as_ref().ok_or_else(turned_off)?.public_key.clone();
-        context.answer(PushKey::new(key).to_item());
-        context.done();
+        context.respond::<Self>(&PushKey::new(key));
         Ok(())
     }
 }
@@ -135,10 +131,7 @@ const fn endpoint_text(text: &str) -> TextField<'_> {
 
 impl FeatureHandler for SubscribePush {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![endpoint_text(&self.subscription.endpoint)]
@@ -174,10 +167,7 @@ impl FeatureHandler for SubscribePush {
 
 impl FeatureHandler for UnsubscribePush {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![endpoint_text(&self.endpoint)]
@@ -205,10 +195,7 @@ impl FeatureHandler for UnsubscribePush {
 
 impl FeatureHandler for TestPush {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        5 * cost::WRITE
-    }
+    const COST: u64 = 5 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![endpoint_text(&self.0)]
@@ -262,10 +249,7 @@ impl FeatureHandler for SetNotifyAll {
         Needs::Rule("Can read the room, to turn it on", authorize_notify_all),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let is_on = self.to == Switch::On;

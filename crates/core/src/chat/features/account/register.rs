@@ -24,10 +24,7 @@ impl FeatureHandler for RegisterAccount {
         }),
         Audit::One(&[AuditAction::PasswordSet]),
     );
-
-    fn cost(&self) -> u64 {
-        4 * cost::WRITE
-    }
+    const COST: u64 = 4 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name), password_text(&self.password), device_text(&self.device)]

@@ -252,10 +252,7 @@ impl FeatureHandler for MakeResetLink {
         Needs::Rank(ChatRank::Owner),
         Audit::One(&[AuditAction::ResetLinkCreated]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         // Otherwise an unattended session would be enough to take the owner's account.
@@ -412,10 +409,7 @@ fn completed_login(
 impl FeatureHandler for ResetPassword {
     const ACCESS: Access<Self> =
         Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::One(&[AuditAction::PasswordReset]));
-
-    fn cost(&self) -> u64 {
-        4 * cost::WRITE
-    }
+    const COST: u64 = 4 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let link = TextField { what: "link", text: self.secret.reveal(), max: SECRET_CHARS_MAX };

@@ -49,10 +49,7 @@ fn check_setting(setting: &Setting) -> Result<(), Refusal> {
 
 impl FeatureHandler for ChangeSetting {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         match &self.what {

@@ -50,10 +50,7 @@ fn account_info(context: &RequestContext<'_>, account: AccountId) -> AccountInfo
 impl FeatureHandler for ListAccounts {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Rank(ChatRank::Administrator), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.query)]

@@ -27,10 +27,7 @@ impl FeatureHandler for SetAdministrator {
         Needs::Rank(ChatRank::Owner),
         Audit::One(&[AuditAction::AdministratorAdded, AuditAction::AdministratorRemoved]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { account, is_administrator, .. } = *self;

@@ -27,10 +27,7 @@ impl FeatureHandler for Appoint {
             AuditAction::ModeratorAdded,
         ]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.state().nick(self.account).is_none() {

@@ -82,10 +82,7 @@ fn bounded(count: usize) -> u32 {
 impl FeatureHandler for GetCensus {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Rank(ChatRank::Administrator), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -103,12 +100,11 @@ impl FeatureHandler for GetCensus {
         match *self {
             Self::People(after) => {
                 let seen = &*context;
-                let accounts = seen.rooms().accounts_after(after).take(LIST_ENTRIES_MAX);
+                let accounts = seen.state().accounts_after(after).take(LIST_ENTRIES_MAX);
                 let users: Vec<Resident> =
                     accounts.map(|account| user_entry(seen, account)).collect();
                 let reasons = users.iter().filter_map(|user| removal(seen, user.account));
-                let codes: Vec<Item> =
-                    reasons.filter_map(|text| seen.chat.text_code(seen.id, &text)).collect();
+                let codes: Vec<Item> = reasons.filter_map(|text| seen.text_code(&text)).collect();
                 codes.into_iter().for_each(|code| context.answer(code));
                 context.answer_list(users, |users, _| page_item(users, Vec::new()));
             }

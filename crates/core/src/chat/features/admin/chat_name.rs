@@ -59,10 +59,7 @@ impl FeatureHandler for SetChatName {
         Needs::Rank(ChatRank::Administrator),
         Audit::One(&[AuditAction::ChatRenamed]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name)]
@@ -78,14 +75,10 @@ impl FeatureHandler for SetChatName {
 
 impl FeatureHandler for GetChatInfo {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.answer(chat_info(context.state(), context.account()).to_item());
-        context.done();
+        context.respond::<Self>(&chat_info(context.state(), context.account()));
         Ok(())
     }
 }

@@ -76,10 +76,7 @@ pub(crate) fn erasure_query(
 impl FeatureHandler for ListClusterSettings {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Rank(ChatRank::Administrator), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let values = context.settings();
@@ -98,8 +95,7 @@ impl FeatureHandler for ListClusterSettings {
             )
         };
         let list = ClusterSettingList::new(ALL.iter().filter_map(describe).collect());
-        context.answer(list.to_item());
-        context.done();
+        context.respond::<Self>(&list);
         Ok(())
     }
 }
@@ -122,10 +118,7 @@ impl FeatureHandler for SetClusterSetting {
         ),
         Audit::One(&[AuditAction::SettingChanged, AuditAction::SettingReset]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.key), TextField::name(self.value.as_deref().unwrap_or_default())]

@@ -104,10 +104,7 @@ impl FeatureHandler for InviteExternal {
         }),
         Audit::One(&[AuditAction::ExternalInvitationCreated]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_possible(context)?;
@@ -134,10 +131,7 @@ impl FeatureHandler for SetExternal {
         Needs::Rank(ChatRank::Administrator),
         Audit::One(&[AuditAction::MadeExternal, AuditAction::MadeFullMember]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { account, external, .. } = *self;

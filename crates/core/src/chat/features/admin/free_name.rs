@@ -23,10 +23,7 @@ impl FeatureHandler for FreeName {
         Needs::Rank(ChatRank::Owner),
         Audit::One(&[AuditAction::NameReleased]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn written_for(&self) -> Option<AccountId> {
         Some(self.account)

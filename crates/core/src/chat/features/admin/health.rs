@@ -15,10 +15,7 @@ pub(crate) fn health_report(chat: &Chat) -> HealthReport {
 impl FeatureHandler for GetHealth {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT.and(Scope::Anonymous), Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -29,8 +26,7 @@ impl FeatureHandler for GetHealth {
         if !warnings.is_empty() {
             context.answer(HealthWarnings::new(warnings).to_item());
         }
-        context.answer(HealthReport::new(context.problems()).to_item());
-        context.done();
+        context.respond::<Self>(&HealthReport::new(context.problems()));
         Ok(())
     }
 }

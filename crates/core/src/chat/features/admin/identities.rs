@@ -68,10 +68,7 @@ impl ListEntry for ImportedIdentity {
 impl FeatureHandler for ListIdentities {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Rank(ChatRank::Owner), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -106,10 +103,7 @@ impl FeatureHandler for AssignIdentity {
         Needs::Rank(ChatRank::Owner),
         Audit::One(&[AuditAction::IdentityAssigned, AuditAction::IdentityUnassigned]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let state = context.state();

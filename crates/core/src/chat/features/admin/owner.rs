@@ -75,10 +75,7 @@ impl FeatureHandler for ClaimOwnership {
         }),
         Audit::One(&[AuditAction::OwnershipClaimed]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "link", text: self.secret.reveal(), max: SECRET_BYTES_MAX }]

@@ -11,10 +11,7 @@ use crate::wire::session::Item;
 impl FeatureHandler for GetRoster {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT.and(Scope::Anonymous), Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -30,8 +27,7 @@ impl FeatureHandler for GetRoster {
             serving: members.serving().cloned().collect(),
         }
         .build();
-        context.answer(roster.to_item());
-        context.done();
+        context.respond::<Self>(&roster);
         Ok(())
     }
 }

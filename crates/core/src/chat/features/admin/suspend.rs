@@ -60,10 +60,7 @@ impl FeatureHandler for Suspend {
         Needs::Rank(ChatRank::Administrator),
         Audit::One(&[AuditAction::UserSuspended, AuditAction::SuspensionLifted]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "reason", text: &self.reason, max: TOPIC_BYTES_MAX }]

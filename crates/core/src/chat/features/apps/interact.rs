@@ -181,10 +181,7 @@ impl FeatureHandler for UseCommand {
         }),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let command = TextField { what: "command", text: &self.command, max: COMMAND_BYTES_MAX };
@@ -262,10 +259,7 @@ impl FeatureHandler for ClickButton {
         }),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (app, room) = app_and_room(&self.source);
@@ -300,10 +294,7 @@ impl FeatureHandler for ReplyPrivately {
         }),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "text", text: &self.text, max: TEXT_BYTES_MAX }]
@@ -332,10 +323,7 @@ impl FeatureHandler for ReplyPrivately {
 
 impl FeatureHandler for AcknowledgeInteraction {
     const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         send(context, self.user, &Delivery::Handled(InteractionHandled::new(self.id)));

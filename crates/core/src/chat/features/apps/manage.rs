@@ -115,10 +115,7 @@ impl FeatureHandler for CreateApp {
         Needs::Rank(ChatRank::Administrator),
         Audit::One(&[AuditAction::AppCreated]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn has_bounded_list(&self) -> bool {
         true
@@ -171,10 +168,7 @@ impl FeatureHandler for ChangeApp {
         Needs::Rule(RESPONSIBLE, |request, context| require_responsible(request.app, context)),
         Audit::One(&[AuditAction::AppChanged]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn has_bounded_list(&self) -> bool {
         true
@@ -202,10 +196,7 @@ impl FeatureHandler for ReplaceAppTokens {
         Needs::Rule(RESPONSIBLE, |request, context| require_responsible(request.app, context)),
         Audit::One(&[AuditAction::AppTokensReplaced]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let app = self.app;
@@ -239,10 +230,7 @@ impl FeatureHandler for RemoveApp {
         Needs::Rank(ChatRank::Administrator),
         Audit::One(&[AuditAction::AppRemoved]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         require(context.state(), self.app)?;
@@ -259,10 +247,7 @@ impl FeatureHandler for RemoveApp {
 
 impl FeatureHandler for ListApps {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -284,8 +269,7 @@ impl FeatureHandler for ListApps {
         let surfaces =
             |info: &AppInfo| Some((info.app, context.state().app(info.app)?.1.surfaces?));
         list.surfaces = list.apps.iter().filter_map(surfaces).collect();
-        context.answer(list.to_item());
-        context.done();
+        context.respond::<Self>(&list);
         Ok(())
     }
 }

@@ -30,10 +30,7 @@ impl FeatureHandler for SendAsApp {
         Needs::Permit(Permission::Say),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        1
-    }
+    const COST: u64 = 1;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         message_texts(&self.to, &self.text)
@@ -58,10 +55,7 @@ impl FeatureHandler for EditAsApp {
         }),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "text", text: &self.text, max: TEXT_BYTES_MAX }]
@@ -80,10 +74,7 @@ impl FeatureHandler for EditAsApp {
 
 impl FeatureHandler for SaveAppSocket {
     const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "state", text: &self.socket.cursor, max: STATE_BYTES_MAX }]
@@ -102,10 +93,7 @@ impl FeatureHandler for SaveAppSocket {
 impl FeatureHandler for NoteAppRefusal {
     const ACCESS: Access<Self> =
         Access::new(Scopes::BOT.and(Scope::PostingBot), Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "state", text: &self.text, max: STATE_BYTES_MAX }]

@@ -15,10 +15,7 @@ use crate::types::message::MessageRef;
 
 impl FeatureHandler for CreateAppRoom {
     const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        4 * cost::WRITE
-    }
+    const COST: u64 = 4 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name)]
@@ -107,10 +104,7 @@ impl FeatureHandler for ChangeAppRoom {
         Needs::Rule("Has created the room, which its responsible user moderates", require_creator),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        2 * cost::WRITE
-    }
+    const COST: u64 = 2 * cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = self.room;

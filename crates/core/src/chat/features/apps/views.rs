@@ -40,10 +40,7 @@ impl FeatureHandler for ShowView {
         }),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn has_bounded_list(&self) -> bool {
         true
@@ -112,10 +109,7 @@ impl FeatureHandler for UseControl {
         }),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_bounded_list(&self) -> bool {
         true
@@ -165,10 +159,7 @@ impl FeatureHandler for UseShortcut {
         }),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let id = |text| TextField { what: "name", text, max: LABEL_BYTES_MAX };
@@ -213,10 +204,7 @@ impl FeatureHandler for UseShortcut {
 
 impl FeatureHandler for AnswerForm {
     const ACCESS: Access<Self> = Access::new(Scopes::BOT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn has_bounded_list(&self) -> bool {
         true
@@ -237,10 +225,7 @@ impl FeatureHandler for SetAppStatus {
         Needs::InConversation(Permission::Say, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "text", text: &self.text, max: LABEL_BYTES_MAX }]

@@ -93,10 +93,7 @@ fn link_text(secret: &Secret) -> Vec<TextField<'_>> {
 impl FeatureHandler for GetIdentityOffer {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT.and(Scope::Anonymous), Needs::Secret, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         link_text(&self.secret)
@@ -117,10 +114,7 @@ impl FeatureHandler for ClaimIdentity {
         Needs::Secret,
         Audit::One(&[AuditAction::IdentityClaimed, AuditAction::IdentityAssigned]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         link_text(&self.secret)

@@ -73,10 +73,7 @@ impl FeatureHandler for EmailInvitation {
         }),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let fixed = [link_text(&self.secret), language_text(&self.language)];
@@ -111,10 +108,7 @@ impl FeatureHandler for EmailInvitation {
 impl FeatureHandler for EmailPersonalInvitations {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Rank(ChatRank::Owner), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![language_text(&self.language)]
@@ -139,8 +133,7 @@ impl FeatureHandler for EmailPersonalInvitations {
             queue(context, to, secret, &self.language);
             emailed.identities.push(identity);
         }
-        context.answer(emailed.to_item());
-        context.done();
+        context.respond::<Self>(&emailed);
         Ok(())
     }
 }

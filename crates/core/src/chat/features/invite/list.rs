@@ -83,15 +83,12 @@ pub(super) fn active(
             && can_manage(context, stored)
             && validator.check(stored.id, InvitationAudience::Accounts).is_ok()
     };
-    StoredInvitation::all(validator.rooms).filter(is_active).collect()
+    StoredInvitation::all(validator.state).filter(is_active).collect()
 }
 
 impl FeatureHandler for ListInvitations {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true

@@ -92,10 +92,7 @@ impl FeatureHandler for InviteIdentities {
         Needs::Rank(ChatRank::Owner),
         Audit::Each(&[AuditAction::PersonalInvitationCreated]),
     );
-
-    fn cost(&self) -> u64 {
-        4 * cost::WRITE
-    }
+    const COST: u64 = 4 * cost::WRITE;
 
     fn has_bounded_list(&self) -> bool {
         self.identities.len() <= INVITEES_MAX

@@ -27,10 +27,7 @@ impl FeatureHandler for RevokeInvitations {
         Needs::Filtered(Permission::LetIn),
         Audit::One(&[AuditAction::InvitationRevoked, AuditAction::AllInvitationsRevoked]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let Self::Link(secret) = self else { return Vec::new() };

@@ -10,10 +10,7 @@ use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for WatchNicks {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         self.0.iter().map(|nick| TextField::name(nick)).collect()

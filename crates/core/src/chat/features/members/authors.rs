@@ -104,10 +104,7 @@ pub(crate) fn find(
 impl FeatureHandler for FindAuthors {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Permit(Permission::Read), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name)]

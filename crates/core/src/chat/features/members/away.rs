@@ -10,10 +10,8 @@ use crate::wire::session::ErrorReason;
 impl FeatureHandler for SetAway {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
 
-    fn cost(&self) -> u64 {
-        // It is broadcast to every server.
-        cost::WRITE
-    }
+    // It is broadcast to every server.
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let reason = |text| TextField { what: "reason", text, max: AWAY_BYTES_MAX };

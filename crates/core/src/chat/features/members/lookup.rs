@@ -37,10 +37,7 @@ impl ListEntry for FoundUser {
 impl FeatureHandler for FindUsers {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Permit(Permission::Read), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         match self {
@@ -166,18 +163,14 @@ fn matching(context: &mut RequestContext<'_>, pattern: &str) -> Found {
 
 impl FeatureHandler for CountUsers {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let mut counts = context.gateway().count_users();
         if context.state().is_external(context.account()) {
             counts = UserCounts { online: 1, invisible: 0, online_peak: 1, rooms: 0, ..counts };
         }
-        context.answer(counts.to_item());
-        context.done();
+        context.respond::<Self>(&counts);
         Ok(())
     }
 }

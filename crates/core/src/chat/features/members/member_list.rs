@@ -20,10 +20,7 @@ use crate::wire::session::ErrorReason;
 impl FeatureHandler for WatchMembers {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Permit(Permission::Read), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true

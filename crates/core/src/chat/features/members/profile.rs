@@ -29,10 +29,8 @@ pub(crate) fn check_profile(profile: &Profile) -> Result<(), Refusal> {
 impl FeatureHandler for SetProfile {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
 
-    fn cost(&self) -> u64 {
-        // It is broadcast to every server.
-        cost::WRITE
-    }
+    // It is broadcast to every server.
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![real_name_text(&self.0)]

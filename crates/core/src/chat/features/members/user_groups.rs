@@ -74,10 +74,7 @@ impl FeatureHandler for SetUserGroup {
         Needs::Rule("Administrator, or one of its editors for its members", authorize_change),
         Audit::One(&[AuditAction::UserGroupChanged]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let users = self.members.iter().chain(&self.editors).flatten();
@@ -144,10 +141,7 @@ impl FeatureHandler for RemoveUserGroup {
         Needs::Rank(ChatRank::Administrator),
         Audit::One(&[AuditAction::UserGroupRemoved]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name)]
@@ -179,10 +173,7 @@ impl FeatureHandler for RemoveUserGroup {
 impl FeatureHandler for ListUserGroups {
     const ACCESS: Access<Self> =
         Access::new(Scopes::API, Needs::Rank(ChatRank::Member), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -206,8 +197,7 @@ impl FeatureHandler for ListUserGroups {
             UserGroup::new(name.into(), named(state.user_group_members(name)), named(editors))
         });
         let groups = UserGroups::new(groups.collect());
-        context.answer(groups.to_item());
-        context.done();
+        context.respond::<Self>(&groups);
         Ok(())
     }
 }

@@ -18,10 +18,7 @@ impl FeatureHandler for Who {
         Needs::Permit(Permission::Read),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.room)]

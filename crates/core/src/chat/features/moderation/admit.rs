@@ -23,10 +23,7 @@ impl FeatureHandler for AdmitUser {
         Needs::InRoom(Permission::LetIn, |request| request.room),
         Audit::One(&[AuditAction::UserAdmitted]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         TextField::user(&self.whom).into_iter().collect()

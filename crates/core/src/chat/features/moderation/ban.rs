@@ -30,10 +30,7 @@ impl FeatureHandler for Ban {
         Needs::InRoom(Permission::Ban, |request| request.room),
         Audit::One(&[AuditAction::UserBanned, AuditAction::BanLifted]),
     );
-
-    fn cost(&self) -> u64 {
-        2 * cost::WRITE
-    }
+    const COST: u64 = 2 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let reason = match &self.sentence {

@@ -24,10 +24,7 @@ impl FeatureHandler for Kick {
         Needs::InNamedRoom(Permission::Kick, |request| &request.room),
         Audit::One(&[AuditAction::UserKicked]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let reason = TextField { what: "reason", text: &self.reason, max: TOPIC_BYTES_MAX };

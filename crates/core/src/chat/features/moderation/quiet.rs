@@ -25,16 +25,12 @@ impl FeatureHandler for GetReadOnly {
         Needs::InRoom(Permission::Quiet, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { room, account } = *self;
         let is_read_only = is_quiet(context.state(), room, account);
-        context.answer(ReadOnlyStatus { room, account, is_read_only }.to_item());
-        context.done();
+        context.respond::<Self>(&ReadOnlyStatus { room, account, is_read_only });
         Ok(())
     }
 }
@@ -45,10 +41,7 @@ impl FeatureHandler for SetReadOnly {
         Needs::InRoom(Permission::Quiet, |request| request.room),
         Audit::One(&[AuditAction::ReadOnlySet, AuditAction::ReadOnlyLifted]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         TextField::user(&self.whom).into_iter().collect()

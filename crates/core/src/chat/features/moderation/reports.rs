@@ -47,15 +47,11 @@ impl FeatureHandler for GetReportRecipients {
         Needs::InConversation(Permission::Read, |request| request.message.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(choices) = find_choices(context, self.message)? else { return Ok(()) };
-        context.answer(ReportRecipients::new(self.message, choices).to_item());
-        context.done();
+        context.respond::<Self>(&ReportRecipients::new(self.message, choices));
         Ok(())
     }
 }
@@ -96,10 +92,7 @@ impl FeatureHandler for ReportMessage {
         Needs::InConversation(Permission::Read, |request| request.message.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "reason", text: &self.reason, max: REASON_BYTES_MAX }]
@@ -214,10 +207,7 @@ fn describe(context: &RequestContext<'_>, report: &OpenReport) -> Option<Report>
 
 impl FeatureHandler for ListReports {
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -241,8 +231,7 @@ impl FeatureHandler for ListReports {
             let returned = ReportReturned::new(message, can_pass_on(context, message));
             context.answer(returned.to_item());
         }
-        context.answer(reports.to_item());
-        context.done();
+        context.respond::<Self>(&reports);
         Ok(())
     }
 }
@@ -250,10 +239,7 @@ impl FeatureHandler for ListReports {
 impl FeatureHandler for CloseReports {
     // It acts only on the requester's own queue.
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !context.is_caught_up() {
@@ -283,10 +269,7 @@ impl FeatureHandler for CloseReports {
 impl FeatureHandler for PassOnReport {
     // It acts only on the requester's own reports.
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let own: Vec<_> = context

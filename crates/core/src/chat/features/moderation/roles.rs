@@ -24,10 +24,7 @@ impl FeatureHandler for Role {
         Needs::InNamedRoom(Permission::Appoint, |request| &request.room),
         Audit::One(&[AuditAction::ModeratorAdded, AuditAction::ModeratorRemoved]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.room), TextField::name(&self.nick)]

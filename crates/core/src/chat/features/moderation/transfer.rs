@@ -26,10 +26,7 @@ impl FeatureHandler for TransferRoom {
         Needs::InRoom(Permission::HandOver, |request| request.room),
         Audit::One(&[AuditAction::RoomTransferred]),
     );
-
-    fn cost(&self) -> u64 {
-        2 * cost::WRITE
-    }
+    const COST: u64 = 2 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         TextField::user(&self.to).into_iter().collect()

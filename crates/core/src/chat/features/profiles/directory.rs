@@ -30,10 +30,7 @@ fn has_word(text: &str, prefix: &str) -> bool {
 
 impl FeatureHandler for SearchPeople {
     const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.query)]

@@ -64,10 +64,7 @@ pub(super) fn emoji_for(state: &ReplicatedState, viewer: AccountId) -> EmojiList
 
 impl FeatureHandler for WatchEmoji {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -75,7 +72,8 @@ impl FeatureHandler for WatchEmoji {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.pay_list(context.state().features(CUSTOM_EMOJI, RoomId::cluster()).count()) {
-            context.people_watchers().watch_emoji(context.id);
+            let session = context.id;
+            context.people_watchers().watch_emoji(session);
             context.answer(emoji_for(context.state(), context.account()).to_item());
             context.done();
         }
@@ -127,10 +125,7 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
 impl FeatureHandler for AddEmoji {
     const ACCESS: Access<Self> =
         Access::new(Scopes::ACCOUNT, Needs::Rank(ChatRank::Member), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name)]
@@ -173,10 +168,7 @@ impl FeatureHandler for RemoveEmoji {
         Needs::Rule("Administrator, except for one's own", authorize_removal),
         Audit::One(&[AuditAction::EmojiRemoved]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name)]

@@ -35,10 +35,7 @@ impl FeatureHandler for SetPhoto {
         Needs::Nothing,
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn has_bounded_list(&self) -> bool {
         true
@@ -57,16 +54,12 @@ impl FeatureHandler for SetPhoto {
 
 impl FeatureHandler for GetImageTicket {
     const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let ticket = FileTicket::new(context.bearer(), ALL_IMAGES, context.clock_ms());
         let sealed = ticket.seal(context.token_key());
-        context.answer(ImageTicket::new(sealed, ticket.expires_ms).to_item());
-        context.done();
+        context.respond::<Self>(&ImageTicket::new(sealed, ticket.expires_ms));
         Ok(())
     }
 }

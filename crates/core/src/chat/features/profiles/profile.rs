@@ -69,10 +69,7 @@ pub(crate) fn user_profile(
 
 impl FeatureHandler for GetProfiles {
     const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         self.nicks.iter().map(|nick| TextField::name(nick)).collect()
@@ -100,7 +97,8 @@ impl FeatureHandler for GetProfiles {
         let accounts = self.accounts.iter().copied().chain(named);
         let mut profiles: Vec<_> = accounts.map(|account| viewer.profile(account)).collect();
         // An unknown account is watched too, because its message can arrive before its name.
-        context.people_watchers().watch(context.id, &profiles);
+        let session = context.id;
+        context.people_watchers().watch(session, &profiles);
         profiles.retain(|profile| !context.state().hides_user(context.account(), profile.account));
         profiles.retain(|profile| {
             profile.is_deleted
@@ -108,8 +106,7 @@ impl FeatureHandler for GetProfiles {
                 || (profile.account.is_imported()
                     && *profile != bare_profile(context.state(), profile.account))
         });
-        context.answer(ProfileList::new(profiles).to_item());
-        context.done();
+        context.respond::<Self>(&ProfileList::new(profiles));
         Ok(())
     }
 }

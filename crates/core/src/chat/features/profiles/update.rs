@@ -145,10 +145,7 @@ impl FeatureHandler for UpdateProfile {
         Needs::Nothing,
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let update = normalize(self).map_err(|error| (ErrorReason::Invalid, error))?;

@@ -35,10 +35,7 @@ impl FeatureHandler for AddMember {
         Needs::InRoom(Permission::AddMember, |request| request.room),
         Audit::One(&[AuditAction::UserAdded]),
     );
-
-    fn cost(&self) -> u64 {
-        2 * cost::WRITE
-    }
+    const COST: u64 = 2 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         TextField::user(&self.user).into_iter().collect()
@@ -142,10 +139,7 @@ impl FeatureHandler for FindMentionedOutsiders {
         Needs::InRoom(Permission::AddMember, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "text", text: &self.text, max: TEXT_BYTES_MAX }]
@@ -164,8 +158,7 @@ impl FeatureHandler for FindMentionedOutsiders {
             .filter(|account| !state.is_member(self.room, *account) && !state.is_visitor(*account))
             .map(|account| (account, context.nick_of(account)));
         let outsiders = MentionedOutsiders::new(self.room, users.collect());
-        context.answer(outsiders.to_item());
-        context.done();
+        context.respond::<Self>(&outsiders);
         Ok(())
     }
 }

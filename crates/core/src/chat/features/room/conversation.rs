@@ -25,6 +25,7 @@ const NICKS_CHARS_MAX: usize = 40;
 impl FeatureHandler for OpenGroupConversation {
     const ACCESS: Access<Self> =
         Access::new(Scopes::ACCOUNT, Needs::Rank(ChatRank::Member), Audit::None);
+    const COST: u64 = CreateGroup::COST;
 
     fn cost(&self) -> u64 {
         as_room(self).cost()

@@ -25,10 +25,7 @@ impl FeatureHandler for SetDefaultRoom {
         Needs::Rank(ChatRank::Administrator),
         Audit::One(&[AuditAction::DefaultRoomAdded, AuditAction::DefaultRoomRemoved]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { room, is_default, .. } = *self;

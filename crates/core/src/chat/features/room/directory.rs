@@ -17,10 +17,7 @@ const MARKED_MAX: usize = 500;
 impl FeatureHandler for ListRooms {
     const ACCESS: Access<Self> =
         Access::new(Scopes::API, Needs::Filtered(Permission::Find), Audit::None);
-
-    fn cost(&self) -> u64 {
-        2 * cost::READ
-    }
+    const COST: u64 = 2 * cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -38,10 +35,7 @@ impl FeatureHandler for ListRooms {
 impl FeatureHandler for ListAllRooms {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Filtered(Permission::Find), Audit::None);
-
-    fn cost(&self) -> u64 {
-        2 * cost::READ
-    }
+    const COST: u64 = 2 * cost::READ;
 
     fn has_long_response(&self) -> bool {
         true

@@ -42,10 +42,7 @@ fn as_open(join: &JoinRoom, context: &RequestContext<'_>) -> Open {
 impl FeatureHandler for JoinRoom {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Permit(Permission::Join), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         // A key that is too long is merely wrong.
@@ -102,10 +99,7 @@ impl FeatureHandler for InviteUser {
         Needs::Rule("A member, or a moderator if the room is private", authorize_invitation),
         Audit::One(&[AuditAction::UserAdmitted]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.room), TextField::name(&self.nick)]
@@ -190,10 +184,7 @@ pub(crate) fn announce(
 impl FeatureHandler for ListInvitedRooms {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Filtered(Permission::Join), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -211,8 +202,7 @@ impl FeatureHandler for ListInvitedRooms {
                 && context.authorize(*room, Permission::Join).is_ok()
         });
         let names = invited.take(INVITED_ROOMS_MAX).map(|(_, name)| name.to_owned()).collect();
-        context.answer(InvitedRooms(names).to_item());
-        context.done();
+        context.respond::<Self>(&InvitedRooms(names));
         Ok(())
     }
 }

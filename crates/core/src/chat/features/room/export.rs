@@ -51,10 +51,7 @@ impl FeatureHandler for NextExportStep {
         Needs::Filtered(Permission::Read),
         Audit::One(&[AuditAction::ExportStarted]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true

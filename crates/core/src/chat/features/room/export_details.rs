@@ -60,10 +60,7 @@ impl FeatureHandler for GetExportDetails {
         Needs::InRoom(Permission::Read, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if context.pay_list(context.state().features(PINS, self.room).count()) {

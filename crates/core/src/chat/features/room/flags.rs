@@ -22,10 +22,7 @@ impl FeatureHandler for SetArchived {
         Needs::InRoom(Permission::Archive, |request| request.room),
         Audit::One(&[AuditAction::RoomArchived, AuditAction::RoomUnarchived]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.is_archived {
@@ -41,10 +38,7 @@ impl FeatureHandler for SetRoomMentions {
         Needs::InRoom(Permission::SetRoom, |request| request.rule.room),
         Audit::One(&[AuditAction::RoomAccessChanged]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let RoomMentionRule { room, is_restricted, .. } = self.rule;

@@ -38,11 +38,12 @@ const SUFFIX_CHARS: usize = 7;
 impl FeatureHandler for CreateGroup {
     const ACCESS: Access<Self> =
         Access::new(Scopes::ACCOUNT, Needs::Rank(ChatRank::Member), Audit::None);
+    const COST: u64 = cost::WRITE;
 
     fn cost(&self) -> u64 {
         // One write each for the room, its join policy, the requester and the other members.
         let users = u64::try_from(self.people.len()).unwrap_or(u64::MAX);
-        cost::WRITE.saturating_mul(users.saturating_add(3))
+        Self::COST.saturating_mul(users.saturating_add(3))
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {

@@ -35,10 +35,7 @@ pub(crate) fn imported_direct(
 impl FeatureHandler for ReadDirectHistory {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Permit(Permission::Read), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true

@@ -15,10 +15,7 @@ impl FeatureHandler for LeaveRoom {
         Needs::Nothing,
         Audit::One(&[AuditAction::RoomTransferred, AuditAction::ModeratorRemoved]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let reason = TextField { what: "reason", text: &self.reason, max: TOPIC_BYTES_MAX };

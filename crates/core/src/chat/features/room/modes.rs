@@ -34,10 +34,7 @@ impl FeatureHandler for GetRoomModes {
         Needs::InNamedRoom(Permission::Find, |request| &request.0),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.0)]
@@ -77,8 +74,7 @@ impl FeatureHandler for GetRoomModes {
                 }
             }
         }
-        context.answer(response.to_item());
-        context.done();
+        context.respond::<Self>(&response);
         Ok(())
     }
 }

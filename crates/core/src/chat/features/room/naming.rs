@@ -61,10 +61,7 @@ impl FeatureHandler for RenameRoom {
         Needs::InRoom(Permission::Rename, |request| request.room),
         Audit::One(&[AuditAction::RoomRenamed]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name)]
@@ -112,10 +109,7 @@ impl FeatureHandler for DeleteRoom {
         Needs::Rule("Can delete it, or the owner if it has no members", authorize_deletion),
         Audit::One(&[AuditAction::RoomDeleted]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_all_linked(context)?;
@@ -162,10 +156,7 @@ fn refusal_for_owner(request: &DeleteRoom, context: &RequestContext<'_>) -> Opti
 impl FeatureHandler for MakeRoom {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Rank(ChatRank::Member), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name)]
@@ -204,10 +195,7 @@ impl FeatureHandler for FindRoom {
         Needs::InNamedRoom(Permission::Find, |request| &request.name),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name)]

@@ -37,10 +37,11 @@ pub(super) fn open_with_key(
 impl FeatureHandler for Open {
     const ACCESS: Access<Self> =
         Access::new(Scopes::API, Needs::Permit(Permission::Join), Audit::None);
+    const COST: u64 = cost::READ;
 
     fn cost(&self) -> u64 {
         match self.mode {
-            Mode::Join => cost::READ,
+            Mode::Join => Self::COST,
             Mode::Watch => WATCH_COST,
         }
     }
@@ -69,10 +70,7 @@ impl FeatureHandler for Close {
         Needs::Nothing,
         Audit::One(&[AuditAction::RoomTransferred, AuditAction::ModeratorRemoved]),
     );
-
-    fn cost(&self) -> u64 {
-        WATCH_COST
-    }
+    const COST: u64 = WATCH_COST;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.room)]

@@ -138,10 +138,7 @@ impl FeatureHandler for CreatePagingWebhook {
         ),
         Audit::One(&[AuditAction::WebhookCreated]),
     );
-
-    fn cost(&self) -> u64 {
-        2 * cost::WRITE
-    }
+    const COST: u64 = 2 * cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.webhook.name), TextField::name(&self.group)]
@@ -172,10 +169,7 @@ impl FeatureHandler for RevokePagingWebhook {
         Needs::Rank(ChatRank::Administrator),
         Audit::One(&[AuditAction::WebhookRevoked]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.id)]
@@ -203,10 +197,7 @@ impl FeatureHandler for SetFallback {
         Needs::Rank(ChatRank::Administrator),
         Audit::One(&[AuditAction::UserGroupChanged]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let fallback = self.fallback.iter().map(|fallback| TextField::name(&fallback.group));
@@ -276,10 +267,7 @@ impl FeatureHandler for AcknowledgeAlerts {
         Needs::InRoom(Permission::Read, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     /// It runs again until none are left.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {

@@ -42,10 +42,11 @@ impl FeatureHandler for SetRoom {
         Needs::InRoom(Permission::SetRoom, |request| request.room),
         Audit::One(&[AuditAction::RoomAccessChanged]),
     );
+    const COST: u64 = cost::WRITE;
 
     fn cost(&self) -> u64 {
         let given = [self.door.is_some(), self.listing.is_some(), self.writers.is_some()];
-        cost::WRITE * given.into_iter().map(u64::from).sum::<u64>().max(1)
+        Self::COST * given.into_iter().map(u64::from).sum::<u64>().max(1)
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {

@@ -23,10 +23,7 @@ impl FeatureHandler for SetSection {
         Needs::InRoom(Permission::SetRoom, |request| request.room),
         Audit::One(&[AuditAction::RoomSectionChanged]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.section)]

@@ -18,10 +18,7 @@ impl FeatureHandler for Keep {
         Needs::InNamedRoom(Permission::Keep, |request| &request.room),
         Audit::One(&[AuditAction::RoomRetentionChanged]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.room)]

@@ -19,10 +19,7 @@ impl FeatureHandler for TopicLine {
         Needs::InRoom(Permission::Read, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -55,9 +52,10 @@ fn set_topic(
 impl FeatureHandler for Topic {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT.and(Scope::Bot), Needs::Permit(Permission::SetTopic), Audit::None);
+    const COST: u64 = cost::WRITE;
 
     fn cost(&self) -> u64 {
-        if self.text.is_some() { cost::WRITE } else { cost::LOOKUP }
+        if self.text.is_some() { Self::COST } else { cost::LOOKUP }
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {

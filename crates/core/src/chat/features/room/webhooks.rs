@@ -95,10 +95,7 @@ impl FeatureHandler for CreateWebhook {
         Needs::InRoom(Permission::ManageWebhooks, |request| request.room),
         Audit::One(&[AuditAction::WebhookCreated]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.name)]
@@ -138,10 +135,7 @@ impl FeatureHandler for ListWebhooks {
         Needs::InRoom(Permission::ManageWebhooks, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -154,8 +148,7 @@ impl FeatureHandler for ListWebhooks {
         let active = StoredWebhook::active_in(context.state(), self.room);
         let mut webhooks: Vec<_> = active.map(|webhook| describe(context, &webhook)).collect();
         webhooks.sort_by_key(|info| info.created_ms);
-        context.answer(WebhookList::new(self.room, webhooks).to_item());
-        context.done();
+        context.respond::<Self>(&WebhookList::new(self.room, webhooks));
         Ok(())
     }
 }
@@ -166,10 +159,7 @@ impl FeatureHandler for RevokeWebhook {
         Needs::InRoom(Permission::ManageWebhooks, |request| request.room),
         Audit::One(&[AuditAction::WebhookRevoked]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField::name(&self.id)]

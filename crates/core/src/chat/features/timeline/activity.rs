@@ -17,10 +17,7 @@ pub use crate::store::activity::{ActivityFilter, ActivityKind};
 impl FeatureHandler for WatchActivity {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Filtered(Permission::Read), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.watch_activity();
@@ -32,10 +29,7 @@ impl FeatureHandler for WatchActivity {
 impl FeatureHandler for ListActivity {
     const ACCESS: Access<Self> =
         Access::new(Scopes::API, Needs::Filtered(Permission::Read), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -53,10 +47,7 @@ impl FeatureHandler for GetThreads {
         Needs::InConversation(Permission::Read, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true

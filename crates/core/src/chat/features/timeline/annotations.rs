@@ -52,10 +52,7 @@ impl FeatureHandler for EditMessage {
         }),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "text", text: &self.text, max: TEXT_BYTES_MAX }]
@@ -134,10 +131,7 @@ impl FeatureHandler for DeleteMessage {
         }),
         Audit::One(&[AuditAction::MessageDeleted]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = self.message.room;
@@ -182,10 +176,7 @@ impl FeatureHandler for React {
         ),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "emoji", text: &self.emoji, max: EMOJI_BYTES_MAX }]
@@ -292,10 +283,7 @@ impl FeatureHandler for ClearReaction {
         Needs::InRoom(Permission::DeleteMessages, |request| request.message.room),
         Audit::One(&[AuditAction::ReactionCleared]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "emoji", text: &self.emoji, max: EMOJI_BYTES_MAX }]

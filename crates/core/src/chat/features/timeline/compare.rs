@@ -22,10 +22,11 @@ use crate::wire::session::{ErrorReason, Item, Line, Plain};
 impl FeatureHandler for CompareMessages {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Filtered(Permission::Read), Audit::None);
+    const COST: u64 = cost::READ;
 
     fn cost(&self) -> u64 {
         // Four ranges are as long as the longest page.
-        cost::READ * (self.ranges.len().clamp(1, RANGES_MAX) as u64).div_ceil(4)
+        Self::COST * (self.ranges.len().clamp(1, RANGES_MAX) as u64).div_ceil(4)
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {

@@ -14,10 +14,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 impl FeatureHandler for FollowAccount {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Filtered(Permission::Read), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true

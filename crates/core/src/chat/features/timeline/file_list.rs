@@ -26,10 +26,7 @@ fn authorize(request: &ListFiles, context: &mut RequestContext<'_>) -> Result<()
 impl FeatureHandler for ListFiles {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Rule("Can download files", authorize), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let earlier = readable_history(context, self.room);
@@ -70,8 +67,7 @@ impl FeatureHandler for ListFiles {
             }
         }
         let list = FileList::new(*self, messages, last.filter(move |_| files.next().is_some()));
-        context.answer(list.to_item());
-        context.done();
+        context.respond::<Self>(&list);
         Ok(())
     }
 }

@@ -45,10 +45,7 @@ pub(super) fn check_attachment(file: &Attachment, text: &str) -> Result<(), Refu
 impl FeatureHandler for SendFile {
     const ACCESS: Access<Self> =
         Access::new(Scopes::API, Needs::Permit(Permission::Say), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let mut texts = message_texts(&self.to, &self.text);
@@ -66,10 +63,7 @@ impl FeatureHandler for SendFile {
 
 impl FeatureHandler for CheckUpload {
     const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.check_file_limits(self.size).map_err(|(code, reason)| {
@@ -183,10 +177,7 @@ impl FeatureHandler for GetFileTickets {
         Needs::InConversation(Permission::Download, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.messages.len() > SELECTED_MAX {
@@ -207,8 +198,7 @@ impl FeatureHandler for GetFileTickets {
             FileAccess::new(*message, ticket.seal(context.token_key()), state)
         };
         let tickets = FileTickets::new(self.room, self.messages.iter().map(access).collect());
-        context.answer(tickets.to_item());
-        context.done();
+        context.respond::<Self>(&tickets);
         Ok(())
     }
 }

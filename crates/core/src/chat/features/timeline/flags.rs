@@ -17,10 +17,7 @@ impl FeatureHandler for SetFlags {
         Needs::InConversation(Permission::Read, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_bounded_list(&self) -> bool {
         true
@@ -34,10 +31,7 @@ impl FeatureHandler for SetFlags {
 impl FeatureHandler for MarkAllRead {
     const ACCESS: Access<Self> =
         Access::new(Scopes::API, Needs::Permit(Permission::Read), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         requests::mark_all_read(context, *self)
@@ -46,10 +40,7 @@ impl FeatureHandler for MarkAllRead {
 
 impl FeatureHandler for MarkPosition {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ / 2
-    }
+    const COST: u64 = cost::READ / 2;
 
     fn has_bounded_list(&self) -> bool {
         true

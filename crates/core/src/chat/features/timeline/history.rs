@@ -11,10 +11,7 @@ use crate::wire::session::{PAGE_LINES_MAX, Target};
 impl FeatureHandler for History {
     const ACCESS: Access<Self> =
         Access::new(Scopes::API, Needs::Permit(Permission::Read), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         match &self.of {

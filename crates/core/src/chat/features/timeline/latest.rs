@@ -10,10 +10,8 @@ impl FeatureHandler for ReadLatest {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Filtered(Permission::Read), Audit::None);
 
-    fn cost(&self) -> u64 {
-        // It scans as much as an attach that looks for unread direct messages.
-        10 * cost::READ
-    }
+    // It scans as much as an attach that looks for unread direct messages.
+    const COST: u64 = 10 * cost::READ;
 
     fn has_long_response(&self) -> bool {
         true

@@ -12,10 +12,7 @@ use crate::wire::session::{ErrorReason, MARKS_MAX};
 
 impl FeatureHandler for Mark {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ / 2
-    }
+    const COST: u64 = cost::READ / 2;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_count(&self.shown)?;

@@ -37,10 +37,7 @@ impl FeatureHandler for Pin {
         Needs::InRoom(Permission::Pin, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let name = context.name_of(self.room)?;
@@ -101,10 +98,7 @@ impl FeatureHandler for ListPins {
         Needs::InRoom(Permission::Read, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true

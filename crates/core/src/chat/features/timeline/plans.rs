@@ -104,10 +104,7 @@ fn resolve(
 impl FeatureHandler for ScheduleMessage {
     const ACCESS: Access<Self> =
         Access::new(Scopes::LASTING, Needs::Permit(Permission::Say), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         message_texts(&self.to, &self.text)
@@ -189,10 +186,7 @@ fn confirm(request: &CancelScheduled, context: &mut RequestContext<'_>, tombston
 
 impl FeatureHandler for CancelScheduled {
     const ACCESS: Access<Self> = Access::new(Scopes::LASTING, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let message = Identity { account: context.account(), ..self.message };
@@ -239,10 +233,7 @@ impl FeatureHandler for SetReminder {
         Needs::InConversation(Permission::Read, |request| request.message.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         self.at_ms.map_or(Ok(()), |at_ms| check_time(context, at_ms))?;
@@ -275,10 +266,7 @@ impl FeatureHandler for SetReminder {
 
 impl FeatureHandler for ListPlans {
     const ACCESS: Access<Self> = Access::new(Scopes::LASTING, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -335,8 +323,7 @@ impl FeatureHandler for ListPlans {
         let lines: Vec<_> = plans.reminders.iter().map(|reminder| reminder.line.clone()).collect();
         context.cover_with_token(&lines);
         announce_access_end(context);
-        context.answer(plans.to_item());
-        context.done();
+        context.respond::<Self>(&plans);
         Ok(())
     }
 }

@@ -80,10 +80,7 @@ impl FeatureHandler for Vote {
         Needs::InConversation(Permission::React, |request| request.message.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(notes) = find_poll(context, self.message)? else { return Ok(()) };
@@ -124,10 +121,7 @@ impl FeatureHandler for ClosePoll {
         }),
         Audit::One(&[AuditAction::PollClosed]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(notes) = find_poll(context, self.message)? else { return Ok(()) };
@@ -154,10 +148,7 @@ impl FeatureHandler for ListVoters {
         Needs::InConversation(Permission::Read, |request| request.message.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -180,8 +171,7 @@ impl FeatureHandler for ListVoters {
             ));
         }
         let votes = find_poll(context, self.message)?.unwrap_or_default().votes;
-        context.answer(Voters::new(self.message, votes).to_item());
-        context.done();
+        context.respond::<Self>(&Voters::new(self.message, votes));
         Ok(())
     }
 }

@@ -122,10 +122,7 @@ fn authorize_removal(
 impl FeatureHandler for RemovePreview {
     const ACCESS: Access<Self> =
         Access::new(Scopes::API, Needs::Rule("The author", authorize_removal), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         match find(context, self.message)? {

@@ -16,10 +16,7 @@ impl FeatureHandler for ReadMessages {
         Needs::InConversation(Permission::Read, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true

@@ -17,10 +17,7 @@ impl FeatureHandler for SendReply {
         Needs::Permit(Permission::Say),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        1
-    }
+    const COST: u64 = 1;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         message_texts(&self.to, &self.text)

@@ -13,10 +13,7 @@ use crate::wire::session::Target;
 impl FeatureHandler for Search {
     const ACCESS: Access<Self> =
         Access::new(Scopes::API, Needs::Permit(Permission::Read), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let mut texts = vec![TextField { what: "query", text: &self.query, max: QUERY_BYTES_MAX }];

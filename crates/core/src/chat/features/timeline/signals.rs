@@ -21,10 +21,7 @@ pub(crate) const SIGNAL_EVENT: u16 = 26;
 impl FeatureHandler for SendSignal {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Permit(Permission::Say), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let (Signal::Tags(text) | Signal::Ctcp { text, .. } | Signal::DeletionReason(_, text)) =

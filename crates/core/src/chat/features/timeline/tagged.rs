@@ -13,10 +13,7 @@ use crate::wire::session::Level;
 impl FeatureHandler for SendTagged {
     const ACCESS: Access<Self> =
         Access::new(Scopes::CHAT, Needs::Permit(Permission::Say), Audit::None);
-
-    fn cost(&self) -> u64 {
-        1
-    }
+    const COST: u64 = 1;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let mut texts = message_texts(&self.to, &self.text);

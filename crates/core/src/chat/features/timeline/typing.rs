@@ -23,10 +23,7 @@ impl FeatureHandler for StartTyping {
         Needs::InConversation(Permission::Say, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         announce(context, self.room, None);

@@ -22,9 +22,10 @@ impl FeatureHandler for SendMessage {
         Needs::Permit(Permission::Say),
         Audit::None,
     );
+    const COST: u64 = 1;
 
     fn cost(&self) -> u64 {
-        if self.file.is_some() { cost::WRITE } else { 1 }
+        if self.file.is_some() { cost::WRITE } else { Self::COST }
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {
@@ -52,10 +53,7 @@ impl FeatureHandler for GetMissingSites {
         Needs::InConversation(Permission::Read, |request| request.room),
         Audit::None,
     );
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let members = context.members();
@@ -69,8 +67,7 @@ impl FeatureHandler for GetMissingSites {
         let names =
             missing.map(|(site, _)| site.map_or("the main site", ServerName::as_str).to_owned());
         let sites = MissingSites::new(self.key, names.collect());
-        context.answer(sites.to_item());
-        context.done();
+        context.respond::<Self>(&sites);
         Ok(())
     }
 }

@@ -1,6 +1,6 @@
 //! Responding to the requester, and telling others.
 
-use chatty_protocol::features::{FeatureUpdate, Open};
+use chatty_protocol::features::{FeatureUpdate, Open, Query};
 
 use super::RequestContext;
 use crate::chat::lists::{ListEntry, split_into_chunks};
@@ -34,6 +34,12 @@ impl RequestContext<'_> {
         for (piece, more) in split_into_chunks(list) {
             self.answer(item(piece, more));
         }
+    }
+
+    /// Completes a request of type `R` with the update that it declares as its response.
+    pub(crate) fn respond<R: Query<Response: FeatureUpdate>>(&mut self, response: &R::Response) {
+        self.answer(response.to_item());
+        self.done();
     }
 
     /// Responds with `Done`.

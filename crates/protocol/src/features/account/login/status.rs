@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// Asks for the [`LoginStatus`].
 ///
 /// - Response: `LoginStatus` (100), then `Done`.
-#[request(151, Reads)]
+#[request(151, Reads, response = LoginStatus)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetLoginStatus {}
 

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Login;
 use crate::features::Feature;
+use crate::features::account::login::LoggedIn;
 use crate::features::account::second_factor::FactorSetup;
 use crate::types::secret::Secret;
 use crate::wire::session::RawRequest;
@@ -12,7 +13,7 @@ use crate::wire::session::RawRequest;
 /// Like [`Login`], with a code. A retry must use the same change ID.
 ///
 /// - Response: `LoggedIn`, or the reason `code-required`, `wrong-code` or `second-factor-required`.
-#[request(150, Changes)]
+#[request(150, Changes, response = LoggedIn)]
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct LoginWithCode {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::types::id::AccountId;
 
 /// Requests the links. Answered by a [`ResetLinkInfo`] for each, then `Done`.
-#[request(111, Reads)]
+#[request(111, Reads, response = ResetLinkInfo)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ListResetLinks {}

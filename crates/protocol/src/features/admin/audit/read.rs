@@ -15,7 +15,7 @@ pub const ENTRIES_PER_PAGE: usize = 50;
 /// Requests an [`AuditPage`]. Only the owner and administrators can.
 ///
 /// - Response: `AuditPage` (107), then `Done`.
-#[request(162, Reads)]
+#[request(162, Reads, response = AuditPage, matches = |request, page| page.request == *request)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct ReadAuditLog {

@@ -7,7 +7,7 @@ use chatty_core::chat::features::timeline::flags::{FlagChange, MarkAllRead, SetF
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::call::{Call, updates};
+use super::call::Call;
 use super::error::ApiError;
 use super::history::limit;
 use super::input::{Json, NoQuery};
@@ -84,8 +84,7 @@ pub(super) async fn list(
         Filter::Saved => ActivityFilter::Saved,
     };
     let before = query.before.map(|Position(key)| key);
-    let response = call.feature(ListActivity::new(0, filter, before, limit(query.limit))).await?;
-    let page: ActivityPage = updates(&response).next().ok_or_else(ApiError::unexpected)?;
+    let page = call.query(ListActivity::new(0, filter, before, limit(query.limit))).await?;
     let items = page.items.iter().filter_map(|item| {
         let room = item.room_name.as_deref().unwrap_or_default();
         Some(ActivityItem {

@@ -7,7 +7,7 @@ use chatty_core::chat::features::account::api_tokens::PREFIXES;
 use chatty_core::chat::features::durability::ChangeStatus;
 use chatty_core::chat::features::room::naming::FindRoom;
 use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
-use chatty_core::chat::features::{Feature, FeatureUpdate, Who};
+use chatty_core::chat::features::{Feature, FeatureUpdate, Query, Response, Who};
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RequestId, RoomId};
 use chatty_core::replica::Replica;
@@ -106,19 +106,9 @@ pub(super) async fn inspect<T: Send + 'static>(
     found.ok_or_else(|| ApiError::unavailable("the server is stopping; try another one"))
 }
 
-/// The updates of one type among a response's items.
-pub(super) fn updates<T: FeatureUpdate>(items: &[Item]) -> impl Iterator<Item = T> {
-    items
-        .iter()
-        .filter_map(|item| if let Item::Fact(update) = item { T::read(update) } else { None })
-}
-
-/// The page that ends a response.
-pub(super) fn into_page(mut items: Vec<Item>) -> Result<Page, ApiError> {
-    match items.pop() {
-        Some(Item::Page(page)) => Ok(page),
-        _ => Err(ApiError::unexpected()),
-    }
+/// The response among the items that answer a request of type `R`.
+pub(super) fn response_to<R: Query>(items: &[Item]) -> Result<R::Response, ApiError> {
+    R::response_among(items).ok_or_else(ApiError::unexpected)
 }
 
 impl Call {
@@ -175,6 +165,11 @@ impl Call {
         in_time(self.session.call_feature(mid, &feature)).await
     }
 
+    /// Sends a request, and returns the response that it declares.
+    pub(super) async fn query<R: Query>(&mut self, request: R) -> Result<R::Response, ApiError> {
+        response_to::<R>(&self.feature(request).await?)
+    }
+
     /// Makes a change, and waits until it is replicated or overdue.
     pub(super) async fn change(&mut self, feature: impl Feature) -> Result<Level, ApiError> {
         let items = self.feature(feature).await?;
@@ -184,7 +179,7 @@ impl Call {
     /// Waits for the level of the change that has these items as its response.
     pub(super) async fn level_after(&mut self, mut items: Vec<Item>) -> Level {
         loop {
-            let Some(status) = updates::<ChangeStatus>(&items).last() else {
+            let Some(status) = items.iter().rev().find_map(ChangeStatus::from_item) else {
                 return Level::Replicated;
             };
             if let Some(level) = status.level {
@@ -197,9 +192,10 @@ impl Call {
 
     /// Looks up a room. A hidden one gets the same error as a missing one.
     pub(super) async fn find_room(&mut self, name: &str) -> Result<RoomInfo, ApiError> {
-        match self.feature(FindRoom { name: name.to_owned() }).await.map(|mut items| items.pop()) {
-            Ok(Some(Item::Rooms(mut list))) => list.rooms.pop().ok_or_else(ApiError::unexpected),
-            Ok(_) => Err(ApiError::unexpected()),
+        match self.feature(FindRoom { name: name.to_owned() }).await {
+            Ok(items) => {
+                response_to::<FindRoom>(&items)?.rooms.pop().ok_or_else(ApiError::unexpected)
+            }
             Err(Rejection { cause: ErrorReason::NoSuchRoom | ErrorReason::Invalid, .. }) => {
                 let reason = "there is no such room, or it is private and you are not a member";
                 Err(ApiError::because(ErrorReason::NoSuchRoom, reason))
@@ -235,8 +231,17 @@ impl Call {
         self.find_conversation(&self.path_value("room")).await
     }
 
-    /// Reads some of a conversation's messages. The items end with a page.
+    /// Reads some of a conversation's messages.
     pub(super) async fn select(
+        &mut self,
+        conversation: &Conversation,
+        selection: Selection,
+    ) -> Result<Page, ApiError> {
+        response_to::<ReadMessages>(&self.select_items(conversation, selection).await?)
+    }
+
+    /// Like [`Self::select`], with the updates that precede the page.
+    pub(super) async fn select_items(
         &mut self,
         conversation: &Conversation,
         selection: Selection,
@@ -246,16 +251,14 @@ impl Call {
             Err(Rejection { cause: ErrorReason::NoSuchRoom, .. })
                 if conversation.target.room_name().is_none() =>
             {
-                let request = RequestId(0);
-                let messages = Vec::new();
-                let unreachable = Vec::new();
-                Ok(vec![Item::Page(Page {
-                    request,
-                    lines: messages,
+                let empty = Page {
+                    request: RequestId(0),
+                    lines: Vec::new(),
                     more: false,
                     complete: true,
-                    unreachable,
-                })])
+                    unreachable: Vec::new(),
+                };
+                Ok(vec![Item::Page(empty)])
             }
             items => Ok(items?),
         }
@@ -271,7 +274,7 @@ impl Call {
             Some(Account(author)) => Selection::These(vec![MessageRef::new(author, mid)]),
             None => Selection::WithId(mid),
         };
-        let mut messages = into_page(self.select(conversation, selection).await?)?.lines;
+        let mut messages = self.select(conversation, selection).await?.lines;
         if messages.len() > 1 {
             let reason = "several messages have this ID; add the account ID of the one's author";
             return Err(ApiError::because(ErrorReason::Conflict, reason));

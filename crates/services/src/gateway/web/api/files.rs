@@ -16,7 +16,7 @@ use schemars::{JsonSchema, SchemaGenerator};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::call::{Call, updates};
+use super::call::Call;
 use super::error::ApiError;
 use super::input::{Json, RequestBody};
 use super::messages::{Destination, Receipt, reused_key};
@@ -140,9 +140,8 @@ async fn store(
 }
 
 pub(super) async fn ticket(call: &mut Call, message: Identity) -> Result<String, ApiError> {
-    let items = call.feature(GetFileTickets::new(message.room, vec![message.into()])).await?;
-    let access = updates::<FileTickets>(&items).find_map(|mut tickets| tickets.files.pop());
-    access.map(|access| access.ticket).ok_or_else(ApiError::unexpected)
+    let mut tickets = call.query(GetFileTickets::new(message.room, vec![message.into()])).await?;
+    tickets.files.pop().map(|access| access.ticket).ok_or_else(ApiError::unexpected)
 }
 
 pub(super) struct Download(pub(super) StreamedResponse);

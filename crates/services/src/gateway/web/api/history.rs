@@ -1,16 +1,16 @@
 //! Reading and searching messages.
 
-use chatty_core::chat::features::History;
 use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::chat::features::timeline::search::{
     HITS_MAX, QUERY_BYTES_MAX, Search, SearchResults,
 };
+use chatty_core::chat::features::{History, Response};
 use chatty_core::session::{ErrorReason, Line, PAGE_LINES_MAX, ROOM_CHARS_MAX};
 use chatty_core::types::time::Key;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::call::{Call, Conversation, into_page, updates};
+use super::call::{Call, Conversation, response_to};
 use super::error::ApiError;
 use super::input::Json;
 use super::objects::Message;
@@ -78,9 +78,11 @@ pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Jso
             call.select(&conversation, Selection::RoomBefore { key, limit }).await?
         } else {
             let of = conversation.target.clone();
-            call.request(|request| History { request, of, before, limit }.into()).await?
+            let items =
+                call.request(|request| History { request, of, before, limit }.into()).await?;
+            items.iter().find_map(Response::from_item).ok_or_else(ApiError::unexpected)?
         };
-        let page = into_page(page)?;
+
         return Ok(Json(Page::new(&call, &conversation, &page, page.lines.first())));
     };
     let selection = if skip_thread_only {
@@ -88,7 +90,7 @@ pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Jso
     } else {
         Selection::After { key, limit }
     };
-    let mut page = into_page(call.select(&conversation, selection).await?)?;
+    let mut page = call.select(&conversation, selection).await?;
     let end =
         page.lines.partition_point(|message| before.is_none_or(|before| message.key() < before));
     page.more &= end == page.lines.len();
@@ -128,7 +130,7 @@ pub(super) async fn replies(
     let before = query.before.map(|Position(key)| key);
     let limit = limit(query.limit);
     let page = call.select(&conversation, Selection::Thread { root, before, limit }).await?;
-    let page = into_page(page)?;
+
     Ok(Json(Page::new(&call, &conversation, &page, page.lines.first())))
 }
 
@@ -172,7 +174,7 @@ pub(super) async fn search(
         }
         items => items?,
     };
-    let results: SearchResults = updates(&items).next().ok_or_else(ApiError::unexpected)?;
+    let results = response_to::<Search>(&items)?;
     let messages = results.hits.iter().filter_map(|hit| {
         Message::of(&hit.line, hit.room_name.as_deref().unwrap_or_default(), call.account())
     });

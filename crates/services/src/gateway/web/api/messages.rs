@@ -3,7 +3,7 @@
 use chatty_core::chat::features::apps::SendAsApp;
 use chatty_core::chat::features::timeline::annotations::{DeleteMessage, EditMessage, React};
 use chatty_core::chat::features::timeline::files::SendFile;
-use chatty_core::chat::features::timeline::read_messages::Selection;
+use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
 use chatty_core::chat::features::timeline::replies::SendReply;
 use chatty_core::chat::features::timeline::urgent::SendMessage;
 use chatty_core::event::TEXT_BYTES_MAX;
@@ -17,12 +17,12 @@ use chatty_runtime::gateway::local::Rejection;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::call::inspect;
-use super::call::{Call, Conversation, into_page, updates};
+use super::call::{Call, Conversation, inspect, response_to};
 use super::error::ApiError;
 use super::input::{Json, NoQuery};
 use super::parameters::{Account, IDEMPOTENCY_KEY, MessageId, MessageQuery};
 use crate::gateway::web::idempotency::IdempotencyKey;
+use chatty_core::chat::features::AlsoAnsweredBy as _;
 use chatty_core::chat::features::timeline::previews::RemovePreview;
 
 const IDEMPOTENCY_KEY_BYTES_MAX: usize = 255;
@@ -101,9 +101,11 @@ impl Destination {
         let Some(key) = self.key else { return Ok(self.id.map_or_else(|| call.new_mid(), Ok)?) };
         let now_ms = call.now_ms();
         let candidates = key.candidates(now_ms).map(|mid| MessageRef::new(call.account(), mid));
-        let items = call.select(&self.conversation, Selection::These(candidates.into())).await?;
-        let deleted = updates::<MessageUpdate>(&items).next().map(|update| update.message.mid);
-        let existing = into_page(items)?.lines.first().map(|message| message.event.mid);
+        let items =
+            call.select_items(&self.conversation, Selection::These(candidates.into())).await?;
+        let deleted = ReadMessages::extra_among(&items).map(|update| update.message.mid);
+        let existing =
+            response_to::<ReadMessages>(&items)?.lines.first().map(|message| message.event.mid);
         Ok(existing.or(deleted).unwrap_or(key.mid(now_ms)))
     }
 

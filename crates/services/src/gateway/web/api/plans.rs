@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use chatty_archive::Timestamp;
+use chatty_core::chat::features::AlsoAnsweredBy as _;
 use chatty_core::chat::features::timeline::plans::{
     self, CONFIRMATION_PAUSES_MS, CancelScheduled, Cancellation, ListPlans, MessageScheduled,
     NotSent, Plans, ScheduleMessage, SetReminder,
@@ -13,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::ApiError;
-use super::call::{Call, updates};
+use super::call::{Call, response_to};
 use super::input::{Json, NoQuery};
 use super::messages::Destination;
 use super::objects::Message;
@@ -82,7 +83,7 @@ pub(super) struct Reminder {
 }
 
 async fn list(call: &mut Call) -> Result<Plans, ApiError> {
-    updates(&call.feature(ListPlans::default()).await?).next().ok_or_else(ApiError::unexpected)
+    call.query(ListPlans::default()).await
 }
 
 pub(super) async fn schedule(
@@ -96,8 +97,8 @@ pub(super) async fn schedule(
         ScheduleMessage::new(to.conversation.target, new.text, new.at.0, to.reply, new.thread_only)
             .marked_as_text();
     let items = call.feature_as(mid, request).await?;
-    let scheduled: MessageScheduled = updates(&items).next().ok_or_else(ApiError::unexpected)?;
-    let end: Option<plans::AccessEnd> = updates(&items).next();
+    let scheduled = response_to::<ScheduleMessage>(&items)?;
+    let end = ScheduleMessage::extra_among(&items);
     let warning = end.and_then(|end| end.warning(new.at.0)).map(String::from);
     let level =
         if call.level_after(items).await == Level::Stored { "stored" } else { "replicated" };
@@ -137,9 +138,7 @@ pub(super) async fn cancel(
     let request = CancelScheduled::new(found.message, found.content.site);
     for pause_ms in CONFIRMATION_PAUSES_MS {
         tokio::time::sleep(Duration::from_millis(pause_ms)).await;
-        if updates::<Cancellation>(&call.feature(request.clone()).await?)
-            .any(|cancellation| cancellation.is_confirmed)
-        {
+        if call.query(request.clone()).await?.is_confirmed {
             return Ok(Json(Cancelled { confirmed: true }));
         }
     }

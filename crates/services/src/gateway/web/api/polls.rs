@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::ApiError;
-use super::call::{Call, updates};
+use super::call::Call;
 use super::input::{Json, NoQuery};
 use super::messages::{Destination, Receipt};
 use super::parameters::MessageQuery;
@@ -116,9 +116,7 @@ pub(super) async fn voters(
     (): (),
 ) -> Result<Json<Poll>, ApiError> {
     let (_, message, line) = call.message(query.author).await?;
-    let voters: Voters = updates(&call.feature(ListVoters::new(message)).await?)
-        .next()
-        .ok_or_else(ApiError::unexpected)?;
+    let voters = call.query(ListVoters::new(message)).await?;
     let mut notes = line.event.details().annotations.unwrap_or_default().notes;
     notes.votes = voters.votes;
     Poll::of(&line.event, &notes).map(Json).ok_or_else(ApiError::unexpected)

@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::ApiError;
-use super::call::{Call, updates};
+use super::call::Call;
 use super::input::{Json, NoQuery};
 
 #[derive(Serialize, JsonSchema)]
@@ -34,9 +34,7 @@ pub(super) async fn list(
     _: NoQuery,
     (): (),
 ) -> Result<Json<Vec<UserGroup>>, ApiError> {
-    let list: UserGroups = updates(&call.feature(ListUserGroups::default()).await?)
-        .next()
-        .ok_or_else(ApiError::unexpected)?;
+    let list = call.query(ListUserGroups::default()).await?;
     let nicks = |users: Vec<(_, String)>| users.into_iter().map(|(_, nick)| nick).collect();
     let groups = list.groups.into_iter().map(|group| UserGroup {
         name: group.name,

@@ -9,7 +9,7 @@ use chatty_core::session::{ErrorReason, Level, Target};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::call::{Call, updates};
+use super::call::Call;
 use super::error::ApiError;
 use super::files::Download;
 use super::history::limit;
@@ -89,8 +89,7 @@ pub(super) async fn list(
 ) -> Result<Json<Users>, ApiError> {
     let words = query.q.map(|words| words.0).unwrap_or_default();
     let after = query.after.map(|cursor| cursor.0);
-    let response = call.feature(SearchPeople::new(words, after, limit(query.limit))).await?;
-    let page: PeoplePage = updates(&response).next().ok_or_else(ApiError::unexpected)?;
+    let page = call.query(SearchPeople::new(words, after, limit(query.limit))).await?;
     let next = page.next.map(|next| UserPosition(next).to_string());
     Ok(Json(Users { users: page.profiles.into_iter().map(User::from).collect(), next }))
 }
@@ -101,9 +100,10 @@ async fn profile(call: &mut Call) -> Result<UserProfile, ApiError> {
     let Target::Account(account) = call.find_conversation(&name).await?.target else {
         return Err(ApiError::unexpected());
     };
-    let response = call.feature(GetProfiles::new(vec![account], Vec::new())).await?;
-    let found = updates(&response).find_map(|mut list: ProfileList| list.profiles.pop());
-    found.ok_or_else(|| ApiError::because(ErrorReason::NoSuchPerson, "there is no such user"))
+    let mut list = call.query(GetProfiles::new(vec![account], Vec::new())).await?;
+    list.profiles
+        .pop()
+        .ok_or_else(|| ApiError::because(ErrorReason::NoSuchPerson, "there is no such user"))
 }
 
 pub(super) async fn get(mut call: Call, _: NoQuery, (): ()) -> Result<Json<User>, ApiError> {
@@ -114,8 +114,7 @@ pub(super) async fn photo(mut call: Call, _: NoQuery, (): ()) -> Result<Download
     let photo = profile(&mut call).await?.photo;
     let photo =
         photo.ok_or_else(|| ApiError::not_found("no-such-file", "that user has no photo"))?;
-    let response = call.feature(GetImageTicket).await?;
-    let ImageTicket { ticket, .. } = updates(&response).next().ok_or_else(ApiError::unexpected)?;
+    let ImageTicket { ticket, .. } = call.query(GetImageTicket).await?;
     Ok(Download(call.gateway.download_image(&ticket, photo, &call.head.headers).await?))
 }
 

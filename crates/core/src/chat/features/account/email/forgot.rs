@@ -61,10 +61,7 @@ fn accounts_matching(state: &ReplicatedState, name: &str) -> BTreeSet<AccountId>
 
 impl FeatureHandler for ForgotPassword {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![address_text(&self.name)]

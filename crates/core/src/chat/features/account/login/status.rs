@@ -52,15 +52,11 @@ pub(crate) fn login_status_if_in_use(
 
 impl FeatureHandler for GetLoginStatus {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::LOOKUP
-    }
+    const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let status = login_status(context.state(), context.account());
-        context.answer(status.to_item());
-        context.done();
+        context.respond::<Self>(&status);
         Ok(())
     }
 }

@@ -5,6 +5,7 @@
 
 pub use chatty_protocol::features::account::login::with_code::{LoginChange, LoginWithCode};
 
+use super::Login;
 use crate::chat::access::{Inactivity, factor_required};
 use crate::chat::features::account::provider;
 use crate::chat::features::account::provider::{Proof, accounts};
@@ -31,10 +32,7 @@ impl FeatureHandler for LoginWithCode {
             AuditAction::AdministratorGroupLeft,
         ]),
     );
-
-    fn cost(&self) -> u64 {
-        self.login.cost()
-    }
+    const COST: u64 = Login::COST;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         self.login.texts()

@@ -22,10 +22,7 @@ const LISTED_MAX: usize = 1000;
 impl FeatureHandler for ListResetLinks {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Rank(ChatRank::Owner), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -61,10 +58,7 @@ impl FeatureHandler for RevokeResetLink {
         Needs::Rank(ChatRank::Owner),
         Audit::One(&[AuditAction::ResetLinkRevoked]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let link = StoredLink::of(context.state(), self.0);

@@ -72,10 +72,7 @@ fn redacted(record: AuditRecord) -> AuditRecord {
 impl FeatureHandler for ReadAuditLog {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Rank(ChatRank::Administrator), Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true

@@ -58,10 +58,7 @@ impl FeatureHandler for SetRoomMode {
             AuditAction::BanLifted,
         ]),
     );
-
-    fn cost(&self) -> u64 {
-        cost::WRITE
-    }
+    const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let value = match &self.mode {

@@ -245,10 +245,7 @@ fn candidates(
 
 impl FeatureHandler for PostAlerts {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
-
-    fn cost(&self) -> u64 {
-        1
-    }
+    const COST: u64 = 1;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![TextField { what: "link", text: self.secret.reveal(), max: SECRET_BYTES_MAX }]

@@ -72,10 +72,7 @@ pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
 
 impl FeatureHandler for GetPaging {
     const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
-
-    fn cost(&self) -> u64 {
-        cost::READ
-    }
+    const COST: u64 = cost::READ;
 
     fn has_long_response(&self) -> bool {
         true
@@ -144,8 +141,7 @@ impl FeatureHandler for GetPaging {
         for group in groups.into_iter().flatten() {
             status.fallbacks.extend(state.fallback(group).map(|to| (group.to_owned(), to)));
         }
-        context.answer(status.to_item());
-        context.done();
+        context.respond::<Self>(&status);
         Ok(())
     }
 }

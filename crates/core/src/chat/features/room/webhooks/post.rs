@@ -36,10 +36,7 @@ fn post_message(
 
 impl FeatureHandler for PostWebhook {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
-
-    fn cost(&self) -> u64 {
-        1
-    }
+    const COST: u64 = 1;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         vec![
@@ -55,10 +52,7 @@ impl FeatureHandler for PostWebhook {
 
 impl FeatureHandler for PostUrgentWebhook {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
-
-    fn cost(&self) -> u64 {
-        self.post.cost()
-    }
+    const COST: u64 = PostWebhook::COST;
 
     fn texts(&self) -> Vec<TextField<'_>> {
         self.post.texts()

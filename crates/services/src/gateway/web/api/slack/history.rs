@@ -5,7 +5,7 @@ use chatty_core::session::{Line, PAGE_LINES_MAX};
 use chatty_core::types::time::{Hlc, Key};
 use serde_json::json;
 
-use super::super::call::{Call, Conversation, into_page};
+use super::super::call::{Call, Conversation};
 use super::super::parameters::Position;
 use super::ids::{self, find_channel, find_message};
 use super::objects::Reader;
@@ -76,8 +76,7 @@ pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Argume
     let mut has_more = true;
     // A page of the store also has joins and topics.
     while has_more && entries.len() < limit as usize {
-        let found =
-            into_page(call.select(&conversation, Selection::RoomBefore { key, limit }).await?)?;
+        let found = call.select(&conversation, Selection::RoomBefore { key, limit }).await?;
         key = found.lines.first().map_or(Key::MIN, Line::key);
         has_more = found.more && key > oldest;
         entries.extend(
@@ -109,10 +108,9 @@ pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Argume
     let mut before = Some(latest);
     let mut entries = Vec::new();
     while before.is_some() && entries.len() < REPLIES_MAX {
-        let found = into_page(
-            call.select(&conversation, Selection::Thread { root, before, limit: PAGE_LINES_MAX })
-                .await?,
-        )?;
+        let found = call
+            .select(&conversation, Selection::Thread { root, before, limit: PAGE_LINES_MAX })
+            .await?;
         before = found.lines.first().map(Line::key).filter(|key| found.more && *key > after);
         entries.extend(found.lines.into_iter().rev().filter(|entry| entry.key() > after));
     }

@@ -8,7 +8,7 @@ use chatty_core::types::first_sixteen;
 use chatty_core::types::message::MessageRef;
 use chatty_core::types::time::{Hlc, Key};
 
-use super::super::call::{Call, Conversation, inspect, into_page};
+use super::super::call::{Call, Conversation, inspect};
 use super::SlackError;
 
 const DIGITS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -127,8 +127,7 @@ pub(super) async fn find_message(
     // No float has as many decimals as a timestamp that is intact, whose message may have been deleted.
     let is_intact = parse_ts(ts).is_some_and(|(_, unit)| unit == 1);
     for (first, last) in id_range(ts).into_iter().chain(float_range(ts).filter(|_| !is_intact)) {
-        let mut found =
-            into_page(call.select(conversation, Selection::WithIds(first, last)).await?)?.lines;
+        let mut found = call.select(conversation, Selection::WithIds(first, last)).await?.lines;
         if let Some(message) = found.pop() {
             let identity = message.identity().filter(|_| found.is_empty());
             return Ok((identity.ok_or_else(no_message)?, message));
@@ -150,9 +149,8 @@ pub(super) async fn find_in_thread(
     let (first, last) = id_range(ts).ok_or_else(no_message)?;
     let mut key = Key { hlc: Hlc::at_ms(first.unix_ms()), ..Key::MIN };
     for _ in 0..THREAD_PAGES_MAX {
-        let page = into_page(
-            call.select(conversation, Selection::After { key, limit: PAGE_LINES_MAX }).await?,
-        )?;
+        let page =
+            call.select(conversation, Selection::After { key, limit: PAGE_LINES_MAX }).await?;
         let mut roots =
             page.lines.iter().filter_map(|entry| Some(entry.event.details().reply?.root));
         if let Some(root) = roots.find(|root| (first..=last).contains(&root.mid)) {

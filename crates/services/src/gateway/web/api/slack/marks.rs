@@ -7,7 +7,7 @@ use chatty_core::chat::features::timeline::pins::ListPins;
 use chatty_core::session::{Line, Target};
 use serde_json::json;
 
-use super::super::call::{Call, Conversation, into_page};
+use super::super::call::{Call, Conversation};
 use super::chat::Subject;
 use super::ids::{channel_id, find_channel};
 use super::objects::Reader;
@@ -43,7 +43,7 @@ async fn pinned(call: &mut Call, conversation: &Conversation) -> Result<Vec<Line
     if matches!(conversation.target, Target::Account(_)) {
         return Ok(Vec::new());
     }
-    Ok(into_page(call.feature(ListPins { room: conversation.id }).await?)?.lines)
+    Ok(call.query(ListPins { room: conversation.id }).await?.lines)
 }
 
 pub(super) async fn pin(call: &mut Call, arguments: &Arguments, add: bool) -> Outcome {

@@ -9,7 +9,7 @@ use chatty_core::chat::features::timeline::plans::{
 use chatty_core::id::Mid;
 use serde_json::json;
 
-use super::super::call::{Call, updates};
+use super::super::call::{Call, response_to};
 use super::content::Content;
 use super::conversations::page;
 use super::ids::{self, encode, find_channel};
@@ -42,16 +42,14 @@ pub(super) async fn schedule(call: &mut Call, arguments: &Arguments) -> Outcome 
         extras.is_thread_only,
     );
     let items = call.feature(request.marked_as_text()).await?;
-    let MessageScheduled { message, .. } =
-        updates(&items).next().ok_or_else(ApiError::unexpected)?;
+    let MessageScheduled { message, .. } = response_to::<ScheduleMessage>(&items)?;
     call.level_after(items).await;
     let written = objects::written(call, message.mid, &content, arguments);
     Ok(content.warn(json!({ "channel": channel, "scheduled_message_id": id_of(message.mid), "post_at": at_ms / 1000, "message": written })))
 }
 
 async fn waiting(call: &mut Call) -> Result<Vec<Scheduled>, SlackError> {
-    let plans: Option<Plans> = updates(&call.feature(ListPlans::default()).await?).next();
-    Ok(plans.ok_or_else(ApiError::unexpected)?.scheduled)
+    Ok(call.query(ListPlans::default()).await?.scheduled)
 }
 
 pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
@@ -86,9 +84,7 @@ pub(super) async fn cancel(call: &mut Call, arguments: &Arguments) -> Outcome {
     let request = CancelScheduled::new(plan.message, plan.content.site);
     for pause_ms in CONFIRMATION_PAUSES_MS {
         tokio::time::sleep(Duration::from_millis(pause_ms)).await;
-        if updates::<Cancellation>(&call.feature(request.clone()).await?)
-            .any(|answer| answer.is_confirmed)
-        {
+        if call.query(request.clone()).await?.is_confirmed {
             return Ok(json!({}));
         }
     }

@@ -12,7 +12,7 @@ use chatty_core::types::time::{Hlc, Key};
 use hyper::http::request::Parts;
 use serde_json::json;
 
-use super::super::call::{Call, inspect, into_page};
+use super::super::call::{Call, inspect};
 use super::super::files;
 use super::super::input::RequestBody;
 use super::super::messages::Destination;
@@ -34,9 +34,7 @@ pub(super) async fn begin(client: &Client, call: &mut Call, arguments: &Argument
         .map_err(|_| SlackError::invalid("`length` is not a number"))?;
     let key = Key { hlc: Hlc::at_ms(call.now_ms().saturating_sub(ABANDONED_MS)), ..Key::MIN };
     let own = ids::direct(call, call.account());
-    for abandoned in
-        into_page(call.select(&own, Selection::Before { key, limit: 10 }).await?)?.lines
-    {
+    for abandoned in call.select(&own, Selection::Before { key, limit: 10 }).await?.lines {
         if let Some(message) = abandoned.identity() {
             call.feature(DeleteMessage::new(message)).await?;
         }

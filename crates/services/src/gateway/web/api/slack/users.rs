@@ -10,7 +10,7 @@ use jiff::tz::TimeZone;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::super::call::{Call, inspect, updates};
+use super::super::call::{Call, inspect};
 use super::super::parameters::UserPosition;
 use super::ids::{self, encode, team_id, user_id};
 use super::{ApiError, Arguments, Client, Outcome, SlackError};
@@ -143,8 +143,8 @@ pub(super) async fn find(call: &mut Call, account: AccountId) -> Result<UserProf
             .ok_or_else(missing)?;
         return Ok(profile);
     }
-    let response = call.feature(GetProfiles::new(vec![account], Vec::new())).await?;
-    updates(&response).find_map(|mut list: ProfileList| list.profiles.pop()).ok_or_else(missing)
+    let mut list = call.query(GetProfiles::new(vec![account], Vec::new())).await?;
+    list.profiles.pop().ok_or_else(missing)
 }
 
 /// The user in an argument, or else the app itself.
@@ -196,8 +196,7 @@ pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
         after.map(|position| position.0),
         arguments.limit(PROFILES_MAX as u32),
     );
-    let page: PeoplePage =
-        updates(&call.feature(search).await?).next().ok_or_else(ApiError::unexpected)?;
+    let page = call.query(search).await?;
     let members: Vec<_> = page.profiles.into_iter().map(|user| User::new(call, user)).collect();
     let next = page.next.map(|next| UserPosition(next).to_string()).unwrap_or_default();
     Ok(
@@ -206,8 +205,7 @@ pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
 }
 
 pub(super) async fn all_groups(call: &mut Call) -> Result<Vec<UserGroup>, SlackError> {
-    let list: Option<UserGroups> = updates(&call.feature(ListUserGroups::default()).await?).next();
-    Ok(list.ok_or_else(ApiError::unexpected)?.groups)
+    Ok(call.query(ListUserGroups::default()).await?.groups)
 }
 
 fn member_ids(group: &UserGroup) -> Value {
