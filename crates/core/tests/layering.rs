@@ -1,5 +1,5 @@
-//! The modules of the protocol, the replication and the core use only those above them in `lib.rs`, the server's modules have no
-//! dependency cycles, and the documentation lists all folders correctly.
+//! The modules of the protocol, the replication and the core use only those above them in `lib.rs`, and so do the view's
+//! foundations. The server's modules have no dependency cycles, and the documentation lists all folders correctly.
 
 #[path = "support/sources.rs"]
 mod sources;
@@ -52,7 +52,7 @@ fn paths(code: &str) -> Vec<String> {
 /// What a file imports from the crate root, through `crate` or enough `super`s. An empty name means
 /// everything.
 fn root_imports(file: &str, text: &str) -> Vec<String> {
-    let depth = file.trim_end_matches(".rs").split('/').filter(|part| *part != "mod").count();
+    let depth = file.trim_end_matches(".rs").split('/').count();
     let taken = |path: String| {
         let words: Vec<&str> = path.split('/').collect();
         let ups = words.iter().filter(|word| **word == "super").count();
@@ -159,6 +159,32 @@ fn every_folder_uses_only_those_above_it() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+#[test]
+fn foundations_of_the_view_use_only_those_above_them() {
+    let sources = sources("view/src").unwrap();
+    let (_, lib) = sources.iter().find(|(file, _)| file == "lib.rs").unwrap();
+    let declared = lib
+        .lines()
+        .filter_map(|line| line.trim_start_matches("pub ").strip_prefix("mod ")?.strip_suffix(';'));
+    let foundations: Vec<&str> = declared.take_while(|module| *module != "view").collect();
+    for module in ["model", "session", "conversations", "messages"] {
+        assert!(foundations.contains(&module), "{module} must stand above `view` in lib.rs");
+    }
+
+    let uses = uses(&sources);
+    assert!(uses["messages"].contains_key("conversations"), "the view is not read as it should be");
+    for (position, module) in foundations.iter().enumerate() {
+        for (used, files) in uses.get(*module).into_iter().flatten() {
+            // A macro of `translation`, and a re-export from the protocol.
+            let is_from_below = ["tr", "text"].contains(&used.as_str());
+            assert!(
+                is_from_below || foundations[..position].contains(&used.as_str()),
+                "{module} uses {used}, which is not above it: {files:?}"
+            );
+        }
+    }
+}
+
 /// Modules in a cycle can only be read, changed and tested together.
 #[test]
 fn server_modules_have_no_cycles() {
@@ -191,20 +217,20 @@ fn server_modules_have_no_cycles() {
 }
 
 #[test]
-fn room_state_and_access_control_do_not_import_the_layers_above_them() {
+fn replicated_state_and_access_control_do_not_import_the_layers_above_them() {
     let layer_of = |folder: &str| match folder {
-        "registers" | "accounts" | "rooms" => 0,
+        "author" | "lists" | "message_lookup" | "registers" | "accounts" | "state" => 0,
         "access" => 1,
         _ => 2,
     };
     let mut checked = 0;
     for (file, text) in sources("core/src/chat").unwrap() {
-        let layer = layer_of(file.split('/').next().unwrap());
+        let layer = layer_of(file.split(['/', '.']).next().unwrap());
         if layer == 2 {
             continue;
         }
         // Enough `super`s lead to `chat`.
-        let ups = "super/".repeat(file.trim_end_matches("/mod.rs").split('/').count());
+        let ups = "super/".repeat(file.split('/').count());
         for path in paths(&code(&text)) {
             let within = path.strip_prefix("crate/chat/").or_else(|| path.strip_prefix(&ups));
             let used = within.and_then(|path| path.split('/').next());
@@ -220,21 +246,19 @@ fn cycle_is_reported_with_its_files() {
     let mut sources = [
         ("door.rs", ""),
         ("roof.rs", "use crate::{door, wall::Window};"),
-        ("wall/mod.rs", "use crate::door::{Frame, Handle};"),
+        ("wall.rs", "use crate::door::{Frame, Handle};"),
     ]
     .map(|(file, text)| (file.to_string(), text.to_string()));
     assert!(find_cycle(uses(&sources)).is_empty());
     sources[0].1 = "use crate::{\n    floor::{Board, Nail},\n    wall::Window,\n};".to_string();
-    assert_eq!(
-        find_cycle(uses(&sources)),
-        ["door uses wall: door.rs", "wall uses door: wall/mod.rs"]
-    );
+    assert_eq!(find_cycle(uses(&sources)), ["door uses wall: door.rs", "wall uses door: wall.rs"]);
 }
 
 #[test]
 fn replication_does_not_depend_on_client_protocol() {
-    let folders = ["replication/src/node", "replication/src/broadcast"];
-    for (file, text) in folders.into_iter().flat_map(|folder| sources(folder).unwrap()) {
+    let mut sources = sources("replication/src").unwrap();
+    sources.retain(|(file, _)| file.starts_with("node") || file.starts_with("broadcast"));
+    for (file, text) in sources {
         let is_of_clients = |path: &String| path.split('/').any(|word| word == "session");
         assert!(!paths(&code(&text)).iter().any(is_of_clients), "{file} uses `wire/session`");
     }
@@ -253,23 +277,23 @@ fn imports_are_resolved_in_every_form() {
         ("chat/state.rs", "use super::{names as called, super::client as c};", &["client"]),
         ("chat/state.rs", "use super::names::{self, client};", &[]),
         ("chat/state/naming.rs", "use super::super::client;", &[]),
-        ("chat/mod.rs", "pub(super) use super::client::Config;", &["client"]),
-        ("chat/mod.rs", "fn f() { g(super::client::ask::<crate::id::Mid>) }", &["client", "id"]),
-        ("chat/mod.rs", "fn f() -> u8 { 1 as crate::client::Byte }", &["client"]),
-        ("chat/mod.rs", "macro_rules! m { () => { $crate::client::ask() } }", &["client"]),
+        ("chat.rs", "pub(super) use super::client::Config;", &["client"]),
+        ("chat.rs", "fn f() { g(super::client::ask::<crate::id::Mid>) }", &["client", "id"]),
+        ("chat.rs", "fn f() -> u8 { 1 as crate::client::Byte }", &["client"]),
+        ("chat.rs", "macro_rules! m { () => { $crate::client::ask() } }", &["client"]),
         // A glob import of the root may hide anything.
-        ("chat/mod.rs", "use super::*;", &[""]),
-        ("chat/mod.rs", "use crate::{*};", &[""]),
-        ("chat/mod.rs", "use crate as all;", &[""]),
-        ("chat/mod.rs", "use super::{self as all};", &["self"]),
+        ("chat.rs", "use super::*;", &[""]),
+        ("chat.rs", "use crate::{*};", &[""]),
+        ("chat.rs", "use crate as all;", &[""]),
+        ("chat.rs", "use super::{self as all};", &["self"]),
         // Tests may use everything, and do not hide the code after them.
-        ("chat/mod.rs", "#[cfg(test)]\nmod tests;\n\nuse crate::client;", &["client"]),
+        ("chat.rs", "#[cfg(test)]\nmod tests;\n\nuse crate::client;", &["client"]),
         (
-            "chat/mod.rs",
+            "chat.rs",
             "#[cfg(test)]\nmod tests {\n    use crate::kit;\n}\n\nuse crate::client;",
             &["client"],
         ),
-        ("chat/mod.rs", "// As in crate::client.\npub(crate) struct Chat;", &[]),
+        ("chat.rs", "// As in crate::client.\npub(crate) struct Chat;", &[]),
     ];
     for (file, text, expected) in cases {
         assert_eq!(root_imports(file, text), *expected, "{file}: {text}");
